@@ -20,7 +20,7 @@ package import Trends
 public struct ControllerAssembly: Sendable {
     let store: RecordStore
     let access: ClusterAccess
-    let connections: ClusterConnections
+    let renewals: JobRenewals
     let secretUsers: SecretUsers
     let members: MemberFinder
     let health: HealthObserver
@@ -102,7 +102,7 @@ public struct ControllerAssembly: Sendable {
         secretUsers = SecretUsers()
         reach = ReachControl(store: store, remains: local.remains, storeEndpoints: storeEndpoints)
         access = ClusterAccess(store: store, secretUsers: secretUsers, local: local, reach: reach)
-        connections = ClusterConnections(access)
+        renewals = JobRenewals(access)
         members = MemberFinder(engine: engine)
         health = HealthObserver(finder: members)
         consistency = ConsistencyObserver(finder: members)
@@ -185,7 +185,7 @@ public struct ControllerAssembly: Sendable {
 
     var clusterParts: ClusterParts {
         ClusterParts(
-            store: store, events: events, access: access, connections: connections, local: local,
+            store: store, events: events, access: access, renewals: renewals, local: local,
             installed: installedEtcd, finder: members, membership: membership, observer: observing, probes: probes,
             budget: budget,
             restores: restores, changes: changes, logs: logs, actuator: { actuator(for: $0, $1) },
@@ -197,7 +197,8 @@ public struct ControllerAssembly: Sendable {
             restorer: restorer, recovery: recovery,
             drills: DrillExecutor(store: store, hosts: local.hosts, turns: drillTurns), backups: backupScheduler,
             copies: CopyKeeper(
-                store: store, access: access, archives: archives, jobs: copies, logs: logs, turns: copyTurns),
+                store: store, access: access, renewals: renewals, archives: archives, jobs: copies, logs: logs,
+                turns: copyTurns),
             certificates: CertificateKeeper(
                 reader: CertificateReader(store: store, access: access), store: store, local: local), users: users,
             oldClients: OldClientWatch(access: access, finder: members, jobs: changes, board: oldClients),
@@ -317,7 +318,7 @@ public struct ControllerAssembly: Sendable {
 
     var backupScheduler: BackupScheduler {
         BackupScheduler(
-            store: store, access: access, connections: connections, archives: archives, origins: origins,
+            store: store, access: access, renewals: renewals, archives: archives, origins: origins,
             chores: chores, logs: logs, events: events, wakeups: wakeups)
     }
 
@@ -329,7 +330,7 @@ public struct ControllerAssembly: Sendable {
         let boards = BackupBoards(transfers: jobs, checks: presence, chores: chores)
         return BackupReconciler(
             reader: BackupReader(store: store, access: access, reach: reach, archives: archives, boards: boards),
-            access: access, keys: BackupKeys(store: store), archives: archives, origins: origins,
+            access: access, renewals: renewals, keys: BackupKeys(store: store), archives: archives, origins: origins,
             settings: { [store] in try await BackedUpSettings(store: store).document(of: $0, member: $1, at: $2) },
             boards: boards, wakeups: wakeups, events: events)
     }
@@ -362,7 +363,7 @@ public struct ControllerAssembly: Sendable {
         MigrationReconciler(
             reader: MigrationReader(ends: migrationEnds, jobs: migrations, board: migrationBoard, reach: reach),
             executor: MigrationExecutor(
-                ends: migrationEnds, jobs: migrations, board: migrationBoard, spools: spools, connections: connections,
+                ends: migrationEnds, jobs: migrations, board: migrationBoard, spools: spools, renewals: renewals,
                 hosts: local.hosts, staging: local.staging, events: events, scratch: archives.scratchDirectory,
                 gateways: MigrationGatewayAccess(
                     store: store, instances: gatewayInstances, seals: gatewayBoard.seals,

@@ -12,6 +12,7 @@ struct BackupReconciler: StageReconciler {
 
     let reader: BackupReader
     let access: ClusterAccess
+    let renewals: JobRenewals
     let keys: BackupKeys
     let archives: BackupArchives
     let origins: BackupOrigins
@@ -62,6 +63,10 @@ struct BackupReconciler: StageReconciler {
 
     /// Opens the storage and starts the job; returns the location of the backup.
     private func startTransfer(of backup: EtcdBackup, from cluster: EtcdCluster) async throws -> String {
+        // Other settings do not end a transfer, which can take longer than temporary keys of a bucket stay the same.
+        let source: JobSource<EtcdCluster> = JobSource(record: cluster, keepsSecrets: true) {
+            BackupStep.wantedEncryption(of: backup, $0)?.encoded ?? .null
+        }
         let spec: BackupStorageSpec = BackupStep.storage(of: backup, cluster)
         let storage: any BackupStorage = try await archives.storage(spec, with: access.secrets(of: backup))
         let keyring: BackupKeyring? = try await keys.keyring(backup.status.encryption, in: backup.metadata.namespace)
@@ -71,8 +76,9 @@ struct BackupReconciler: StageReconciler {
         let destination: BackupTransfer.Destination = BackupTransfer.Destination(
             cluster: cluster, place: spec.place, archive: archive,
             pipeline: archives.pipeline(into: storage, form: form), encryption: backup.status.encryption)
-        await boards.transfers.start(
-            BackupTransfer(id: backup.storedID, to: destination, origins: origins, settings: settings), for: backup)
+        let transfer: BackupTransfer = BackupTransfer(
+            id: backup.storedID, to: destination, origins: origins, settings: settings)
+        await boards.transfers.start(try await renewals.bound(transfer, to: source), for: backup)
         return (try? archive.location(of: backup.storedID)) ?? ""
     }
 }

@@ -9,7 +9,7 @@ import Store
 struct BackupScheduler: Sendable {
     let store: RecordStore
     let access: ClusterAccess
-    let connections: ClusterConnections
+    let renewals: JobRenewals
     let archives: BackupArchives
     let origins: BackupOrigins
     let chores: JobBoard<Never, RetentionListing>
@@ -49,11 +49,11 @@ struct BackupScheduler: Sendable {
         case .collect(.recording): _ = await logs.collect(ChangeLogRecording.name, for: cluster)
         case .collect(.listing): _ = await chores.collect(RetentionSurvey.name, for: cluster)
         case .collect(.pruning): _ = await logs.collect(ChangeLogPruning.name, for: cluster)
-        case .record(let place, let policy, let known):
+        case .record(let place, let known):
             let recording = ChangeLogRecording(
-                id: Self.id(cluster.acceptedIncarnation, of: cluster), incarnation: cluster.status.incarnation,
-                place: place, policy: policy, known: known, secrets: access.secrets(of: cluster), store: store,
-                connections: connections, archives: archives, origins: origins, wakeups: wakeups)
+                cluster: cluster, id: Self.id(cluster.acceptedIncarnation, of: cluster), place: place, known: known,
+                secrets: access.secrets(of: cluster), store: store, renewals: renewals, archives: archives,
+                origins: origins, wakeups: wakeups)
             await logs.start(recording, for: cluster)
         case .stopRecording: await logs.cancel(ChangeLogRecording.name, for: cluster)
         case .endLog: _ = await logs.forget(cluster)
@@ -61,7 +61,7 @@ struct BackupScheduler: Sendable {
             let pruning = ChangeLogPruning(
                 id: Self.id(incarnation, of: cluster), place: place, revision: revision, delay: delay,
                 archives: archives, secrets: access.secrets(of: cluster))
-            await logs.start(pruning, for: cluster)
+            await logs.start(try await renewals.bound(pruning, to: .upkeep(of: cluster)), for: cluster)
         case .retain(let actions):
             do {
                 for action in actions { try await apply(action, for: cluster) }

@@ -7,6 +7,9 @@ import Store
 import Synchronization
 
 /// Records every revision between backups, in segments that are never overwritten.
+///
+/// A change of `spec.backup`, of one of its Secrets or of the way to the members replaces the recorder. The new one first
+/// stores what the former one has received, so the log has no hole.
 struct ChangeLogRecording: Job {
     static let name: String = "change log"
     /// How long a recording waits for a cluster that has not reached the end of the log, which can take days.
@@ -15,16 +18,18 @@ struct ChangeLogRecording: Job {
     private static let conflictDelay: Duration = .seconds(60)
     /// How many segments the progress names: more than are stored between two passes.
     private static let recentSegments: Int = 64
+    /// The waits between two attempts to store the changes of a replaced recorder.
+    private static let handover: Backoff = Backoff(first: .milliseconds(500), cap: .seconds(60))
 
+    let cluster: EtcdCluster
     let id: ClusterIncarnation
-    let incarnation: String
+    /// The place of the log; other settings of the same place apply at once.
     let place: BackupStorageSpec
-    let policy: BackupPolicy
     /// The revision up to which all is stored; nil after a gap.
     let known: Int64?
     let secrets: RecordSecrets
     let store: RecordStore
-    let connections: ClusterConnections
+    let renewals: JobRenewals
     let archives: BackupArchives
     let origins: BackupOrigins
     let wakeups: Wakeups
@@ -32,13 +37,51 @@ struct ChangeLogRecording: Job {
     var name: String { Self.name }
 
     @concurrent func run(_ handle: JobHandle<ChangeLogPlan.Progress>) async throws -> Int64 {
-        // For new connections the job ends, and the next pass continues the log.
-        try await connections.holdOnce([id.name], in: id.namespace) { try await record(handle) } ?? 0
+        let source: JobSource<EtcdCluster> = JobSource(
+            record: cluster, clusters: [id.name], keepsSecrets: true, settings: { $0.spec.backup?.encoded ?? .null })
+        let course: Course = Course(after: known)
+        return try await renewals.hold(source) { start in
+            // The step ends this log, or begins one in the other storage.
+            guard let policy = start.record.spec.backup, policy.log != nil,
+                archives.resolved(policy.storage).isSamePlace(as: place)
+            else { throw CancellationError() }
+            try await takeOver(course, policy, start, handle)
+            return try await record(course, policy, start, handle)
+        }
     }
 
-    private func record(_ handle: JobHandle<ChangeLogPlan.Progress>) async throws -> Int64 {
-        let cluster = try await store.get(EtcdCluster.self, named: id.name, in: id.namespace)
-        let changes = try await open()
+    /// What a recorder leaves to the one that replaces it.
+    private final class Course: Sendable {
+        let unstored: UnstoredChanges = UnstoredChanges()
+        /// The revision after which the first recorder has begun; nil until one begins after a gap.
+        let origin: Mutex<Int64?>
+        let progress: Mutex<ChangeLogPlan.Progress?> = Mutex(nil)
+
+        init(after revision: Int64?) { origin = Mutex(revision) }
+    }
+
+    /// Stores what the former recorder has received, with the present settings, however long these fail.
+    private func takeOver(
+        _ course: Course, _ policy: BackupPolicy, _ start: JobRenewals.Start<EtcdCluster>,
+        _ handle: JobHandle<ChangeLogPlan.Progress>
+    ) async throws {
+        for failures in 1... {
+            try await start.confirm()
+            do {
+                return try await course.unstored.store { try await open(policy) }
+            } catch  where !Task.isCancelled {
+                if let last = course.progress.withLock({ $0 }) { handle.report(last.interrupted(by: "\(error)")) }
+            }
+            try await handle.clock.sleep(for: Self.handover.delay(afterFailures: failures))
+        }
+    }
+
+    private func record(
+        _ course: Course, _ policy: BackupPolicy, _ start: JobRenewals.Start<EtcdCluster>,
+        _ handle: JobHandle<ChangeLogPlan.Progress>
+    ) async throws -> Int64 {
+        let (cluster, incarnation): (EtcdCluster, String) = (start.record, self.cluster.status.incarnation)
+        let changes = try await open(policy)
         let members = try await origins.members(of: cluster, incarnation: incarnation)
         // The log is read before the revision, so that the members have all of it unless their data was replaced.
         let segments = try await changes.segments()
@@ -56,10 +99,13 @@ struct ChangeLogRecording: Job {
         options.interval = policy.log?.interval ?? options.interval
         // After a gap, the next backup waits for the first progress.
         if known == nil { options.interval = min(options.interval, .seconds(5)) }
-        let after = known.map { LogSegmentName.reach(segments, from: $0) } ?? present
+        let after: Int64 = course.origin.withLock { origin in
+            defer { origin = origin ?? present }
+            return origin.map { LogSegmentName.reach(segments, from: $0) } ?? present
+        }
         let recorder = ChangeLogRecorder(
-            changes, of: members.endpoints, clusterID: members.clusterID, options: options, reopen: { try await open() }
-        )
+            changes, of: members.endpoints, clusterID: members.clusterID, options: options, unstored: course.unstored,
+            willStore: start.confirm, reopen: { try await open(policy) })
         let hasReported = Atomic(false)
         let segmentEnds: Mutex<[Int64]> = Mutex([after])
         try await recorder.run(after: after) { stored in
@@ -68,6 +114,7 @@ struct ChangeLogRecording: Job {
                 if stored.revision > ends.last ?? 0 { ends = ends.suffix(Self.recentSegments) + [stored.revision] }
                 return ends
             }
+            course.progress.withLock { [progress] in $0 = progress }
             handle.report(progress)
             // Commands wait for the log to begin. Later progress can wait for the next pass.
             if !hasReported.exchange(true, ordering: .relaxed) { wakeups.wake(cluster) }
@@ -75,10 +122,11 @@ struct ChangeLogRecording: Job {
         return after
     }
 
-    private func open() async throws -> ChangeLog {
+    private func open(_ policy: BackupPolicy) async throws -> ChangeLog {
         let keys = try await BackupKeys(store: store).keyring(policy.encryption, in: id.namespace)
         let form = StoredForm(compression: policy.compression, key: try keys?.current())
-        return ChangeLog(of: id, in: try await archives.storage(place, with: secrets), form: form, keys: keys)
+        let storage: any BackupStorage = try await archives.storage(policy.storage, with: secrets)
+        return ChangeLog(of: id, in: storage, form: form, keys: keys)
     }
 
     /// The log has later revisions than the cluster, whose data was replaced by an older state.

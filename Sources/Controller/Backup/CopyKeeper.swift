@@ -8,6 +8,7 @@ import System
 struct CopyKeeper: Sendable {
     let store: RecordStore
     let access: ClusterAccess
+    let renewals: JobRenewals
     let archives: BackupArchives
     let jobs: JobBoard<Never, CopyResult>
     let logs: JobBoard<ChangeLogPlan.Progress, Int64>
@@ -23,19 +24,21 @@ struct CopyKeeper: Sendable {
         return facts
     }
 
-    func perform(_ effect: BackupCopyEffect, for cluster: EtcdCluster) async {
+    func perform(_ effect: BackupCopyEffect, for cluster: EtcdCluster) async throws {
         func ends(_ route: CopyRoute) -> CopyEnds {
             CopyEnds(route: route, cluster: cluster, store: store, access: access, archives: archives)
         }
         switch effect {
         case .copy(let order):
-            await jobs.start(BackupCopying(order: order, ends: ends(order.route), turns: turns), for: cluster)
+            let round: BackupCopying = BackupCopying(order: order, ends: ends(order.route), turns: turns)
+            await jobs.start(try await renewals.bound(round, to: .upkeep(of: cluster)), for: cluster)
         case .copyLog(let order):
             var recent: [Int64] = []
             if case .running(let progress?) = await logs.peek(ChangeLogRecording.name, for: cluster) {
                 recent = progress.segmentEnds
             }
-            await jobs.start(LogCopying(order: order, ends: ends(order.route), recent: recent), for: cluster)
+            let copying: LogCopying = LogCopying(order: order, ends: ends(order.route), recent: recent)
+            await jobs.start(try await renewals.bound(copying, to: .upkeep(of: cluster)), for: cluster)
         case .end(let job):
             await jobs.cancel(job.name, for: cluster)
             _ = await jobs.collect(job.name, for: cluster)
@@ -52,7 +55,7 @@ extension BackupCopyStage: WorkedStage {
 }
 
 extension BackupCopyEffect: SharedEffect {
-    func perform(for cluster: EtcdCluster, with parts: ClusterParts) async {
-        await parts.copies.perform(self, for: cluster)
+    func perform(for cluster: EtcdCluster, with parts: ClusterParts) async throws {
+        try await parts.copies.perform(self, for: cluster)
     }
 }

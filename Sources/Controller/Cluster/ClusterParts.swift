@@ -11,7 +11,7 @@ struct ClusterParts: Sendable {
     let store: RecordStore
     let events: EventRecorder
     let access: ClusterAccess
-    let connections: ClusterConnections
+    let renewals: JobRenewals
     let local: LocalProvider
     let installed: InstalledEtcd
     let finder: MemberFinder

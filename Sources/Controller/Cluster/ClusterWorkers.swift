@@ -6,7 +6,7 @@ import Store
 
 extension ConnectionStage: WorkedStage {
     static func perform(_: Effect, for cluster: EtcdCluster, noting _: inout Void, with parts: ClusterParts) async {
-        await parts.connections.review(RecordID(of: cluster))
+        await parts.renewals.review(RecordID(of: cluster))
     }
 }
 

@@ -11,7 +11,7 @@ struct MigrationExecutor: Sendable {
     let jobs: JobBoard<Never, MigrationResult>
     let board: MigrationBoard
     let spools: MigrationSpools
-    let connections: ClusterConnections
+    let renewals: JobRenewals
     let hosts: HostBoard
     let staging: SnapshotStaging
     let events: EventRecorder
@@ -23,7 +23,10 @@ struct MigrationExecutor: Sendable {
         switch effect {
         case .start(let id):
             await forget(id.name, of: migration)
-            await jobs.start(QueuedMigrationJob(id: id) { job(work(id, of: migration, clock: $0)) }, for: migration)
+            let queued: QueuedMigrationJob = QueuedMigrationJob(id: id, migration: migration, renewals: renewals) {
+                job(work(id, of: $0, clock: $1))
+            }
+            await jobs.start(queued, for: migration)
         case .forget(let name): await forget(name, of: migration)
         case .forgetJobs: _ = await jobs.forget(migration)
         case .forgetProgress: board.forget(migration.metadata.uid)
@@ -43,8 +46,8 @@ struct MigrationExecutor: Sendable {
 
     func work(_ id: MigrationJobID, of migration: EtcdMigration, clock: any JobClock) -> MigrationWork {
         MigrationWork(
-            id: id, migration: migration, ends: ends, board: board, spools: spools, connections: connections,
-            scratch: scratch, gateways: gateways, clock: clock)
+            id: id, migration: migration, ends: ends, board: board, spools: spools, scratch: scratch,
+            gateways: gateways, clock: clock)
     }
 
     private func job(_ work: MigrationWork) -> any MigrationJob {

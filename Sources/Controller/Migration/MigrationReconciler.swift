@@ -1,6 +1,7 @@
 public import ControllerRuntime
 public import Model
 import Plans
+import Store
 
 /// Migrates the data of one cluster to another: checks both, fills the destination, follows, compares and cuts over.
 ///
@@ -13,6 +14,7 @@ public struct MigrationReconciler: Reconciler {
     public func reconcile(_ migration: inout EtcdMigration) async throws -> Outcome {
         // From now on, changes of the source and an observed freeze wake the migration.
         executor.board.note(migration)
+        await executor.renewals.review(RecordID(of: migration))
         // The reader asks the step which facts it needs, so both have the same time.
         var now: Timestamp = .now
         return try await run(&migration, in: &now, events: executor.events) ?? .settled

@@ -53,7 +53,7 @@ package struct BackupSchedulePlan: Sendable {
     ///
     /// Times do not decide, because the clock may have been set back between two backups.
     package func oldest(in place: BackupStorageSpec) -> EtcdBackup? {
-        good.filter { $0.status.storage == place && $0.status.revision != nil }
+        good.filter { $0.status.storage?.isSamePlace(as: place) == true && $0.status.revision != nil }
             .min { $0.status.revision ?? 0 < $1.status.revision ?? 0 }
     }
 

@@ -92,6 +92,11 @@ package struct BackupStep: TimedStage {
         backup.status.storage ?? wantedStorage(of: backup, cluster)
     }
 
+    /// The encryption that a backup is to have; one that has begun encrypted stays so.
+    package static func wantedEncryption(of backup: EtcdBackup, _ cluster: EtcdCluster) -> BackupEncryption? {
+        backup.spec.encryption ?? cluster.spec.backup?.encryption ?? backup.status.encryption
+    }
+
     /// Whether the cluster is the one whose backup began; the job checks the ending, which names the history.
     private static func isSame(_ cluster: EtcdCluster, as backup: EtcdBackup) -> Bool {
         "\(backup.status.incarnation)-".hasPrefix("\(cluster.status.incarnation)-")
@@ -150,6 +155,10 @@ package struct BackupStep: TimedStage {
                 "EtcdCluster \"\(backup.spec.clusterRef.name)\" was created again since the backup started; make a "
                     + "new backup")
         }
+        guard status.encryption == Self.wantedEncryption(of: backup, cluster) else {
+            status.encryption = Self.wantedEncryption(of: backup, cluster)
+            return .again(after: .zero, because: "the new encryption is stored before it is used")
+        }
         step.effects.append(.transfer(cluster))
         step.isAskedAgain = true
         return nil
@@ -183,7 +192,7 @@ package struct BackupStep: TimedStage {
 
     private mutating func endAttempt(_ error: any Error) -> Outcome {
         if error is CancellationError {
-            // The controller is stopping; the next start repeats the backup.
+            // The controller is stopping, or the encryption has changed; the next start repeats the backup.
             status.message = "interrupted"
             return .again(after: .seconds(1), because: "the backup was interrupted")
         }

@@ -20,6 +20,11 @@ package enum ChangeLogPlan {
         package init(revision: Int64, time: Timestamp, problem: String? = nil) {
             (self.revision, self.time, self.problem) = (revision, time, problem)
         }
+
+        /// The same progress, after which no changes can be stored.
+        package func interrupted(by problem: String) -> Progress {
+            Progress(revision: revision, time: time, problem: problem)
+        }
     }
 
     /// What the state of the log requires.
@@ -59,7 +64,9 @@ package enum ChangeLogPlan {
             return .settled
         }
         var (log, job) = (step.record.status.backup?.log ?? ChangeLogStatus(), recording)
-        let base = backups.good.first { $0.status.storage == place }
+        let base = backups.good.first { $0.status.storage?.isSamePlace(as: place) ?? false }
+        // With other credentials or a lock, the log continues at its place.
+        if log.storage?.isSamePlace(as: place) ?? false { log.storage = place }
         // Another storage, or another incarnation of the cluster, needs a new log.
         if log.storage != place || log.incarnation != incarnation {
             step.effects.append(.endLog)
@@ -92,7 +99,7 @@ package enum ChangeLogPlan {
         case .cancelled:
             // Changes get the time at which they are received, so the log continues at once when its gap is closed.
             if log.gapTime != nil, !isBroken(log, base),
-                let effect = start(behind: base, &log, policy, in: place, at: now)
+                let effect = start(behind: base, &log, in: place, at: now)
             {
                 step.effects.append(effect)
                 isRecording = true
@@ -102,13 +109,16 @@ package enum ChangeLogPlan {
             ended(error, &log, at: now)
             step.warning(log.gapTime == log.endTime ? "LogGap" : "LogInterrupted", log.message)
         case .absent:
-            guard let effect = start(behind: base, &log, policy, in: place, at: now) else { break }
+            guard let effect = start(behind: base, &log, in: place, at: now) else { break }
             step.effects.append(effect)
             isRecording = true
         }
         step.record.status.backup?.log = log
         step.record.status.conditions.set(condition(log, wanted, at: now), at: now, generation: generation)
-        return need(for: log, behind: base, isRecording: isRecording, hasProgress: hasProgress)
+        // The records of earlier backups keep the former settings of the storage, which may no longer work.
+        let isProven: Bool = backups.good.contains { $0.status.storage == place }
+        let next: Need = need(for: log, behind: base, isRecording: isRecording, hasProgress: hasProgress)
+        return next == .settled && !isProven ? .needsBackup : next
     }
 
     /// What the log requires next.
@@ -168,9 +178,10 @@ package enum ChangeLogPlan {
         if log.gapTime != nil { return true }
         // A record that was created again has only its backups as evidence.
         let newest = backups.good.first {
-            $0.status.storage == place || $0.metadata.labels[EtcdBackup.scheduledLabel] == "true"
+            $0.status.storage?.isSamePlace(as: place) ?? false
+                || $0.metadata.labels[EtcdBackup.scheduledLabel] == "true"
         }
-        return newest?.status.storage != place
+        return newest?.status.storage?.isSamePlace(as: place) != true
     }
 
     /// Whether the log cannot continue after any existing backup.
@@ -199,8 +210,7 @@ package enum ChangeLogPlan {
 
     /// Starts recording after the newest backup, or after a gap with the present changes.
     private static func start(
-        behind base: EtcdBackup?, _ log: inout ChangeLogStatus, _ policy: BackupPolicy, in place: BackupStorageSpec,
-        at now: Timestamp
+        behind base: EtcdBackup?, _ log: inout ChangeLogStatus, in place: BackupStorageSpec, at now: Timestamp
     ) -> ScheduleEffect? {
         let isBroken = Self.isBroken(log, base)
         // Earlier changes are still recorded, even if a backup was made while no recording ran.
@@ -214,7 +224,7 @@ package enum ChangeLogPlan {
             log.gapTime = nil
             log.sinceTime = log.sinceTime ?? base?.status.completionTime
         }
-        return .record(place, policy, after: known)
+        return .record(place, after: known)
     }
 
     /// Whether the log has the latest changes.

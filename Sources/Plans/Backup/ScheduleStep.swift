@@ -30,7 +30,7 @@ package enum ScheduleEffect: Sendable, Equatable {
     /// Creates the record of a backup, unless it exists.
     case create(EtcdBackup)
     /// Records the change log in a job: what follows a revision that is stored, or after a gap the present changes.
-    case record(BackupStorageSpec, BackupPolicy, after: Int64?)
+    case record(BackupStorageSpec, after: Int64?)
     /// Cancels that job; its end is a fact of a later step.
     case stopRecording
     /// Cancels and forgets all jobs of the change log.
@@ -95,7 +95,8 @@ package struct ScheduleStep {
         step.record.status.conditions.set(ready, at: now, generation: cluster.metadata.generation)
         let isFormed = !cluster.status.clusterID.isEmpty && cluster.metadata.deletionTimestamp == nil
         // After a gap the change log needs a new backup; failures still delay it.
-        let next = need == .needsBackup && !plan.isRunning ? plan.retry(at: now) : due
+        let isNeeded: Bool = need == .needsBackup || lacksEncryption(current, by: policy)
+        let next = isNeeded && !plan.isRunning ? plan.retry(at: now) : due
         if let next, next <= now, isFormed, !cluster.spec.paused {
             step.effects.append(.create(backup(of: cluster, policy, at: now)))
             return ScheduleStep(step: step)
@@ -107,6 +108,12 @@ package struct ScheduleStep {
             step: step, nextTime: need == .again ? min(later ?? restart, restart) : later,
             retention: cluster.spec.paused
                 ? nil : RetentionFacts(plan: current, retention: policy.retention, place: place, prunesLog: !wentBack))
+    }
+
+    /// Whether no backup has the encryption that a policy asks for, so that the next one must not wait for its time.
+    private static func lacksEncryption(_ plan: BackupSchedulePlan, by policy: BackupPolicy) -> Bool {
+        policy.encryption != nil && !policy.suspend
+            && !plan.good.contains { $0.status.encryption == policy.encryption && !$0.status.keyID.isEmpty }
     }
 
     /// The record of a scheduled backup that is due at a time.

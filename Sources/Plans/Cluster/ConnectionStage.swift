@@ -1,6 +1,6 @@
 package import Model
 
-/// Renews lasting jobs whose way to the cluster is not the one in its record and Secrets.
+/// Renews the long jobs whose settings, Secrets or way to the cluster are not the present ones.
 package enum ConnectionStage: ClusterStage {
     package enum Effect: Sendable {
         case review

@@ -83,13 +83,13 @@ struct ChangeLogPlanTests {
         }
         for (index, path) in paths.enumerated() { add(in: path, at: Self.minutesAgo(Int64(9 - index))) }
         if isRunning { #expect(advance(.running(nil)).1 == .endLog) }
-        #expect(advance(.absent).1 == .record(place, policy, after: after))
+        #expect(advance(.absent).1 == .record(place, after: after))
         guard after == nil else { return }
         let progress = ChangeLogPlan.Progress(revision: 2, time: Self.now)
         #expect(advance(.running(progress)).0 == .needsBackup)
         add(in: "/a", at: Self.now)
         #expect(advance(.running(progress)).1 == .stopRecording)
-        #expect(advance(.cancelled).1 == .record(place, policy, after: Int64(backups.count)))
+        #expect(advance(.cancelled).1 == .record(place, after: Int64(backups.count)))
     }
 
     @Test("A record that was created again does not continue the log of a history that was given up")

@@ -2,7 +2,7 @@ import Model
 
 @testable import Plans
 
-/// How the controller connects to clusters, like `ClusterTarget` and `ClusterConnections`.
+/// How the controller connects to clusters, like `ClusterTarget` and `JobRenewals`.
 final class ConnectionModel {
     private struct Way: Equatable {
         let endpoints: [String]

@@ -23,7 +23,9 @@ extension MigrationJob {
 /// A job of a migration while it is on its board, whose clock it gets when its turn comes.
 struct QueuedMigrationJob: Job {
     let id: MigrationJobID
-    let make: @Sendable (any JobClock) -> any MigrationJob
+    let migration: EtcdMigration
+    let renewals: JobRenewals
+    let make: @Sendable (EtcdMigration, any JobClock) -> any MigrationJob
 
     var name: String { id.name }
     var retries: Backoff { .urgentJobs }
@@ -34,14 +36,28 @@ struct QueuedMigrationJob: Job {
     }
 
     @concurrent func run(_ handle: JobHandle<Never>) async throws -> MigrationResult {
-        let job: any MigrationJob = make(handle.clock)
-        guard isLasting else { return try await job.run() }
+        guard isLasting else { return try await make(migration, handle.clock).run() }
         // The recording runs while the destination is created.
-        let spec = job.migration.spec
+        let spec = migration.spec
         let clusters = [spec.sourceRef.name] + (id.kind == .record ? [] : [spec.destinationRef.name])
-        return try await job.work.connections.hold(clusters, in: job.migration.metadata.namespace) {
-            try await job.run()
+        let source: JobSource<EtcdMigration> = JobSource(record: migration, clusters: clusters) {
+            settings(of: $0).encoded
         }
+        return try await renewals.hold(source) { start in
+            var present: EtcdMigration = migration
+            present.spec = settings(of: start.record)
+            return try await make(present, handle.clock).run()
+        }
+    }
+
+    /// The spec of a record, but with the orders of the job's start.
+    ///
+    /// The step follows an order with other jobs, and these need the replication at once.
+    private func settings(of record: EtcdMigration) -> EtcdMigrationSpec {
+        var spec: EtcdMigrationSpec = record.spec
+        (spec.goal, spec.paused) = (migration.spec.goal, migration.spec.paused)
+        (spec.cutover.approved, spec.cutover.source) = (migration.spec.cutover.approved, migration.spec.cutover.source)
+        return spec
     }
 }
 
@@ -52,7 +68,6 @@ struct MigrationWork: Sendable {
     let ends: MigrationEnds
     let board: MigrationBoard
     let spools: MigrationSpools
-    let connections: ClusterConnections
     /// A directory for temporary files.
     let scratch: String
     let gateways: MigrationGatewayAccess

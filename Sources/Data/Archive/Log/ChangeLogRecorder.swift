@@ -38,20 +38,24 @@ public struct ChangeLogRecorder: Sendable {
     private let members: EtcdEndpoints
     private let clusterID: ClusterID
     private let options: Options
+    private let unstored: UnstoredChanges
+    private let willStore: @Sendable () async throws -> Void
     private let reopen: (@Sendable () async throws -> ChangeLog)?
 
     /// Creates a recorder that writes the changes of a cluster to a log.
     ///
-    /// `reopen` opens the log with the present credentials, for a storage that refuses the former ones.
+    /// `reopen` opens the log with the present credentials, for a storage that refuses the former ones. An error of
+    /// `willStore` ends the recorder before it stores a segment; `unstored` then has what it has received.
     public init(
         _ log: ChangeLog, of members: EtcdEndpoints, clusterID: ClusterID, options: Options = Options(),
+        unstored: UnstoredChanges = UnstoredChanges(), willStore: @escaping @Sendable () async throws -> Void = {},
         reopen: (@Sendable () async throws -> ChangeLog)? = nil
     ) {
         self.log = log
         self.members = members
         self.clusterID = clusterID
         self.options = options
-        self.reopen = reopen
+        (self.unstored, self.willStore, self.reopen) = (unstored, willStore, reopen)
     }
 
     /// Records all changes after a revision until the task is cancelled.
@@ -61,6 +65,7 @@ public struct ChangeLogRecorder: Sendable {
     ///   revision, or if the changes do not continue those in the log.
     public func run(after revision: Int64, report: @escaping @Sendable (Progress) -> Void) async throws {
         let pending = PendingSegment(of: log.cluster, clusterID: clusterID, after: revision, limit: options.segmentSize)
+        unstored.follow(pending)
         // A segment that cannot be read shows nothing about the members.
         let last = try? await log.lastWrite(through: revision)
         try await members.withWatchStream { stream in
@@ -98,9 +103,11 @@ public struct ChangeLogRecorder: Sendable {
                 if pending.through == reached { report(Progress(revision: pending.through, time: time)) }
                 continue
             }
+            unstored.note(taken: segment)
             // If no member answers, these may be the last changes of the cluster, and they are stored at once.
             if reached != nil, let last { try await confirm(last) }
             try await store(segment, in: &log, report)
+            unstored.note(taken: nil)
             last = segment.lastWrite ?? last
             report(Progress(revision: segment.name.through, time: segment.covered))
         }
@@ -112,6 +119,7 @@ public struct ChangeLogRecorder: Sendable {
         let backoff = Backoff(first: .milliseconds(500), cap: options.longestPause)
         for failures in 1... {
             var pause = backoff.delay(afterFailures: failures)
+            try await willStore()
             do {
                 return try await log.store(segment.name, segment.bytes)
             } catch let error as ArchiveError {

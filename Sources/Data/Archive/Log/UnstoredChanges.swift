@@ -1,0 +1,38 @@
+import Model
+import Synchronization
+
+/// The changes that a recorder has received and not stored.
+///
+/// They outlive a recorder that is replaced, because etcd may have compacted them.
+public final class UnstoredChanges: Sendable {
+    private struct State {
+        var pending: PendingSegment?
+        /// The segment that was taken from the pending changes, and is on its way to the storage.
+        var taken: PendingSegment.Ready?
+    }
+
+    private let state: Mutex<State> = Mutex(State())
+
+    public init() {}
+
+    func follow(_ pending: PendingSegment) { state.withLock { $0 = State(pending: pending) } }
+
+    func note(taken segment: PendingSegment.Ready?) { state.withLock { $0.taken = segment } }
+
+    /// Stores the changes of a recorder that has ended; `open` is called only if there are any.
+    ///
+    /// - Throws: `ArchiveError`, and the errors of `open`. The call can then be repeated.
+    public func store(in open: () async throws -> ChangeLog) async throws {
+        while let segment = next() {
+            try await open().store(segment.name, segment.bytes)
+            note(taken: nil)
+        }
+    }
+
+    private func next() -> PendingSegment.Ready? {
+        state.withLock { state in
+            state.taken = state.taken ?? state.pending?.take(at: .now, reached: nil)
+            return state.taken
+        }
+    }
+}
