@@ -32,10 +32,14 @@ extension RecordAdmission {
         {
             return await moves(new, replacing: old)
         }
-        guard kind == EtcdCluster.kind, let etcd, let new = try? EtcdCluster(document: new),
-            let old = try? EtcdCluster(document: old),
-            let change = UpgradeOutline(new, replacing: old, installed: await etcd.versions(for: old))
+        guard kind == EtcdCluster.kind, let new = try? EtcdCluster(document: new),
+            let old = try? EtcdCluster(document: old)
         else { return [] }
-        return (isTrial ? change.plan(watch: etcd.watch) : []) + change.warnings
+        let removals: [String] = BackupWarnings.removals(from: old, in: new)
+        guard let etcd, let change = UpgradeOutline(new, replacing: old, installed: await etcd.versions(for: old))
+        else {
+            return removals
+        }
+        return removals + (isTrial ? change.plan(watch: etcd.watch) : []) + change.warnings
     }
 }
