@@ -44,6 +44,7 @@ public struct ControllerAssembly: Sendable {
     let logs: JobBoard<ChangeLogPlan.Progress, Int64>
     let copies: JobBoard<Never, CopyResult>
     let copyTurns: Limiter = Limiter()
+    let sealing: SealingKeeper
     let readings: JobBoard<Never, DataReading>
     let watches: JobBoard<Never, DataReading>
     let migrations: JobBoard<Never, MigrationResult>
@@ -118,6 +119,11 @@ public struct ControllerAssembly: Sendable {
         chores = JobBoard("removals of backups", limit: 8, wakeups: wakeups, logger: logger)
         logs = JobBoard("change logs", limit: 10_000, wakeups: wakeups, logger: logger)
         copies = JobBoard("copies of backups", limit: 100_000, wakeups: wakeups, logger: logger)
+        sealing = SealingKeeper(
+            access: access, renewals: renewals, archives: archives,
+            jobs: JobBoard("sealings of backups", limit: 100_000, wakeups: wakeups, logger: logger),
+            listings: Limiter(),
+            wakeups: wakeups)
         readings = JobBoard("readings of snapshots", limit: 2, wakeups: wakeups, logger: logger)
         // A watch waits most of its time, and those of a large fleet must all end within an hour.
         watches = JobBoard("watches of writes", limit: 32, wakeups: wakeups, logger: logger)
@@ -199,6 +205,7 @@ public struct ControllerAssembly: Sendable {
             copies: CopyKeeper(
                 store: store, access: access, renewals: renewals, archives: archives, jobs: copies, logs: logs,
                 turns: copyTurns),
+            sealing: sealing,
             certificates: CertificateKeeper(
                 reader: CertificateReader(store: store, access: access), store: store, local: local), users: users,
             oldClients: OldClientWatch(access: access, finder: members, jobs: changes, board: oldClients),
@@ -249,7 +256,8 @@ public struct ControllerAssembly: Sendable {
     func deletionWatch(logger: Logger) -> DeletionWatch {
         DeletionWatch(
             store: store, planner: local.planner, observing: observing, secretUsers: secretUsers, finder: members,
-            endWork: { [logs, copies, drillTurns] uid in
+            endWork: { [logs, copies, drillTurns, sealing] uid in
+                await sealing.jobs.forget(recordWith: uid)
                 await copies.forget(recordWith: uid)
                 await logs.forget(recordWith: uid)
                 drillTurns.release(uid)

@@ -34,7 +34,9 @@ struct CopyEnds: Sendable {
     }
 
     func log() async throws -> LogCopier {
-        try await LogCopier(of: id, from: open(route.source), to: open(route.target), keys: keys())
+        try await LogCopier(
+            of: id, from: open(route.source), to: open(route.target), keys: keys(),
+            isEncrypted: cluster.spec.backup?.encryption != nil)
     }
 }
 

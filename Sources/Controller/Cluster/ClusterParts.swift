@@ -33,6 +33,7 @@ struct ClusterParts: Sendable {
     let drills: DrillExecutor
     let backups: BackupScheduler
     let copies: CopyKeeper
+    let sealing: SealingKeeper
     let certificates: CertificateKeeper
     let users: UserKeeper
     let oldClients: OldClientWatch

@@ -29,7 +29,9 @@ struct CopyPlan {
             incarnation: cluster.acceptedIncarnation)
         retention = copy.retention ?? policy.retention
         offered = BackupSchedulePlan(facts.backups, incarnation: cluster.acceptedIncarnation, at: now).good.filter {
+            // Nothing is stored without the encryption that the policy asks for.
             $0.status.storage?.isSamePlace(as: source) ?? false
+                && (policy.encryption == nil || !$0.status.keyID.isEmpty)
         }
         status = cluster.status.backup?.copies.first { $0.name == copy.name } ?? BackupCopyStatus()
     }

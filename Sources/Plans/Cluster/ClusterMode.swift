@@ -34,7 +34,7 @@ package enum ClusterMode: Int, CaseIterable, Sendable {
     >
     package typealias Restoring = Stages<Preparation, RestoreStage>
     package typealias Hibernated = Stages<
-        Preparation, ReservationStage, RestStage, OwnedInspectionStage, BackupCopyStage, StopStage
+        Preparation, ReservationStage, RestStage, OwnedInspectionStage, SealingStage, BackupCopyStage, StopStage
     >
     package typealias Serving = Stages<
         Preparation, AdoptionStage, RunStage, Observation, SearchStage, PlacementStage, OldClientStage, UserStage,
@@ -45,7 +45,8 @@ package enum ClusterMode: Int, CaseIterable, Sendable {
     package typealias Preparation = Stages<Opening, SettingsStage, UndeletionStage, SuccessionStage, Certificates>
     package typealias Certificates = Stages<PeerURLStage, SecretRemovalStage, CertificateStage, LastCertificateStage>
     package typealias Observation = Stages<
-        DrillStage, OwnedInspectionStage, EvidenceStage, ScheduleStage, BackupCopyStage, RetentionStage, StatusStage
+        SealingStage, DrillStage, OwnedInspectionStage, EvidenceStage, ScheduleStage, BackupCopyStage, RetentionStage,
+        StatusStage
     >
     package typealias Changes = Stages<OperationStage, ActionStage, DecisionStage, BudgetStage, ChangeStage>
 

@@ -18,7 +18,7 @@ struct CompletionQuestionTests {
     @Test("Commands are completed word by word")
     func commands() {
         #expect(words("de") == ["describe", "delete", "defrag"])
-        #expect(Set(words("backup ")) == ["list", "prune", "verify", "drill", "key"])
+        #expect(Set(words("backup ")) == ["list", "prune", "verify", "drill", "key", "seal"])
         #expect(
             question("backup ").source == .records(EtcdBackup.kind)
                 || question("backup ").source == .records(EtcdCluster.kind))

@@ -128,7 +128,7 @@ struct ClusterPassTests {
             : RunStage.step(cluster, after: Self.problem, in: &driver.pass)
         #expect(!step.endsPass)
         #expect(driver.pass.observed.obstacle?.reason == "VersionMissing")
-        #expect(Self.next(1, of: &driver) == ["DrillStage"])
+        #expect(Self.next(1, of: &driver) == ["SealingStage"])
     }
 
     @Test("A deletion that fails keeps the finalizer and shows why; a controller that stops shows nothing")

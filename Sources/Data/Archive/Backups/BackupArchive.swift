@@ -261,7 +261,8 @@ public struct BackupArchive: Sendable {
             let prefix = try cluster.key()
             var count = try await storage.removeLeftovers(below: prefix)
             let objects = try await storage.list(below: prefix)
-            let whole = Set(objects.filter { $0.key.components.last == BackupID.manifestName }.map { $0.key.directory })
+            let manifests: [String?] = [BackupID.manifestName, BackupSealer.nextManifestName]
+            let whole = Set(objects.filter { manifests.contains($0.key.components.last) }.map { $0.key.directory })
             let expired = objects.filter { $0.modified < Timestamp.now - UndoArchive.age }
             count += try await UndoArchive.remove(among: expired, in: storage)
             let oldest = Timestamp.now - Self.orphanAge

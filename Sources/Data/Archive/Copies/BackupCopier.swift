@@ -42,8 +42,10 @@ package struct BackupCopier: Sendable {
     package func omission(in name: String) async throws -> String? {
         try await BlockingTask.run {
             let directory: ObjectKey = try BackupID(cluster: cluster, name: name).key()
-            let held: [ObjectKey] = try await objects.target.list(below: directory).map(\.key)
-            return try await objects.source.list(below: directory).first { !held.contains($0.key) }.map {
+            // A sealing changes the rest of the name, and does so in each storage by itself.
+            func part(_ object: StoredObject) -> Substring? { object.key.components.last?.prefix { $0 != "." } }
+            let held: [Substring?] = try await objects.target.list(below: directory).map(part)
+            return try await objects.source.list(below: directory).first { !held.contains(part($0)) }.map {
                 "\(objects.target.address(of: $0.key)) is missing"
             }
         }
@@ -64,6 +66,9 @@ package struct BackupCopier: Sendable {
             try await NodeFileObject(of: manifest, in: objects.source).verify()
             try await objects.copy(data, sha256: manifest.stored.sha256)
             for object in try await objects.source.list(below: try id.key()) where ![data, last].contains(object.key) {
+                // A sealing may have left the former data beside the backup.
+                let name: String = object.key.components.last ?? ""
+                if name.hasPrefix(BackupID.snapshotName) || name == BackupSealer.nextManifestName { continue }
                 try await objects.copy(object.key)
             }
             // A deletion of the original begins with the manifest, so the listing above was complete if this succeeds.

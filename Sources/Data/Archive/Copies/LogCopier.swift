@@ -18,12 +18,17 @@ package struct LogCopier: Sendable {
 
     private let log: ChangeLog
     private let objects: ObjectCopier
+    /// Encrypts the segments that the first storage has without encryption; nil copies them as they are.
+    private let sealer: ObjectSealer?
 
     /// Creates the copier; without `keys`, encrypted segments are only compared with their originals.
+    ///
+    /// With `isEncrypted`, the copy gets no segment that can be read without a key.
     package init(
         of cluster: ClusterIncarnation, from source: any BackupStorage, to target: any BackupStorage,
-        keys: BackupKeyring?
+        keys: BackupKeyring?, isEncrypted: Bool = false
     ) {
+        sealer = isEncrypted ? ObjectSealer(keys: keys) : nil
         log = ChangeLog(of: cluster, in: source, keys: keys)
         objects = ObjectCopier(source: source, target: target)
     }
@@ -56,13 +61,25 @@ package struct LogCopier: Sendable {
             ) { first, _ in first }
             let late: [Segment] = all.filter { $0.name.through > newest }
             let early: [Segment] = all.reversed().filter { $0.name.through <= newest }
-            let open: [Segment] = (late + early).filter { sizes[$0.object.key] != $0.object.byteCount }
+            let open: [Segment] = try (late + early).filter { segment in
+                let key: ObjectKey = segment.object.key
+                guard sizes[key] != segment.object.byteCount else { return false }
+                return try !needsSealing(key) || sizes[ObjectSealer.successor(of: key)] == nil
+            }
             for segment in late where comparesBytes && sizes[segment.object.key] == segment.object.byteCount {
+                // Two encryptions of the same segment differ.
+                if ObjectSealer.isSealed(segment.object.key),
+                    (try? await sealer?.verify(segment.object.key, in: objects.target)) != nil
+                {
+                    continue
+                }
                 _ = try await copy([(segment.name, segment.object.key)])
             }
             return try await copy(open.map { ($0.name, $0.object.key) })
         }
     }
+
+    private func needsSealing(_ key: ObjectKey) -> Bool { sealer != nil && !ObjectSealer.isSealed(key) }
 
     private var place: ObjectKey {
         get throws { try log.cluster.key().appending(ChangeLog.place) }
@@ -82,7 +99,12 @@ package struct LogCopier: Sendable {
             batch.isComplete = batch.copied.count < Self.limit
             guard batch.isComplete else { break }
             do {
-                try await objects.copy(key, replaces: try await isProven(name, at: key))
+                let isProven: Bool = try await isProven(name, at: key)
+                if let sealer, needsSealing(key) {
+                    try await sealer.seal(key, in: objects.source, to: objects.target)
+                } else {
+                    try await objects.copy(key, replaces: isProven)
+                }
                 batch.copied.append(name)
             } catch let error as ArchiveError where error.code == .contradiction {
                 let address: String = objects.source.address(of: key)

@@ -75,7 +75,7 @@ package struct UndoArchive: Sendable {
         return count
     }
 
-    private static func id(of key: ObjectKey) -> String? {
+    static func id(of key: ObjectKey) -> String? {
         guard key.components.count == 4, let name = key.components.last, name.hasPrefix(prefix) else { return nil }
         return String(name.dropFirst(prefix.count).prefix { $0 != "." })
     }

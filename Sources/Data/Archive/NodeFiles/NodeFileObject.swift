@@ -8,6 +8,12 @@ package struct NodeFileObject: Sendable {
     static let name: String = "node-files.json.zst.sealed"
     private static let sizeLimit: Int = 16 << 20
 
+    /// The name that a note gives the object; it is the second one after the object has got another key.
+    static func name(in note: NodeFileNote?) -> String {
+        note?.name == ObjectSealer.successor(of: name) ? ObjectSealer.successor(of: name) : name
+    }
+
+    private var name: String { Self.name(in: manifest.nodeFiles) }
     private let manifest: BackupManifest
     private let storage: any BackupStorage
 
@@ -26,7 +32,7 @@ package struct NodeFileObject: Sendable {
     package func sets(keys: BackupKeyring?) async throws -> [NodeFileSet] {
         guard let stored = try await storedBytes() else { return [] }
         let plain: [UInt8] = try LogSegment.plain(
-            stored, of: try manifest.id.key(of: Self.name), keys: keys, limit: Self.sizeLimit,
+            stored, of: try manifest.id.key(of: name), keys: keys, limit: Self.sizeLimit,
             subject: manifest.id.description)
         guard let sets = NodeFileSet.list(in: plain) else { throw damage("have an unknown format") }
         return sets
@@ -34,7 +40,7 @@ package struct NodeFileObject: Sendable {
 
     private func storedBytes() async throws -> [UInt8]? {
         guard let note = manifest.nodeFiles else { return nil }
-        let key: ObjectKey = try manifest.id.key(of: Self.name)
+        let key: ObjectKey = try manifest.id.key(of: name)
         do {
             let bytes: [UInt8] = try await BlockingTask.run {
                 try await storage.read(key).collect(upTo: Self.sizeLimit, of: key.description)
@@ -48,7 +54,7 @@ package struct NodeFileObject: Sendable {
 
     private func damage(_ detail: String) -> ArchiveError {
         ArchiveError(
-            .contradiction, manifest.id.description, "its node files (\(Self.name)) \(detail)",
+            .contradiction, manifest.id.description, "its node files (\(name)) \(detail)",
             remedy: "use another backup or a copy, or restore only the data with --data-dir and --node-files none")
     }
 }

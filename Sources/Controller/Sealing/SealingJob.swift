@@ -1,0 +1,179 @@
+import Admission
+import Archive
+import ControllerRuntime
+import Model
+import Plans
+import Store
+import System
+
+/// Lists the storages of a cluster for what can be read without a key, and seals them on request.
+struct SealingJob: Job {
+    static let name: String = "sealing"
+
+    /// A storage with objects of the cluster.
+    private struct Place {
+        let spec: BackupStorageSpec
+        /// The backup that names it; nil if the cluster does.
+        let backup: EtcdBackup?
+    }
+
+    let cluster: EtcdCluster
+    let keeper: SealingKeeper
+
+    var name: String { Self.name }
+    private var store: RecordStore { keeper.access.store }
+
+    @concurrent func run(_ handle: JobHandle<SealingResult>) async throws {
+        let source: JobSource<EtcdCluster> = JobSource(record: cluster, keepsSecrets: true) {
+            [$0.spec.backup?.encoded ?? .null, .string(SealingStage.request(of: $0)?.text ?? "")]
+        }
+        try await keeper.renewals.hold(source) { start in
+            guard let policy = start.record.spec.backup, policy.encryption != nil else { throw CancellationError() }
+            let request: SealingRequest? = SealingStage.request(of: start.record)
+            while true {
+                let storages: [Exposure] = try await visit(by: policy, for: request, handle.clock)
+                let result: SealingResult = SealingResult(by: policy, answering: request, storages)
+                handle.report(result)
+                keeper.wakeups.wake(cluster)
+                try await handle.clock.sleep(for: result.pause)
+            }
+        }
+    }
+
+    private func visit(by policy: BackupPolicy, for request: SealingRequest?, _ clock: any JobClock) async throws
+        -> [Exposure]
+    {
+        // The status has the present incarnation.
+        let cluster: EtcdCluster = try await store.get(
+            EtcdCluster.self, named: cluster.metadata.name, in: cluster.metadata.namespace)
+        let backups: [EtcdBackup] = try await backups()
+        var places: [Place] = policy.storages.map { Place(spec: keeper.archives.resolved($0.storage), backup: nil) }
+        for backup in backups.sorted(by: { $1.isOlder(than: $0) }) {
+            guard let spec = backup.status.storage, !places.contains(where: { $0.spec.isSamePlace(as: spec) }) else {
+                continue
+            }
+            places.append(Place(spec: spec, backup: backup))
+        }
+        var found: [Exposure] = []
+        for place in places {
+            var tally: SealingTally = SealingTally()
+            var exposure: Exposure = Exposure(in: place.spec.place)
+            do {
+                let objects: ClusterObjects = try await open(place, of: cluster, with: backups)
+                if let request {
+                    try await awaitRestores(of: cluster, clock)
+                    tally = try await seal(objects, in: place.spec, by: policy, request, backups)
+                }
+                exposure = try await keeper.listings.run(place.spec.place) { try await objects.exposure() }
+            } catch  where !Task.isCancelled {
+                (exposure.doubt, exposure.isListed) = ("\(error)", false)
+            }
+            exposure.sealing = tally
+            found.append(exposure)
+        }
+        return found
+    }
+
+    /// The records of the backups that have files.
+    private func backups() async throws -> [EtcdBackup] {
+        try await store.list(
+            EtcdBackup.self, in: cluster.metadata.namespace, labels: [EtcdCluster.label: cluster.metadata.name]
+        ).filter { $0.spec.clusterRef.name == cluster.metadata.name && !$0.status.clusterID.isEmpty }
+    }
+
+    private func open(_ place: Place, of cluster: EtcdCluster, with backups: [EtcdBackup]) async throws
+        -> ClusterObjects
+    {
+        if let backup = place.backup { try await keeper.access.reach.require(backup) }
+        try await keeper.access.reach.require(cluster)
+        var owners: [String: String] = [cluster.status.incarnation: cluster.status.clusterID]
+        for backup in backups { owners[backup.status.incarnation] = backup.status.clusterID }
+        return ClusterObjects(
+            in: try await keeper.archives.storage(place.spec, with: keeper.access.secrets(of: cluster)),
+            namespace: cluster.metadata.namespace, name: cluster.metadata.name, owners: owners)
+    }
+
+    /// Waits until no restore reads objects that are about to get other names.
+    private func awaitRestores(of cluster: EtcdCluster, _ clock: any JobClock) async throws {
+        while true {
+            let inUse: BackupsInUse = BackupsInUse(of: cluster, by: try await store.list(EtcdCluster.self))
+            guard try await backups().contains(where: { inUse.contains($0.storedName, record: $0.metadata.name) })
+            else {
+                return
+            }
+            try await clock.sleep(for: .seconds(1))
+        }
+    }
+
+    private func seal(
+        _ objects: ClusterObjects, in place: BackupStorageSpec, by policy: BackupPolicy, _ request: SealingRequest,
+        _ backups: [EtcdBackup]
+    ) async throws -> SealingTally {
+        var refusal: SealingTally = SealingTally()
+        do {
+            // The storage may have become append-only after a backup was made.
+            if place.isAppendOnly || policy.storages.contains(where: { $1.isAppendOnly && $1.mayBe(place) }) {
+                let exposure: Exposure = try await objects.exposure()
+                guard request.includesFormerKeys || exposure.objects + exposure.versions > 0 else { return refusal }
+                throw ArchiveError(
+                    .locked, exposure.location, "the storage is append-only",
+                    remedy: "let a lifecycle rule of the bucket delete the former objects")
+            }
+            guard
+                let keys = try await BackupKeys(store: store).keyring(policy.encryption, in: cluster.metadata.namespace)
+            else { return refusal }
+            var sealer: StorageSealer = StorageSealer(objects, keys: keys)
+            sealer.includesFormerKeys = request.includesFormerKeys
+            let foreign: [EtcdBackup] = backups.filter {
+                !$0.status.keyID.isEmpty && $0.status.encryption != policy.encryption
+            }
+            sealer.foreign = Set(foreign.map(\.storedName))
+            // A restore finds the keys through the record, which therefore names them first.
+            sealer.willSeal = { id in
+                try await change(backups.first { $0.storedID == id }) {
+                    if $0.keyID.isEmpty { $0.encryption = policy.encryption }
+                }
+            }
+            sealer.didSeal = { manifest in
+                let record: EtcdBackup? = backups.first {
+                    $0.storedID == manifest.id && $0.status.storage?.isSamePlace(as: place) ?? false
+                }
+                try await change(record) {
+                    $0.encryption = $0.encryption ?? policy.encryption
+                    $0.noteSealing(key: manifest.stored.encryption?.keyID ?? "", size: manifest.stored.size)
+                }
+            }
+            return try await sealer.run()
+        } catch  where !Task.isCancelled {
+            refusal.leave(0, because: "\(error)")
+            return refusal
+        }
+    }
+
+    /// Changes the status of a backup, whose own passes leave its form alone once it has succeeded.
+    private func change(_ backup: EtcdBackup?, _ edit: (inout EtcdBackupStatus) -> Void) async throws {
+        guard let metadata = backup?.metadata else { return }
+        while var record = try await store.find(EtcdBackup.self, named: metadata.name, in: metadata.namespace),
+            record.metadata.uid == metadata.uid
+        {
+            let before: EtcdBackupStatus = record.status
+            edit(&record.status)
+            guard record.status != before else { return }
+            do throws(StoreError) {
+                _ = try await store.updateStatus(record)
+                return
+            } catch {
+                guard case .conflict = error else { throw error }
+            }
+        }
+    }
+}
+
+extension EtcdBackupStatus {
+    /// Takes the key and the size that the stored object has now.
+    fileprivate mutating func noteSealing(key: String, size: Int64) {
+        guard key != keyID else { return }
+        (keyID, storedSize) = (key, ByteCount(size))
+        message = message.replacing(/, encrypted with key "[^"]*"/, with: "") + ", encrypted with key \"\(key)\""
+    }
+}

@@ -1,0 +1,108 @@
+import Model
+import System
+
+/// A storage that can give a key other bytes in one step.
+protocol ReplacingStorage: BackupStorage {
+    /// Replaces a small object; a reader gets the former bytes or the new ones.
+    func replace(_ key: ObjectKey, with bytes: [UInt8]) async throws
+}
+
+extension DirectoryStorage: ReplacingStorage {
+    func replace(_ key: ObjectKey, with bytes: [UInt8]) async throws {
+        let file: StagingFile = try StagingFile.create(for: key, below: path, owner: owner)
+        defer { file.discard() }
+        try file.append(bytes)
+        try file.synchronize()
+        try FileTree.perform("replacing", address(of: key), try File.rename(file.path, to: address(of: key)))
+    }
+}
+
+/// Encrypts one backup in its place.
+///
+/// The new objects are stored and read back, and then the manifest is replaced. So the backup is whole after each step.
+/// A storage that must delete the manifest first has the next one under another name meanwhile.
+struct BackupSealer: Sendable {
+    /// The name of a manifest that is about to replace the present one.
+    static let nextManifestName: String = "manifest.next.json"
+
+    let id: BackupID
+    let storage: any BackupStorage
+    let sealer: ObjectSealer
+
+    /// The objects that a manifest names.
+    func parts(of manifest: BackupManifest) throws(ArchiveError) -> [ObjectKey] {
+        let data: ObjectKey = try id.key(of: manifest.stored.name)
+        guard let note = manifest.nodeFiles else { return [data] }
+        return [data, try id.key(of: NodeFileObject.name(in: note))]
+    }
+
+    /// The manifest, after an interrupted replacement is completed or given up; nil if there is none.
+    func manifest(among keys: [ObjectKey]) async throws -> BackupManifest? {
+        let (present, next): (ObjectKey, ObjectKey) = (
+            try id.key(of: BackupID.manifestName), try id.key(of: Self.nextManifestName)
+        )
+        guard keys.contains(present) || keys.contains(next) else { return nil }
+        if !keys.contains(present) {
+            let bytes: [UInt8] = try await storage.read(next).collect(upTo: 1 << 20, of: id.description)
+            try await FormWriter.store(bytes, as: present, in: storage, form: StoredForm())
+        }
+        let manifest: BackupManifest = try await BackupArchive(storage: storage).manifest(of: id)
+        if keys.contains(next) { try await storage.delete(next) }
+        return manifest
+    }
+
+    /// Stores the successors of all parts, and then a manifest that names them; the former parts stay.
+    ///
+    /// `willReplace` is called before the backup needs the current key.
+    ///
+    /// - Throws: `ArchiveError`, with the code `locked` before anything is written.
+    func seal(_ manifest: BackupManifest, willReplace: () async throws -> Void) async throws -> BackupManifest {
+        let key: ObjectKey = try id.key(of: BackupID.manifestName)
+        let parts: [ObjectKey] = try parts(of: manifest)
+        for object in [key] + parts { try await storage.requireUnlocked(object) }
+        var next: BackupManifest = manifest
+        let data: ObjectSealer.Sealed = try await sealer.seal(
+            parts[0], in: storage, to: storage, sha256: manifest.stored.sha256)
+        (next.stored.name, next.stored.size) = (data.key.components.last ?? "", data.size)
+        (next.stored.sha256, next.stored.encryption) = (data.sha256, BackupManifest.Encryption(keyID: data.keyID))
+        if var note = manifest.nodeFiles {
+            let files: ObjectSealer.Sealed = try await sealer.seal(
+                parts[1], in: storage, to: storage, sha256: note.sha256)
+            (note.name, note.size, note.sha256) = (files.key.components.last ?? "", files.size, files.sha256)
+            next.nodeFileNote = note
+        }
+        try await willReplace()
+        // A backup that was deleted meanwhile must not return.
+        _ = try await BackupArchive(storage: storage).manifest(of: id)
+        try await replace(key, with: next.bytes)
+        guard try await BackupArchive(storage: storage).manifest(of: id).stored == next.stored else {
+            throw ArchiveError(.storageUnavailable, storage.address(of: key), "the former manifest is still read")
+        }
+        return next
+    }
+
+    private func replace(_ key: ObjectKey, with bytes: [UInt8]) async throws {
+        if let storage = storage as? any ReplacingStorage { return try await storage.replace(key, with: bytes) }
+        let next: ObjectKey = try id.key(of: Self.nextManifestName)
+        try await FormWriter.store(bytes, as: next, in: storage, form: StoredForm())
+        try await storage.delete(key)
+        try await FormWriter.store(bytes, as: key, in: storage, form: StoredForm())
+        try await storage.delete(next)
+    }
+}
+
+extension BackupStorage {
+    /// - Throws: `ArchiveError` with the code `locked` if the storage would refuse to delete an object.
+    func requireUnlocked(_ key: ObjectKey) async throws {
+        guard let end = try await keptUntil(key) else { return }
+        throw ArchiveError.locked(address(of: key), until: end)
+    }
+}
+
+extension ArchiveError {
+    static func locked(_ address: String, until end: Timestamp) -> ArchiveError {
+        ArchiveError(
+            .locked, address, "object lock protects it until \(end.wholeSeconds)", remedy: "seal it after the lock ends"
+        )
+    }
+}

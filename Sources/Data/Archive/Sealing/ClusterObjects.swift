@@ -1,0 +1,79 @@
+package import Model
+import Threads
+
+/// The objects with data of one cluster in one storage: databases, node files, segments of the log and undo records.
+package struct ClusterObjects: Sendable {
+    let storage: any BackupStorage
+    private let namespace: String
+    private let name: String
+    /// The etcd cluster ID of each incarnation.
+    private let owners: [String: String]
+
+    /// Describes the objects of the incarnations in `owners`, and of the histories that have followed them.
+    ///
+    /// Another cluster of the same name may use the same storage, so no other incarnation is touched.
+    package init(in storage: any BackupStorage, namespace: String, name: String, owners: [String: String]) {
+        (self.storage, self.namespace, self.name, self.owners) = (storage, namespace, name, owners)
+    }
+
+    /// Finds what can be read without a key; it reads no object.
+    ///
+    /// - Throws: `ArchiveError` if the storage cannot be listed.
+    package func exposure() async throws -> Exposure {
+        try await BlockingTask.run {
+            var exposure: Exposure = Exposure(in: storage.location)
+            let plain: [StoredObject] = try await all().filter { Self.isPlain($0.key) }
+            var versions: [FormerVersion] = []
+            do {
+                // A listing shows a deleted object while its lock holds.
+                let listed: Set<ObjectKey> = Set(plain.map(\.key))
+                versions = try await formerVersions().filter {
+                    Self.isPlain($0.object.key) && !listed.contains($0.object.key)
+                }
+            } catch let error as ArchiveError {
+                exposure.doubt = "\(error)"
+            }
+            (exposure.objects, exposure.versions) = (plain.count, versions.count)
+            // The lock only explains why a sealing has left something.
+            if let newest = plain.max(by: { $0.modified < $1.modified }) {
+                exposure.newest = storage.address(of: newest.key)
+                exposure.lockedUntil = try? await storage.keptUntil(newest.key)
+            } else if let newest = versions.max(by: { $0.object.modified < $1.object.modified }) {
+                exposure.newest = storage.address(of: newest.object.key)
+                exposure.lockedUntil = try? await (storage as? any VersionedStorage)?.keptUntil(newest)
+            }
+            return exposure
+        }
+    }
+
+    /// Whether an object has data of the cluster, unlike a manifest or a claim.
+    static func hasData(_ key: ObjectKey) -> Bool {
+        guard let name = key.components.last else { return false }
+        if key.components.count == 4 { return UndoArchive.id(of: key) != nil }
+        if key.directory.last == ChangeLog.place { return LogSegmentName(objectName: name) != nil }
+        return key.components.count == 5 && VersionChoice.manifest(of: name) != nil
+    }
+
+    static func isPlain(_ key: ObjectKey) -> Bool { hasData(key) && !ObjectSealer.isSealed(key) }
+
+    /// All objects, also manifests and claims.
+    func all() async throws -> [StoredObject] {
+        try await storage.list(below: try ObjectKey([namespace, name])).filter { owner(of: $0.key) != nil }
+    }
+
+    func formerVersions() async throws -> [FormerVersion] {
+        let versions: [FormerVersion]? = try await (storage as? any VersionedStorage)?.formerVersions(
+            below: try ObjectKey([namespace, name]))
+        return (versions ?? []).filter { owner(of: $0.object.key) != nil && Self.hasData($0.object.key) }
+    }
+
+    /// The incarnation of an object, with its etcd cluster ID; nil if it is not one of this cluster.
+    func owner(of key: ObjectKey) -> (incarnation: ClusterIncarnation, clusterID: String)? {
+        guard key.components.count > 3 else { return nil }
+        let token: String = key.components[2]
+        guard let id = owners[token] ?? owners.first(where: { token.hasPrefix($0.key + "-") })?.value else {
+            return nil
+        }
+        return (ClusterIncarnation(namespace: namespace, name: name, incarnation: token), id)
+    }
+}

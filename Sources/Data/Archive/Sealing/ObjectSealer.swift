@@ -1,0 +1,148 @@
+import Crypto
+import Model
+
+/// Encrypts single stored objects with the current key; their compression stays.
+///
+/// The result has another name than its original, so both exist until the caller deletes the original.
+package struct ObjectSealer: Sendable {
+    /// An encrypted object that was read back.
+    struct Sealed {
+        let key: ObjectKey
+        let keyID: String
+        let size: Int64
+        /// The SHA-256 of the stored bytes, in hexadecimal.
+        let sha256: String
+    }
+
+    /// What the reading of a whole object has found.
+    private struct Reading {
+        let keyID: String?
+        let size: Int64
+        let sha256: String
+        /// The SHA-256 of the decrypted bytes.
+        let content: [UInt8]
+    }
+
+    private struct Header: Error {
+        let keyID: String
+    }
+
+    private static let suffix: String = ".sealed"
+    /// The part of a name that tells two encryptions of one object apart.
+    private static let second: String = ".2"
+
+    private let keys: BackupKeyring?
+
+    /// Creates a sealer; without keys, every object that needs one fails.
+    package init(keys: BackupKeyring?) { self.keys = keys }
+
+    static func isSealed(_ key: ObjectKey) -> Bool { key.components.last?.hasSuffix(suffix) ?? false }
+
+    /// The name that an object gets: `a.zst` becomes `a.zst.sealed`, which becomes `a.2.zst.sealed`, and that the former.
+    static func successor(of name: String) -> String {
+        guard name.hasSuffix(suffix) else { return name + suffix }
+        let form: String = name.hasSuffix(".zst" + suffix) ? ".zst" + suffix : suffix
+        let stem: Substring = name.dropLast(form.count)
+        return (stem.hasSuffix(second) ? String(stem.dropLast(second.count)) : stem + second) + form
+    }
+
+    static func successor(of key: ObjectKey) throws(ArchiveError) -> ObjectKey {
+        try ObjectKey(key.directory + [successor(of: key.components.last ?? "")])
+    }
+
+    /// Whether a key is in the Secret, and is not the current one.
+    func isFormer(_ keyID: String) -> Bool { keys?.contains(keyID) == true && (try? keys?.current().id) != keyID }
+
+    /// Whether an encrypted stream has such a key; only its first bytes are read.
+    func hasFormerKey(_ bytes: ByteStream) async throws -> Bool {
+        let opener: StreamOpener = StreamOpener(findKey: { throw Header(keyID: $0.keyID) }, output: { _ in })
+        do {
+            for try await piece in bytes { try piece.withUnsafeBytes { try opener.write($0) } }
+        } catch let header as Header {
+            return isFormer(header.keyID)
+        } catch is SealingError {
+            // No key opens it.
+        }
+        return false
+    }
+
+    /// Checks that an encrypted object can be read, and is complete and unchanged.
+    func verify(_ key: ObjectKey, in storage: any BackupStorage) async throws { _ = try await read(key, in: storage) }
+
+    /// Stores the successor of an object in a storage, and reads it back.
+    ///
+    /// An authentic successor that exists already stays. With the `sha256` that a manifest lists for the original, it
+    /// must also have the same content.
+    ///
+    /// - Throws: `ArchiveError`, with the code `contradiction` if the original is damaged.
+    @discardableResult
+    func seal(
+        _ key: ObjectKey, in source: any BackupStorage, to target: any BackupStorage, sha256: String? = nil
+    ) async throws -> Sealed {
+        let next: ObjectKey = try Self.successor(of: key)
+        do {
+            return try await write(key, in: source, as: next, in: target, sha256: sha256)
+        } catch let error as ArchiveError where error.code == .exists {
+            let found: Reading?
+            do {
+                found = try await read(next, in: target)
+            } catch let error as ArchiveError where error.code == .contradiction {
+                found = nil
+            }
+            if let found, sha256 == nil { return sealed(next, found) }
+            let original: Reading = try await read(key, in: source, expecting: sha256)
+            if let found, found.content == original.content, !isFormer(found.keyID ?? "") { return sealed(next, found) }
+            try await target.clear(next)
+            return try await write(key, in: source, as: next, in: target, sha256: sha256)
+        }
+    }
+
+    private func write(
+        _ key: ObjectKey, in source: any BackupStorage, as next: ObjectKey, in target: any BackupStorage,
+        sha256: String?
+    ) async throws -> Sealed {
+        guard let keys else {
+            throw ArchiveError(.invalidKey, source.address(of: key), "the Secret with the keys cannot be read")
+        }
+        let form: StoredForm = StoredForm(key: try keys.current())
+        let file: StagingFile = try await target.stage(next)
+        defer { file.discard() }
+        let writer: FormWriter = FormWriter(form, identity: next.description, into: file)
+        let original: Reading = try await read(key, in: source, expecting: sha256, output: writer.write)
+        _ = try writer.finish()
+        _ = try await target.publish(file, as: next)
+        let found: Reading = try await read(next, in: target)
+        guard found.content == original.content else {
+            throw ArchiveError(.storageUnavailable, target.address(of: next), "other bytes were read than were written")
+        }
+        return sealed(next, found)
+    }
+
+    private func sealed(_ key: ObjectKey, _ reading: Reading) -> Sealed {
+        Sealed(key: key, keyID: reading.keyID ?? "", size: reading.size, sha256: reading.sha256)
+    }
+
+    /// Reads and decrypts an object; the bytes that `output` gets are verified only when this returns.
+    private func read(
+        _ key: ObjectKey, in storage: any BackupStorage, expecting sha256: String? = nil,
+        output: @escaping (UnsafeRawBufferPointer) throws -> Void = { _ in }
+    ) async throws -> Reading {
+        var expected: FormReader.Expectation = FormReader.Expectation(head: [], nil)
+        (expected.isSealed, expected.compression) = (Self.isSealed(key), BackupCompression.none)
+        (expected.identity, expected.sha256) = (key.description, sha256)
+        var (stored, content, size): (SHA256, SHA256, Int64) = (SHA256(), SHA256(), 0)
+        let reader: FormReader = try FormReader(expected, keys: keys, subject: storage.address(of: key)) { bytes in
+            content.update(bytes)
+            try output(bytes)
+        }
+        for try await piece in try await storage.read(key) {
+            try Task.checkCancellation()
+            stored.update(piece)
+            size += Int64(piece.count)
+            try piece.withUnsafeBytes { try reader.write($0) }
+        }
+        try reader.finish()
+        return Reading(
+            keyID: reader.keyID, size: size, sha256: Hex.encode(stored.finalize()), content: content.finalize())
+    }
+}

@@ -1,0 +1,184 @@
+package import Model
+import Threads
+
+/// Replaces the unencrypted objects of a cluster in one storage by encrypted ones, and removes their former versions.
+///
+/// An object is deleted only after its successor was read back. So a run can be interrupted at any step, and the next
+/// one continues it. What is locked or damaged stays as it is.
+package struct StorageSealer: Sendable {
+    /// Whether objects with another key of the Secret get the current one too.
+    package var includesFormerKeys: Bool = false
+    /// The backups whose keys are in another Secret, by name; they keep their keys.
+    package var foreign: Set<String> = []
+    /// Is called before a backup needs the current key.
+    package var willSeal: @Sendable (BackupID) async throws -> Void = { _ in }
+    /// Is called with the manifest of each encrypted backup, also of one that an interrupted run has sealed.
+    package var didSeal: @Sendable (BackupManifest) async throws -> Void = { _ in }
+
+    /// What has happened to some objects.
+    private struct Result: Sendable {
+        var tally: SealingTally = SealingTally()
+        /// The objects that may still be needed, whose versions must stay too.
+        var kept: Set<ObjectKey> = []
+        var hasSealedBackup: Bool = false
+
+        mutating func add(_ other: Result) {
+            tally.add(other.tally)
+            kept.formUnion(other.kept)
+            hasSealedBackup = hasSealedBackup || other.hasSealedBackup
+        }
+
+        mutating func keep(_ keys: [ObjectKey], because error: any Error) throws {
+            try Task.checkCancellation()
+            kept.formUnion(keys)
+            // Retention may have removed them meanwhile.
+            guard !keys.isEmpty, (error as? ArchiveError)?.code != .notFound else { return }
+            tally.leave(keys.count, because: "\(error)")
+        }
+    }
+
+    /// How many small objects are handled at once; a log of a week has more than 100,000.
+    private static let atOnce: Int = 8
+
+    private let objects: ClusterObjects
+    private let sealer: ObjectSealer
+    private var storage: any BackupStorage { objects.storage }
+
+    package init(_ objects: ClusterObjects, keys: BackupKeyring) {
+        (self.objects, sealer) = (objects, ObjectSealer(keys: keys))
+    }
+
+    /// Seals all that can be sealed.
+    ///
+    /// - Throws: `ArchiveError` if the storage cannot be listed, or a location belongs to another cluster.
+    package func run() async throws -> SealingTally {
+        try await BlockingTask.run {
+            let keys: [ObjectKey] = try await objects.all().map(\.key)
+            for first in Dictionary(grouping: keys, by: { $0.components[2] }).values.compactMap(\.first) {
+                guard let (incarnation, id) = objects.owner(of: first) else { continue }
+                try await BackupClaim.require(id, of: incarnation, in: storage)
+                // The staging file of an interrupted backup has data too.
+                _ = try? await storage.removeLeftovers(below: try incarnation.key())
+            }
+            var result: Result = Result()
+            var (backups, others): ([BackupID: [ObjectKey]], [String: [ObjectKey]]) = ([:], [:])
+            for key in keys {
+                if let id = BackupID(objectKey: key), id.name != ChangeLog.place {
+                    backups[id, default: []].append(key)
+                } else if ClusterObjects.hasData(key), isSuspect(key) {
+                    // The forms of one object are successors of each other, so they must take turns.
+                    let stem: Substring = key.components.last?.prefix { $0 != "." } ?? ""
+                    others["\(key.components[2])/\(stem)", default: []].append(key)
+                }
+            }
+            for (id, keys) in backups.sorted(by: { $0.key.name > $1.key.name }) {
+                result.add(try await seal(backup: id, keys))
+            }
+            result.add(try await each(Array(others.values)) { try await seal(single: $0) })
+            result.add(try await removeVersions(after: result))
+            return result.tally
+        }
+    }
+
+    private func seal(backup id: BackupID, _ keys: [ObjectKey]) async throws -> Result {
+        let backup: BackupSealer = BackupSealer(id: id, storage: storage, sealer: sealer)
+        let data: [ObjectKey] = keys.filter(ClusterObjects.hasData)
+        var result: Result = Result()
+        var open: [ObjectKey] = data.filter(ClusterObjects.isPlain)
+        do {
+            // Data without a manifest may be all that is left of a backup, or belong to one that is being stored.
+            guard var manifest = try await backup.manifest(among: keys) else { return try await seal(single: open) }
+            var superseded: [ObjectKey] = []
+            if manifest.stored.encryption.map({ isOutdated($0.keyID, of: id) }) ?? true {
+                superseded = try backup.parts(of: manifest)
+                open = Array(Set(open + superseded))
+                manifest = try await backup.seal(manifest) { try await willSeal(id) }
+                for key in superseded { try await storage.delete(key) }
+                result.tally.sealed += superseded.count
+            }
+            result.hasSealedBackup = true
+            try await didSeal(manifest)
+            let parts: [ObjectKey] = try backup.parts(of: manifest)
+            // An interrupted run or attempt has left these beside the backup.
+            open = data.filter { !(parts + superseded).contains($0) && isSuspect($0) }
+            for part in parts where !open.isEmpty { try await sealer.verify(part, in: storage) }
+            for key in open {
+                try await storage.delete(key)
+                result.tally.sealed += 1
+            }
+        } catch {
+            try result.keep(open, because: error)
+            result.kept.formUnion(data)
+        }
+        return result
+    }
+
+    /// Whether an object is not encrypted, or may have a key that it is to lose.
+    private func isSuspect(_ key: ObjectKey) -> Bool {
+        !ObjectSealer.isSealed(key) || includesFormerKeys && !foreign.contains(key.directory.last ?? "")
+    }
+
+    private func isOutdated(_ keyID: String, of id: BackupID) -> Bool {
+        includesFormerKeys && sealer.isFormer(keyID) && !foreign.contains(id.name)
+    }
+
+    /// Seals objects that no manifest names, one after the other.
+    private func seal(single keys: [ObjectKey]) async throws -> Result {
+        var result: Result = Result()
+        for key in keys {
+            do {
+                if ObjectSealer.isSealed(key), try await !sealer.hasFormerKey(storage.read(key)) { continue }
+                try await storage.requireUnlocked(key)
+                try await sealer.seal(key, in: storage, to: storage)
+                try await storage.delete(key)
+                result.tally.sealed += 1
+            } catch {
+                try result.keep([key], because: error)
+            }
+        }
+        return result
+    }
+
+    private func removeVersions(after done: Result) async throws -> Result {
+        guard let bucket = storage as? any VersionedStorage else { return Result() }
+        // The survey that follows reports versions that cannot be listed.
+        let versions: [FormerVersion] = ((try? await objects.formerVersions()) ?? []).filter {
+            !done.kept.contains($0.object.key) && isSuspect($0.object.key)
+        }
+        return try await each(versions) { version in
+            let key: ObjectKey = version.object.key
+            var result: Result = Result()
+            do {
+                if ObjectSealer.isSealed(key), try await !sealer.hasFormerKey(bucket.read(version)) { return result }
+                guard done.hasSealedBackup else {
+                    throw ArchiveError(
+                        .incomplete, bucket.address(of: key),
+                        "its deleted version may be needed, because the storage has no encrypted backup",
+                        remedy: "seal it after the next backup")
+                }
+                if let end = try await bucket.keptUntil(version) {
+                    throw ArchiveError.locked(bucket.address(of: key), until: end)
+                }
+                try await bucket.remove(version)
+                result.tally.removed += 1
+            } catch {
+                try result.keep([key], because: error)
+            }
+            return result
+        }
+    }
+
+    private func each<Item: Sendable>(_ items: [Item], _ work: @escaping @Sendable (Item) async throws -> Result)
+        async throws -> Result
+    {
+        try await withThrowingTaskGroup(of: Result.self) { group in
+            var all: Result = Result()
+            for (index, item) in items.enumerated() {
+                if index >= Self.atOnce, let result = try await group.next() { all.add(result) }
+                group.addTask { try await work(item) }
+            }
+            while let result = try await group.next() { all.add(result) }
+            return all
+        }
+    }
+}

@@ -1,0 +1,85 @@
+import Model
+
+/// A version of an object that was deleted or overwritten, and that its storage still has.
+struct FormerVersion: Sendable {
+    let object: StoredObject
+    let id: String
+}
+
+/// A storage that can keep the bytes of deleted objects.
+protocol VersionedStorage: BackupStorage {
+    /// The former versions below a prefix.
+    ///
+    /// - Throws: `ArchiveError`, with the code `accessDenied` if the user may not list them.
+    func formerVersions(below prefix: ObjectKey) async throws -> [FormerVersion]
+
+    func read(_ version: FormerVersion) async throws -> ByteStream
+
+    /// The time until which the storage refuses to remove a version; nil if it can be removed.
+    func keptUntil(_ version: FormerVersion) async throws -> Timestamp?
+
+    /// Removes a version for good.
+    func remove(_ version: FormerVersion) async throws
+}
+
+extension S3Storage: VersionedStorage, ReplacingStorage {
+    func formerVersions(below prefix: ObjectKey) async throws -> [FormerVersion] {
+        let histories: [String: ObjectHistory] = try await translatingFailures(of: location) {
+            do {
+                return try await S3Listing(client: client).histories(below: place.beginning(below: prefix))
+            } catch let failure as S3Failure where failure.isUnsupported {
+                return [:]
+            } catch let failure as S3Failure where failure.isDenied {
+                throw ArchiveError(
+                    .accessDenied, location, "the user may not list the versions of deleted objects",
+                    remedy: "give the user s3:ListBucketVersions")
+            }
+        }
+        let root: Int = place.prefix.isEmpty ? 0 : place.prefix.count + 1
+        return histories.values.flatMap(\.versions).filter { !$0.isCurrent }.compactMap { version in
+            let names: [Substring] = version.object.name.dropFirst(root).split(separator: "/")
+            guard let key = try? ObjectKey(names.map(String.init)), place.name(of: key) == version.object.name else {
+                return nil
+            }
+            return FormerVersion(
+                object: StoredObject(key: key, byteCount: version.object.byteCount, modified: version.object.modified),
+                id: version.id)
+        }
+    }
+
+    func read(_ version: FormerVersion) async throws -> ByteStream {
+        let key: ObjectKey = version.object.key
+        let download: S3Download = S3Download(
+            client: client, name: place.name(of: key), version: version.id, subject: subject(key))
+        try await download.begin()
+        return ByteStream { try await download.next() }
+    }
+
+    func keptUntil(_ version: FormerVersion) async throws -> Timestamp? {
+        try await translatingFailures(of: subject(version.object.key)) {
+            try await client.head(place.name(of: version.object.key), version: version.id)
+                .flatMap { ObjectLock($0) }?.end(at: .now)
+        }
+    }
+
+    func remove(_ version: FormerVersion) async throws {
+        let key: ObjectKey = version.object.key
+        try await translatingFailures(of: subject(key)) {
+            do {
+                try await client.send(S3Request("DELETE", place.name(of: key), query: ["versionId": version.id]))
+            } catch let failure as S3Failure
+                where failure.isDenied && failure.archiveError("", in: place).code != .locked
+            {
+                throw ArchiveError(
+                    .accessDenied, subject(key), "the user may not remove its deleted version",
+                    remedy: "give the user s3:DeleteObjectVersion, or let a lifecycle rule of the bucket remove it")
+            }
+        }
+    }
+
+    func replace(_ key: ObjectKey, with bytes: [UInt8]) async throws {
+        replaceable.insert(key)
+        defer { replaceable.remove(key) }
+        try await FormWriter.store(bytes, as: key, in: self, form: StoredForm())
+    }
+}
