@@ -60,10 +60,8 @@ struct BackupTransfer: Job {
             let secret: Secret? = try await origins.store.find(Secret.self, named: name, in: id.cluster.namespace)
             description.nodeFiles = NodeFileSupply(secret, named: name, hasOtherKey: to.encryption != policy.encryption)
         }
-        let snapshot = try await origin.client.snapshot()
-        defer { snapshot.cancel() }
         return try await to.pipeline.run(
-            id, from: description, snapshot,
+            id, from: description, DeferredSnapshot(of: origin.client),
             progress: {
                 handle.report(TransferProgress(phase: $0.phase.rawValue, received: $0.received, expected: $0.expected))
             })

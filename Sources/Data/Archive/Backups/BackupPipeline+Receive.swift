@@ -2,8 +2,7 @@ import Crypto
 import Threads
 
 extension BackupPipeline {
-    /// The file that receives the plain bytes: the staging file if the backup is stored plain, otherwise a scratch
-    /// file.
+    /// The file that receives the plain bytes: a scratch file, or a staging file that is as near.
     enum Landing {
         case staged(StagingFile)
         case scratch(ScratchFile)
@@ -37,38 +36,31 @@ extension BackupPipeline {
         }
     }
 
-    /// How many bytes are handed over together.
-    ///
-    /// Large batches keep the two threads from waiting for each other.
-    private static let batchSize = 1 << 20
-    /// How many batches may wait.
-    ///
-    /// The buffer covers pauses that the scheduler of a busy machine causes in one thread.
-    static let batches = 24
+    /// After how many bytes the storing thread is woken.
+    private static let batchSize: Int = 1 << 20
 
-    /// Receives the pieces: hashes them, writes them to the file, and hands them over for compression and encryption.
+    /// Chooses the file for the plain bytes; a staging file on another file system may be slow, or hang.
+    func landing(for staged: StagingFile) throws(ArchiveError) -> Landing {
+        let file: ScratchFile = try ScratchFile(in: scratch)
+        return form.isPlain && file.sharesFileSystem(with: staged.path) ? .staged(staged) : .scratch(file)
+    }
+
+    /// Receives the pieces: hashes them, writes them to the file, and announces its size to `sizes`.
     ///
     /// The digest lacks the last quarter of the file. It is completed while the figures are read, which takes at least
     /// as long and leaves a processor idle; the transfer needs that processor.
+    ///
+    /// - Returns: nil if `store` has ended early.
     func receive<Pieces: AsyncSequence & Sendable>(
-        _ pieces: Pieces, into landing: Landing, _ channel: BoundedChannel<[Pieces.Element]>, _ id: BackupID,
+        _ pieces: Pieces, into landing: Landing, _ sizes: AsyncStream<Int>.Continuation, _ id: BackupID,
         _ progress: @escaping @Sendable (BackupProgress) -> Void
-    ) async throws -> SnapshotDigest where Pieces.Element: SnapshotPiece {
+    ) async throws -> SnapshotDigest? where Pieces.Element: SnapshotPiece {
         let meter = ProgressMeter()
         let patience = patience
-        let isTransformed = !form.isPlain
-        return try await meter.watch(patience) {
+        return try await meter.watch(patience) { () -> SnapshotDigest? in
             var digest = SnapshotDigest()
             var expected = 0
-            var batch: [Pieces.Element] = []
             var batched = 0
-            func giveOver() async throws {
-                guard !batch.isEmpty else { return }
-                meter.hold()
-                try await channel.send(batch)
-                meter.advance()
-                (batch, batched) = ([], 0)
-            }
             for try await piece in pieces where piece.byteCount > 0 {
                 if expected == 0 {
                     expected = piece.byteCount + Int(clamping: piece.remainingBytes) + SHA256.byteCount
@@ -80,14 +72,13 @@ extension BackupPipeline {
                 }
                 meter.advance()
                 batched += piece.byteCount
-                if isTransformed { batch.append(piece) }
                 guard batched >= Self.batchSize else { continue }
                 let received: Int = landing.byteCount
                 progress(BackupProgress(phase: .receiving, received: received, expected: max(expected, received)))
-                try await giveOver()
+                if case .terminated = sizes.yield(received) { return nil }
                 batched = 0
             }
-            try await giveOver()
+            sizes.yield(landing.byteCount)
             return digest
         } stalled: {
             ArchiveError(
@@ -96,27 +87,36 @@ extension BackupPipeline {
         }
     }
 
-    /// Compresses and encrypts the received pieces on a separate thread and flushes them to disk.
+    /// Follows the received file on a separate thread: compresses and encrypts it, and flushes the result to disk.
     ///
-    /// - Returns: the SHA-256 of the stored bytes; nil if they are stored plain, because `receive` hashes and writes
-    ///   those.
-    func store<Piece: SnapshotPiece>(
-        _ channel: BoundedChannel<[Piece]>, as object: ObjectKey, _ staged: StagingFile
+    /// - Returns: the SHA-256 of the stored bytes; nil if `receive` hashes and writes them.
+    func store(
+        _ landing: Landing, upTo sizes: AsyncStream<Int>, _ receiver: AsyncStream<Int>.Continuation,
+        as object: ObjectKey, _ staged: StagingFile
     ) async throws -> [UInt8]? {
-        let form = form
+        let form: StoredForm = form
         return try await BlockingTask.run {
-            do {
-                let writer = form.isPlain ? nil : FormWriter(form, identity: object.description, into: staged)
-                while let batch = try await channel.next() {
-                    for piece in batch { try piece.withBytes { try writer?.write($0) } }
+            defer { receiver.finish() }
+            let file: FileReader = try FileReader(path: landing.path, subject: object.description)
+            let writer: FormWriter? =
+                if case .scratch = landing { FormWriter(form, identity: object.description, into: staged) } else { nil }
+            var position: Int = 0
+            for await size in sizes {
+                while let writer, position < size {
+                    try Task.checkCancellation()
+                    let count: Int = min(FileReader.pieceSize, size - position)
+                    let piece: [UInt8] = try file.bytes(at: position, count)
+                    guard piece.count == count else {
+                        throw ArchiveError(.incomplete, object.description, "its scratch file has lost bytes")
+                    }
+                    try piece.withUnsafeBytes { try writer.write($0) }
+                    position += count
                 }
-                let digest = try writer?.finish()
-                try staged.synchronize()
-                return digest
-            } catch {
-                channel.fail(error)
-                throw error
             }
+            try Task.checkCancellation()
+            let digest: [UInt8]? = try writer?.finish()
+            try staged.synchronize()
+            return digest
         }
     }
 }

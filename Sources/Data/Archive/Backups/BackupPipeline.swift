@@ -6,8 +6,8 @@ import Threads
 /// Copies a snapshot from a member to a storage: receives, hashes and verifies it, reads its figures, publishes it and
 /// writes the manifest.
 ///
-/// The snapshot is compressed and encrypted while it arrives. During that time the plain file is in a scratch
-/// directory, where it is verified. Memory use does not grow with the database, except for a few tens of bytes for each
+/// The snapshot arrives in a scratch directory, where it is verified. A second thread follows that file, compresses and
+/// encrypts it. A slow storage delays only that thread, and never keeps the member's snapshot open. Memory use does not grow with the database, except for a few tens of bytes for each
 /// live key. A backup that fails or is cancelled is never listed. A killed process leaves a hidden file, which the next
 /// backup of the cluster deletes.
 public struct BackupPipeline: Sendable {
@@ -54,12 +54,12 @@ public struct BackupPipeline: Sendable {
     public var form: StoredForm
 
     private let storage: any BackupStorage
-    private let scratch: String
+    let scratch: String
 
     /// Creates a pipeline into a storage.
     ///
-    /// The directory `scratch` holds the plain database while it is verified, unless the backup is stored plain. It
-    /// needs space for the whole database.
+    /// The directory `scratch` holds the plain database while it is verified. It needs space for the whole database,
+    /// unless the backup is stored plain and staged on the same file system.
     public init(
         storage: any BackupStorage, writer: String, form: StoredForm = StoredForm(), scratch: String = "/var/tmp",
         patience: Duration = .seconds(30)
@@ -80,7 +80,7 @@ public struct BackupPipeline: Sendable {
 
     /// Makes one backup and returns its manifest after the manifest is stored.
     ///
-    /// `pieces` is read on a separate thread. `liveHash` requests the HashKV of the member at the revision of the
+    /// `pieces` is read on a separate thread, after the storage has answered; see `DeferredSnapshot`. `liveHash` requests the HashKV of the member at the revision of the
     /// snapshot, and the pipeline compares both. Pass nil to avoid the load: the member takes no writes while it
     /// computes the hash. A hash with another compact revision cannot be compared and is ignored.
     ///
@@ -112,13 +112,16 @@ public struct BackupPipeline: Sendable {
         let object = try id.key(of: form.objectName)
         let staged = try await storage.stage(object)
         defer { staged.discard() }
-        let landing = form.isPlain ? Landing.staged(staged) : .scratch(try ScratchFile(in: scratch))
-        let channel = BoundedChannel<[Pieces.Element]>(capacity: Self.batches)
-        async let stored = store(channel, as: object, staged)
+        let landing: Landing = try landing(for: staged)
+        let (sizes, received) = AsyncStream.makeStream(of: Int.self, bufferingPolicy: .bufferingNewest(1))
+        async let stored: [UInt8]? = store(landing, upTo: sizes, received, as: object, staged)
 
-        let begun: SnapshotDigest = try await receive(pieces, into: landing, channel, id, progress)
+        guard let begun = try await receive(pieces, into: landing, received, id, progress) else {
+            _ = try await stored
+            throw CancellationError()
+        }
         // The figures are read while the last bytes are hashed, encrypted and written to disk.
-        channel.finish()
+        received.finish()
         let size: Int = landing.byteCount
         progress(BackupProgress(phase: .verifying, received: size, expected: size))
         let (digest, summary): (SnapshotDigest, DatabaseSummary) = try await verify(landing, after: begun, id, origin)

@@ -20,8 +20,7 @@ public struct BackupProgress: Sendable, Equatable {
 
 /// The time of the last progress, shared by the task that receives and the task that detects a stall.
 final class ProgressMeter: Sendable {
-    /// Nil while the pipeline does not wait for the member.
-    private let last: Mutex<ContinuousClock.Instant?>
+    private let last: Mutex<ContinuousClock.Instant>
 
     init() {
         last = Mutex(.now)
@@ -29,11 +28,6 @@ final class ProgressMeter: Sendable {
 
     func advance() {
         last.withLock { $0 = .now }
-    }
-
-    /// Pauses the stall detection until the next `advance()`.
-    func hold() {
-        last.withLock { $0 = nil }
     }
 
     /// Runs `receive`, but ends it when it makes no progress for `patience`.
@@ -60,7 +54,7 @@ final class ProgressMeter: Sendable {
     /// Otherwise it runs until it is cancelled.
     private func waitForStall(_ patience: Duration) async throws {
         while true {
-            let deadline = (last.withLock { $0 } ?? .now) + patience
+            let deadline = last.withLock { $0 } + patience
             if ContinuousClock.now >= deadline { return }
             try await Task.sleep(until: deadline, clock: .continuous)
         }

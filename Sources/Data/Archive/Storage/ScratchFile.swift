@@ -41,6 +41,18 @@ final class ScratchFile: Sendable {
     /// The number of written bytes.
     var byteCount: Int { count.withLock { $0 } }
 
+    /// The free bytes of its file system; 0 if they are unknown.
+    var freeSpace: Int {
+        var figures: statvfs = statvfs()
+        return fstatvfs(descriptor, &figures) == 0 ? Int(clamping: figures.f_bavail &* figures.f_frsize) : 0
+    }
+
+    /// Whether another file is on the same file system.
+    func sharesFileSystem(with other: String) -> Bool {
+        var (own, others): (stat, stat) = (stat(), stat())
+        return fstat(descriptor, &own) == 0 && stat(other, &others) == 0 && own.st_dev == others.st_dev
+    }
+
     /// Reserves disk space for a file of this size.
     ///
     /// - Throws: `ArchiveError` with the code `storageFull` if there is no space. A file system without reservation
