@@ -3,6 +3,7 @@ import Etcd
 import Model
 import Plans
 import Store
+import System
 public import Transport
 
 /// Opens the archives that storage settings name; only this type distinguishes the types of storage.
@@ -19,6 +20,8 @@ public struct BackupArchives: Sendable {
     let grants: StorageGrants
     /// Which directories the other controllers have too.
     let directories: SharedDirectories
+    /// The turns of change logs that catch up from a snapshot; after a start of the controller, all may need one.
+    let catchUps: Limiter = Limiter(limit: 2)
 
     /// Creates the archives.
     ///

@@ -103,6 +103,12 @@ struct ChangeLogRecording: Job {
             defer { origin = origin ?? present }
             return origin.map { LogSegmentName.reach(segments, from: $0) } ?? present
         }
+        options.care = MemberCare(of: cluster, in: store, scratch: archives.scratchDirectory)
+        options.care.turns = archives.catchUps
+        // Changes that are caught up happened after the time in the status, unless the log has lost some since.
+        if let log = cluster.status.backup?.log, let revision = log.revision, revision <= after {
+            options.knownAt = log.time
+        }
         let recorder = ChangeLogRecorder(
             changes, of: members.endpoints, clusterID: members.clusterID, options: options, unstored: course.unstored,
             willStore: start.confirm, reopen: { try await open(policy) })

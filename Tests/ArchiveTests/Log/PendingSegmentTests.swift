@@ -23,8 +23,9 @@ struct PendingSegmentTests {
                 (revision, now), (revision - 1, now), (revision + 1, received), (nil, received),
             ]
             for (reached, covered) in cases {
-                let pending = PendingSegment(of: orders, clusterID: 1, after: revision - 1, limit: 1 << 20)
-                try pending.add(batch, at: received)
+                let pending = PendingSegment(
+                    of: orders, clusterID: 1, after: revision - 1, knownAt: nil, limit: 1 << 20)
+                try pending.add(ChangeBatch(batch, time: received, caughtUpThrough: 0))
                 #expect(pending.take(at: now, reached: reached)?.covered == covered, "\(String(describing: reached))")
             }
         }

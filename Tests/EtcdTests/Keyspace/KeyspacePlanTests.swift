@@ -10,6 +10,8 @@ struct KeyspacePlanTests {
         var requests = 0
         /// The number of keys that a member would have visited: every key of every requested range.
         var visited = 0
+        /// The most keys in the range of one request.
+        var widest = 0
 
         mutating func answer(_ fetch: KeyspacePlan.Fetch) -> (page: KeyspacePlan.Page, keys: [[UInt8]]) {
             let lower = Self.position(of: fetch.range.start, in: keys)
@@ -18,6 +20,7 @@ struct KeyspacePlanTests {
             let taken = Array(keys[lower..<lower + min(count, fetch.limit)])
             requests += 1
             visited += count
+            widest = max(widest, count)
             let stride = max(taken.count / 40, 1)
             let sample = taken.enumerated().filter { ($0.offset + 1) % stride == 0 || $0.offset == taken.count - 1 }
             let page = KeyspacePlan.Page(
@@ -62,6 +65,16 @@ struct KeyspacePlanTests {
         }
         #expect(underWay.isEmpty)
         return (delivered, simulation)
+    }
+
+    @Test("No request reaches across a given cut", arguments: SampleKeys.allCases)
+    func givenCuts(_ shape: SampleKeys) {
+        let keys = shape.keys(dividedBy: Soak.rounds(10, long: 1))
+        var options = KeyspaceReader.Options()
+        options.firstPageKeys = 20
+        options.cuts = stride(from: 0, to: keys.count, by: 300).map { keys[$0] }
+        let (delivered, simulation) = read(keys, .all, options)
+        #expect(delivered == keys && simulation.widest <= 300)
     }
 
     @Test(

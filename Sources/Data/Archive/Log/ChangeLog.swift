@@ -1,4 +1,3 @@
-import Etcd
 import Threads
 
 /// The log of all changes between the backups of a cluster, stored next to the backups of the same incarnation.
@@ -99,23 +98,6 @@ public struct ChangeLog: Sendable {
     func plainBytes(at key: ObjectKey) async throws -> [UInt8] {
         let stored = try await storage.read(key).collect(upTo: Self.segmentLimit, of: key.description)
         return try LogSegment.plain(stored, of: key, keys: keys, limit: Self.segmentLimit)
-    }
-
-    /// The last write in the part of the log that ends with a revision; nil if its last segments contain none.
-    ///
-    /// - Throws: `ArchiveError` if a segment cannot be read.
-    func lastWrite(through revision: Int64) async throws -> KeyValue? {
-        let objects = try await objects()
-        var end = revision
-        // While a cluster is idle, leases may end, and some segments contain only deletions.
-        for _ in 0..<10 {
-            guard let segment = objects.first(where: { $0.key.through == end }) else { return nil }
-            for entry in try await read(segment.key, at: segment.value).entries.reversed() {
-                if let write = entry.change.events.last(where: { $0.kind == .put }) { return write.keyValue }
-            }
-            end = segment.key.after
-        }
-        return nil
     }
 
     /// Deletes the segments that no backup needs: those that end at or before a revision.

@@ -5,16 +5,19 @@ import Synchronization
 /// Records the change log of one cluster: watches all keys and stores a segment every few seconds.
 ///
 /// Changes that are received but not stored would be lost if the members and the controller failed together. While the
-/// storage does not answer, changes wait in memory up to a limit. Then the recorder stops reading the watch until there
-/// is space.
+/// storage does not answer, changes wait in the `ChangeFeed`, which also catches up after a pause.
 public struct ChangeLogRecorder: Sendable {
-    public struct Options: Sendable, Hashable {
+    public struct Options: Sendable {
         /// How long changes wait for others before they are stored together.
         public var interval = Duration.seconds(5)
         /// The segment size in bytes from which a segment is stored immediately.
         public var segmentSize = 8 << 20
         /// The longest pause between two attempts to store a segment.
         public var longestPause = Duration.seconds(60)
+        /// What the recorder may ask of the members.
+        public var care: MemberCare = MemberCare()
+        /// A time at which no change after the first revision of `run` had happened; nil if none is known.
+        public var knownAt: Timestamp?
 
         public init() {}
     }
@@ -24,7 +27,7 @@ public struct ChangeLogRecorder: Sendable {
         public var revision: Int64
         /// The time up to which all changes are stored.
         public var time: Timestamp
-        /// Why changes cannot be stored; nil if there is no problem.
+        /// Why the latest changes are not stored; nil if there is no problem.
         public var problem: String?
 
         public init(revision: Int64, time: Timestamp, problem: String? = nil) {
@@ -33,6 +36,9 @@ public struct ChangeLogRecorder: Sendable {
             self.problem = problem
         }
     }
+
+    /// How old the stored changes may be before the progress says that the recorder is catching up.
+    private static let longestSilentLag: Duration = .seconds(30)
 
     private let log: ChangeLog
     private let members: EtcdEndpoints
@@ -62,59 +68,120 @@ public struct ChangeLogRecorder: Sendable {
     ///
     /// - Throws: `EtcdError` with the code `compacted` if changes after `revision` are already compacted, so that only
     ///   a new backup can start the log again; `ArchiveError` with the code `incomplete` if the watch skipped a
-    ///   revision, or if the changes do not continue those in the log.
+    ///   revision, or if the changes do not continue those in the log; `SnapshotFailure`.
     public func run(after revision: Int64, report: @escaping @Sendable (Progress) -> Void) async throws {
-        let pending = PendingSegment(of: log.cluster, clusterID: clusterID, after: revision, limit: options.segmentSize)
-        unstored.follow(pending)
         // A segment that cannot be read shows nothing about the members.
-        let last = try? await log.lastWrite(through: revision)
-        try await members.withWatchStream { stream in
+        let end: LogEnd? = try? await LogEnd(of: log, at: revision)
+        let (last, knownAt): (KeyValue?, Timestamp?) = (
+            end?.lastWrite, [end?.time, options.knownAt].compactMap(\.self).max()
+        )
+        let pending = PendingSegment(
+            of: log.cluster, clusterID: clusterID, after: revision, knownAt: knownAt, limit: options.segmentSize)
+        unstored.follow(pending)
+        try await ChangeFeed.with(members, after: revision, care: options.care) { feed in
             try await withThrowingTaskGroup(of: Void.self) { group in
                 group.addTask {
-                    let watch = stream.watch(.all, from: revision + 1)
                     while true {
-                        let batch = try await watch.next()
-                        guard batch.header.clusterID == clusterID else { throw foreign(batch.header.clusterID) }
-                        try pending.add(batch, at: .now)
+                        try pending.add(try await next(of: feed))
                         try await pending.waitForRoom()
                     }
                 }
-                group.addTask { try await store(pending, behind: last, report) }
+                group.addTask { try await store(pending, of: feed, behind: last, report) }
                 defer { group.cancelAll() }
                 try await group.next()
             }
         }
     }
 
+    /// Fills a hole in the log from etcd's history; its changes happened between the two times.
+    ///
+    /// - Throws: the errors of `run(after:report:)`, and of the storage.
+    public func refill(after: Int64, through: Int64, notBefore: Timestamp?, notAfter: Timestamp) async throws {
+        let newest: Int64 = try await members.perform { (client) throws(EtcdError) in
+            try await client.latestRevision()
+        }
+        guard newest >= through else {
+            throw ArchiveError(
+                .incomplete, "the change log of \(log.cluster)",
+                "it lacks revision \(through), but the cluster has only reached revision \(newest)",
+                remedy: "the log continues after the next backup")
+        }
+        // A segment that cannot be read shows nothing about the members.
+        if let last = try? await LogEnd(of: log, at: after).lastWrite { try await confirm(last) }
+        let caughtUp: LogSegmentWriter.CatchUp = LogSegmentWriter.CatchUp(notBefore: notBefore)
+        var writer: LogSegmentWriter = LogSegmentWriter(of: log.cluster, clusterID: clusterID, after: after)
+        try await ChangeFeed.with(members, after: after, care: options.care) { feed in
+            while writer.through < through {
+                try await next(of: feed).forEachEvent { (event) throws(ArchiveError) in
+                    guard event.keyValue.modRevision <= through else { return }
+                    try writer.add(event, at: notAfter, caughtUp: caughtUp)
+                }
+                writer.endRevision()
+                guard writer.through == through || writer.byteCount >= options.segmentSize else { continue }
+                let (name, bytes) = writer.finished(at: notAfter)
+                try await log.store(name, bytes)
+                writer = LogSegmentWriter(of: log.cluster, clusterID: clusterID, after: name.through)
+            }
+        }
+    }
+
+    private func next(of feed: ChangeFeed) async throws -> ChangeBatch {
+        let batch: ChangeBatch = try await feed.next()
+        guard batch.header.clusterID == clusterID else { throw foreign(batch.header.clusterID) }
+        return batch
+    }
+
     private func store(
-        _ pending: PendingSegment, behind last: KeyValue?, _ report: @Sendable (Progress) -> Void
+        _ pending: PendingSegment, of feed: ChangeFeed, behind last: KeyValue?, _ report: @Sendable (Progress) -> Void
     ) async throws {
-        var leases = LeaseNotes()
+        var leases = LeaseNotes(care: options.care)
+        var leasesDue: ContinuousClock.Instant = .now
         var log = log
         var last = last
+        let start: Timestamp = .now
         while true {
             try await pending.waitUntilDue(options.interval)
             let time = Timestamp.now
             // The revision is read before the segment is taken, so all changes up to it are in this segment or already
             // stored.
             let reached = await revisionOfMember()
-            if reached != nil { pending.add(await leases.changes(of: members)) }
+            // Full segments can follow each other at once.
+            if reached != nil, leasesDue <= .now {
+                leasesDue = .now + options.interval
+                pending.add(await leases.changes(of: members))
+            }
             guard let segment = pending.take(at: time, reached: reached) else {
-                if pending.through == reached { report(Progress(revision: pending.through, time: time)) }
+                let through: Int64 = pending.through
+                if through == reached {
+                    report(Progress(revision: through, time: time))
+                } else if feed.isCatchingUp {
+                    report(Progress(revision: through, time: pending.knownAt ?? start, problem: lag(through, reached)))
+                }
                 continue
             }
             unstored.note(taken: segment)
             // If no member answers, these may be the last changes of the cluster, and they are stored at once.
             if reached != nil, let last { try await confirm(last) }
-            try await store(segment, in: &log, report)
+            try await store(segment, in: &log) { problem in
+                report(Progress(revision: segment.name.after, time: segment.first ?? start, problem: problem))
+            }
             unstored.note(taken: nil)
             last = segment.lastWrite ?? last
-            report(Progress(revision: segment.name.through, time: segment.covered))
+            var progress: Progress = Progress(revision: segment.name.through, time: segment.covered ?? start)
+            if !segment.isComplete, Timestamp.now - progress.time > Self.longestSilentLag {
+                progress.problem = lag(progress.revision, reached)
+            }
+            report(progress)
         }
     }
 
+    /// Says how far the log is behind; nil if no member answers.
+    private func lag(_ stored: Int64, _ reached: Int64?) -> String? {
+        reached.map { "the log is catching up with \(max(0, $0 - stored)) revisions" }
+    }
+
     private func store(
-        _ segment: PendingSegment.Ready, in log: inout ChangeLog, _ report: @Sendable (Progress) -> Void
+        _ segment: PendingSegment.Ready, in log: inout ChangeLog, reporting report: (String) -> Void
     ) async throws {
         let backoff = Backoff(first: .milliseconds(500), cap: options.longestPause)
         for failures in 1... {
@@ -125,7 +192,7 @@ public struct ChangeLogRecorder: Sendable {
             } catch let error as ArchiveError {
                 // The recorder keeps retrying: the storage may become available again, and the changes are still in
                 // memory.
-                report(Progress(revision: segment.name.after, time: segment.first, problem: "\(error)"))
+                report("\(error)")
                 if error.code == .accessDenied, let renewed = try? await reopen?() { log = renewed }
                 pause = max(pause, error.retryAfter ?? .zero)
             }

@@ -9,6 +9,10 @@ public struct LogSegment: Sendable, Equatable {
         public var change: RevisionChange
         /// When the controller received it.
         public var time: Timestamp
+        /// Whether it was read from etcd's history, so that it happened at an unknown time before `time`.
+        public var isCaughtUp: Bool = false
+        /// The earliest time at which a caught-up change can have happened; nil if the recorder did not know it.
+        public var notBefore: Timestamp?
     }
 
     /// The state of a lease at a revision.
@@ -148,6 +152,8 @@ public struct LogSegment: Sendable, Equatable {
             switch field.number {
             case 1: entry.change.revision = try reader.int64(field)
             case 2: entry.time = moment(try reader.int64(field))
+            case 5: entry.isCaughtUp = try reader.bool(field)
+            case 6: entry.notBefore = moment(try reader.int64(field))
             case 3, 4:
                 var view = try KeyValueView(decoding: try reader.bytes(field))
                 isEmpty = false

@@ -8,6 +8,14 @@ public import Model
 /// The bytes are a line with the name of the format, protobuf messages, and the SHA-256 of all bytes before it. See
 /// docs/backup-format.md.
 public struct LogSegmentWriter: Sendable {
+    /// Marks a change that was read from etcd's history, and so has no true time.
+    public struct CatchUp: Sendable {
+        /// The earliest time at which it can have happened; nil if that is unknown.
+        let notBefore: Timestamp?
+
+        public init(notBefore: Timestamp?) { self.notBefore = notBefore }
+    }
+
     static let magic = Array("lodestone-log 1\n".utf8)
 
     /// The revision before the first one in the segment.
@@ -21,7 +29,7 @@ public struct LogSegmentWriter: Sendable {
     private var writer = ProtobufWriter()
     private var change = ProtobufWriter()
     private var pair = ProtobufWriter()
-    private var open: (revision: Int64, time: Timestamp)?
+    private var open: (revision: Int64, time: Timestamp, caughtUp: CatchUp?)?
 
     /// Starts a segment of one incarnation of a cluster after a revision.
     public init(of cluster: ClusterIncarnation, clusterID: ClusterID, after: Int64) {
@@ -44,7 +52,8 @@ public struct LogSegmentWriter: Sendable {
     /// The events of a revision must follow each other, and revisions must follow without a gap.
     ///
     /// - Throws: `ArchiveError` with the code `incomplete` if a revision is missing.
-    public mutating func add(_ event: WatchEventView, at time: Timestamp) throws(ArchiveError) {
+    public mutating func add(_ event: WatchEventView, at time: Timestamp, caughtUp: CatchUp? = nil) throws(ArchiveError)
+    {
         let revision = event.keyValue.modRevision
         if open?.revision != revision {
             endRevision()
@@ -52,7 +61,7 @@ public struct LogSegmentWriter: Sendable {
                 throw ArchiveError(
                     .incomplete, "the change log", "the watch skipped revisions: \(revision) followed \(through)")
             }
-            open = (revision, time)
+            open = (revision, time, caughtUp)
         }
         pair.removeAll()
         pair.bytes(1, event.keyValue.key)
@@ -102,6 +111,8 @@ public struct LogSegmentWriter: Sendable {
             message.int64(1, open.revision)
             message.int64(2, open.time.nanosecondsSinceEpoch / 1_000_000)
             message.append(change)
+            message.bool(5, open.caughtUp != nil)
+            if let earliest = open.caughtUp?.notBefore { message.int64(6, earliest.nanosecondsSinceEpoch / 1_000_000) }
         }
         change.removeAll()
         through = open.revision

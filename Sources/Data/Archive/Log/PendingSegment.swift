@@ -9,10 +9,12 @@ final class PendingSegment: Sendable {
     struct Ready: Sendable {
         var name: LogSegmentName
         var bytes: [UInt8]
-        /// When its first change was received.
-        var first: Timestamp
-        /// The time up to which it has all changes.
-        var covered: Timestamp
+        /// The time up to which the segments before it have all changes; nil if that is unknown.
+        var first: Timestamp?
+        /// The time up to which it has all changes; nil if that is unknown.
+        var covered: Timestamp?
+        /// Whether it has all changes that a member had when it was taken.
+        var isComplete: Bool
         /// A write near its end, as the members have it at that revision; nil if there is none.
         var lastWrite: KeyValue?
     }
@@ -22,8 +24,10 @@ final class PendingSegment: Sendable {
 
     private struct State {
         var writer: LogSegmentWriter
-        var times: (first: Timestamp, last: Timestamp)?
+        var times: (first: Timestamp?, last: Timestamp)?
         var lastWrite: KeyValue?
+        /// The last time at which no later change than the received ones had happened; nil if that is unknown.
+        var knownAt: Timestamp?
     }
 
     private let cluster: ClusterIncarnation
@@ -33,30 +37,40 @@ final class PendingSegment: Sendable {
     private let grown = Wakeup()
     private let taken = Wakeup()
 
-    init(of cluster: ClusterIncarnation, clusterID: ClusterID, after: Int64, limit: Int) {
+    init(of cluster: ClusterIncarnation, clusterID: ClusterID, after: Int64, knownAt: Timestamp?, limit: Int) {
         self.cluster = cluster
         self.clusterID = clusterID
         self.limit = limit
-        state = Mutex(State(writer: LogSegmentWriter(of: cluster, clusterID: clusterID, after: after)))
+        state = Mutex(
+            State(writer: LogSegmentWriter(of: cluster, clusterID: clusterID, after: after), knownAt: knownAt))
     }
 
     /// The last received revision.
     var through: Int64 { state.withLock { $0.writer.through } }
 
-    /// Adds the whole revisions of a batch from the watch.
-    func add(_ batch: WatchBatch, at time: Timestamp) throws(ArchiveError) {
-        guard batch.eventCount > 0 else { return }
+    /// The last time at which all changes were received; nil if that is unknown.
+    var knownAt: Timestamp? { state.withLock { $0.knownAt } }
+
+    /// Adds the revisions of a batch.
+    func add(_ batch: ChangeBatch) throws(ArchiveError) {
+        let time: Timestamp = batch.time
         let isLarge = try state.withLock { (state) throws(ArchiveError) in
             var count = 0
+            let caughtUp = LogSegmentWriter.CatchUp(notBefore: state.knownAt.map { min($0, time) })
+            if state.times == nil {
+                state.times = (state.writer.through < batch.caughtUpThrough ? state.knownAt : time, time)
+            }
             try batch.forEachEvent { (event) throws(ArchiveError) in
-                try state.writer.add(event, at: time)
+                let isCaughtUp: Bool = event.keyValue.modRevision <= batch.caughtUpThrough
+                try state.writer.add(event, at: time, caughtUp: isCaughtUp ? caughtUp : nil)
                 count += 1
                 // No later change of the batch can concern the same key.
                 let isLast = count == batch.eventCount && event.keyValue.value.count <= Self.largestValue
                 if isLast, event.kind == .put { state.lastWrite = KeyValue(event.keyValue) }
             }
             state.writer.endRevision()
-            state.times = (state.times?.first ?? time, time)
+            state.times?.last = time
+            if batch.revision >= batch.caughtUpThrough { state.knownAt = time }
             return state.writer.byteCount >= limit
         }
         if isLarge { grown.wake() }
@@ -97,13 +111,16 @@ final class PendingSegment: Sendable {
     /// is unknown, later changes may be missing.
     func take(at time: Timestamp, reached: Int64?) -> Ready? {
         let ready = state.withLock { state -> Ready? in
+            let isComplete: Bool = reached.map { state.writer.through >= $0 } ?? false
+            if isComplete { state.knownAt = time }
             guard !state.writer.isEmpty, let times = state.times else { return nil }
-            let isComplete = reached.map { state.writer.through >= $0 } ?? false
-            let covered = isComplete ? time : times.last
-            let lastWrite = state.lastWrite
-            let (name, bytes) = state.writer.finished(at: covered)
-            state = State(writer: LogSegmentWriter(of: cluster, clusterID: clusterID, after: name.through))
-            return Ready(name: name, bytes: bytes, first: times.first, covered: covered, lastWrite: lastWrite)
+            let (lastWrite, covered): (KeyValue?, Timestamp?) = (state.lastWrite, state.knownAt)
+            let (name, bytes) = state.writer.finished(at: isComplete ? time : times.last)
+            let next: LogSegmentWriter = LogSegmentWriter(of: cluster, clusterID: clusterID, after: name.through)
+            state = State(writer: next, knownAt: covered)
+            return Ready(
+                name: name, bytes: bytes, first: times.first, covered: covered, isComplete: isComplete,
+                lastWrite: lastWrite)
         }
         if ready != nil { taken.wake() }
         return ready

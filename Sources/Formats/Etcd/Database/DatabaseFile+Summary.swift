@@ -79,6 +79,13 @@ extension DatabaseFile {
     public func hashKV(
         at revision: Int64, tombstones: TombstoneRule = .hashed, compacted: Int64 = -1
     ) throws(DatabaseError) -> KeyspaceHash {
+        try hashAndKeys(at: revision, tombstones: tombstones, compacted: compacted).hash
+    }
+
+    /// The result of `hashKV(at:tombstones:compacted:)`, and the number of keys at the revision.
+    package func hashAndKeys(
+        at revision: Int64, tombstones: TombstoneRule, compacted: Int64
+    ) throws(DatabaseError) -> (hash: KeyspaceHash, keys: Int) {
         var tree = BucketTree(reader: makeReader())
         let buckets = try etcdBuckets(&tree)
         var ignored = DatabaseSummary()
@@ -97,8 +104,8 @@ extension DatabaseFile {
             throw DatabaseError(
                 .revisionInFuture, path: path, "revision \(revision) does not exist yet: the latest is \(latest)")
         }
-        return KeyspaceHash(
-            hash: try hashKept(by: scan, buckets, tombstones), revision: revision, compactRevision: compactRevision)
+        let hash: UInt32 = try hashKept(by: scan, buckets, tombstones)
+        return (KeyspaceHash(hash: hash, revision: revision, compactRevision: compactRevision), scan.liveKeys)
     }
 
     /// Calls `body` with every record of the bucket `key`, in the order of the revisions.
@@ -207,7 +214,7 @@ extension DatabaseFile {
         return buckets
     }
 
-    private func keyBucket(_ buckets: [String: BucketRoot]) throws(DatabaseError) -> BucketRoot {
+    func keyBucket(_ buckets: [String: BucketRoot]) throws(DatabaseError) -> BucketRoot {
         guard let root = buckets["key"] else {
             throw DatabaseError(.notADatabase, path: path, "this is a bbolt database without etcd's bucket `key`")
         }

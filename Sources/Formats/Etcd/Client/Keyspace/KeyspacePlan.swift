@@ -61,7 +61,7 @@ struct KeyspacePlan {
     }
 
     private let options: KeyspaceReader.Options
-    private var pieces: [Piece]
+    private var pieces: [Piece] = []
     /// The keys just before a piece that was not received yet, by the start of the piece.
     private var trails: [[UInt8]: KeyTrail] = [:]
     /// The target number of keys between two cuts.
@@ -69,21 +69,26 @@ struct KeyspacePlan {
     private var nextID = 0
     private var nextGroup = 1
     private var occupied = 0
+    /// The ranges between the given cuts that are not pieces yet.
+    private var later: ArraySlice<(start: [UInt8], end: [UInt8]?)> = []
 
     init(range: KeyRange, options: KeyspaceReader.Options) {
         self.options = options
         limit = min(options.firstPageKeys, options.maximumPageKeys)
-        guard !range.isEmpty else {
-            pieces = []
-            return
-        }
-        pieces = [Piece(start: range.start, end: range.upperBound, state: .uncut(Cutting(group: 0, scale: nil)))]
+        guard !range.isEmpty else { return }
+        let cuts: [[UInt8]] = options.cuts.filter { $0 != range.start && range.contains($0) }
+        let ends: [[UInt8]?] = cuts.map { $0 } + [range.upperBound]
+        later = zip([range.start] + cuts, ends).map { (start: $0, end: $1) }[...]
     }
 
-    var isFinished: Bool { pieces.isEmpty }
+    var isFinished: Bool { pieces.isEmpty && later.isEmpty }
 
     /// The next request to send; nil if enough requests or answers are pending.
     mutating func nextFetch() -> Fetch? {
+        if nextUncut() == nil, occupied < options.pagesInFlight, let (start, end) = later.popFirst() {
+            pieces.append(Piece(start: start, end: end, state: .uncut(Cutting(group: nextGroup, scale: nil))))
+            nextGroup += 1
+        }
         guard let (index, cutting) = nextUncut(),
             // The first piece can always be requested. Otherwise the answers after it would wait forever.
             occupied < options.pagesInFlight || index == 0

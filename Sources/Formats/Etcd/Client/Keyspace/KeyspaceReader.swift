@@ -6,7 +6,7 @@
 /// this time, the reader fails with `compacted` and must be started again.
 ///
 /// The first request covers the whole range. This costs the member about 0.4 µs per key (40 ms for 100,000 keys, 4 s
-/// for ten million), during which it takes no writes. For keyspaces with millions of keys a snapshot causes less load.
+/// for ten million), during which it takes no writes. Large keyspaces therefore need `Options.cuts`.
 public struct KeyspaceReader: Sendable {
     public struct Options: Sendable {
         /// How many pages are requested or kept at the same time.
@@ -25,6 +25,8 @@ public struct KeyspaceReader: Sendable {
         public var timeout: Duration = .seconds(30)
         /// How many times every member is tried before a request fails.
         public var rounds = 4
+        /// Sorted keys that no request reaches across.
+        public var cuts: [[UInt8]] = []
 
         public init() {}
     }

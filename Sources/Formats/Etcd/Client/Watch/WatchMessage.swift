@@ -100,7 +100,7 @@ struct WatchSegment: Sendable {
         WatchSegment(message: message, bytes: bytes, count: count, firstRevision: first, lastRevision: last)
     }
 
-    private static func nextEvent(_ reader: inout ProtobufReader) -> (event: WatchEventView, offset: Int)? {
+    static func nextEvent(_ reader: inout ProtobufReader) -> (event: WatchEventView, offset: Int)? {
         do {
             while true {
                 let offset = reader.offset

@@ -20,6 +20,11 @@ extension WatchStream {
         let token: AuthSession.Token?
         do {
             isOrdered = try await hasOrderedProgress(client)
+            if let mayConnect = options.mayConnect, try await !mayConnect(client) {
+                let end: EtcdError = EtcdError(.cancelled, "the watch was closed", endpoint: client.endpoint.url)
+                fail(end)
+                return Connection(failure: end)
+            }
             (stream, token) = try await client.open(
                 .watch, metadata: [(name: "hasleader", value: "true")], idleTimeout: options.heartbeat * 3,
                 afterRefusalOf: refused)

@@ -16,6 +16,8 @@ public final class WatchStream: Sendable {
         public var bufferByteCount = 4 << 20
         /// The longest pause between two attempts to connect.
         public var maximumPause: Duration = .seconds(5)
+        /// Is asked before each connection to a member; with the answer false, all watches end as `cancelled`.
+        package var mayConnect: (@Sendable (EtcdClient) async throws(EtcdError) -> Bool)?
 
         public init() {}
     }
@@ -121,7 +123,7 @@ public final class WatchStream: Sendable {
         }
     }
 
-    private func fail(_ error: EtcdError) {
+    func fail(_ error: EtcdError) {
         let buffers = state.withLock { state in
             state.table.removeAll()
             defer { state.buffers = [:] }

@@ -12,6 +12,8 @@ enum BucketRoot {
 /// shared page. Its keys must be within the bounds of its parent pages. Entries are delivered in key order.
 struct BucketTree {
     let reader: PageReader
+    /// Walks leave out the pages that have only keys before this one.
+    var firstKey: [UInt8]?
     private var reached = Bitmap()
     private var steps = 0
 
@@ -125,6 +127,7 @@ struct BucketTree {
             guard !children.isEmpty else { throw fault("the page is empty") }
             for (index, child) in children.enumerated() {
                 let upper = index + 1 < children.count ? children[index + 1].key : bounds.upper
+                if let firstKey, let upper, !firstKey.precedes(upper) { continue }
                 try descend(to: child.page, depth: depth + 1, bounds: Bounds(lower: child.key, upper: upper), body)
             }
         case .freelist, nil:

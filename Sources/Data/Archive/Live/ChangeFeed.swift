@@ -1,0 +1,273 @@
+public import Etcd
+import Model
+import Synchronization
+import Transport
+
+/// Every change of a cluster after a revision, in order, without a watch that is far behind.
+///
+/// For each 1,000 revisions that such a watch gets, etcd reads all missing ones and takes no writes (`syncWatchers`).
+/// The feed avoids that in two ways:
+///
+/// - It always reads its watch. Changes for a slow reader wait in a `ChangeBacklog`; when that is full, the watch ends.
+/// - Before each connection, it asks `MemberCare` whether a watch may begin there. If not, the watch begins at the
+///   newest revision, and the changes before come from a snapshot, which has all history since the last compaction.
+///
+/// One task can read a feed. The reader checks that the revisions have no gap and belong to its cluster.
+public final class ChangeFeed: Sendable {
+    /// A member's newest revision at some time.
+    private struct Head: Sendable {
+        let member: EtcdClient
+        let header: ResponseHeader
+        let time: Timestamp
+    }
+
+    /// What is known about one watch.
+    private struct Position {
+        /// The last received revision.
+        var received: Int64
+        var caughtUpThrough: Int64 = 0
+        /// The head at which the watch was not allowed to continue.
+        var tooFar: Head?
+    }
+
+    private struct State {
+        var ready: ArraySlice<ChangeBatch> = []
+        var end: (any Error)?
+        var watch: Watch?
+        var position: Position = Position(received: 0)
+        var isCatchingUp: Bool = false
+    }
+
+    /// The size of a batch from a snapshot, in bytes.
+    private static let batchSize: Int = 1 << 20
+    /// How many revisions etcd sends to a watch that is behind, after it has read all missing ones.
+    private static let revisionsPerAnswer: Int = 1000
+    /// The pause after a snapshot before the next one.
+    private static let rest: Duration = .seconds(5)
+
+    private let members: EtcdEndpoints
+    private let care: MemberCare
+    private let options: WatchStream.Options
+    private let state: Mutex<State> = Mutex(State())
+    private let arrived: Wakeup = Wakeup()
+    private let taken: Wakeup = Wakeup()
+
+    private init(_ members: EtcdEndpoints, _ care: MemberCare, _ options: WatchStream.Options) {
+        (self.members, self.care, self.options) = (members, care, options)
+    }
+
+    /// Calls `body` with the changes after a revision; the feed ends when `body` returns.
+    public static func with<Result>(
+        _ members: EtcdEndpoints, after revision: Int64, care: MemberCare,
+        options: WatchStream.Options = WatchStream.Options(), _ body: (ChangeFeed) async throws -> Result
+    ) async throws -> Result {
+        let feed: ChangeFeed = ChangeFeed(members, care, options)
+        return try await withThrowingTaskGroup(of: Void.self) { group in
+            group.addTask {
+                do {
+                    try await feed.run(after: revision)
+                } catch {
+                    feed.end(with: error)
+                }
+            }
+            defer { group.cancelAll() }
+            return try await body(feed)
+        }
+    }
+
+    /// Whether a member has confirmed the watch, so that it keeps all later changes for it.
+    public var isEstablished: Bool { state.withLock { $0.watch }?.isEstablished ?? false }
+
+    /// Whether the next changes come from a snapshot, which can take minutes.
+    public var isCatchingUp: Bool { state.withLock { $0.isCatchingUp } }
+
+    /// Waits for the next batch, which has at least one event.
+    ///
+    /// - Throws: `EtcdError`, with `compacted` if etcd no longer has the changes; `SnapshotFailure`;
+    ///   `CancellationError`.
+    public func next() async throws -> ChangeBatch {
+        while true {
+            // The last batches arrive before the end.
+            let end: (any Error)? = state.withLock { $0.end }
+            if let batch = nextIfHere() { return batch }
+            if let end { throw end }
+            try Task.checkCancellation()
+            await arrived.wait()
+        }
+    }
+
+    /// Waits for the next batch; nil if none arrives within the limit.
+    public func next(within limit: Duration) async throws -> ChangeBatch? {
+        let batch: ChangeBatch? = try await withThrowingTaskGroup(of: ChangeBatch?.self) { group in
+            group.addTask {
+                do {
+                    return try await self.next()
+                } catch  where Task.isCancelled {
+                    return nil  // The limit has passed, and no batch was taken.
+                }
+            }
+            group.addTask {
+                try? await Task.sleep(for: limit)  // A batch can arrive first.
+                return nil
+            }
+            var batch: ChangeBatch?
+            while let ended = try await group.next() {
+                batch = batch ?? ended
+                group.cancelAll()
+            }
+            return batch
+        }
+        try Task.checkCancellation()
+        return batch
+    }
+
+    /// The next batch if it has already arrived.
+    public func nextIfHere() -> ChangeBatch? {
+        let (batch, isLast): (ChangeBatch?, Bool) = state.withLock { ($0.ready.popFirst(), $0.ready.isEmpty) }
+        if batch != nil, isLast { taken.wake() }
+        return batch
+    }
+
+    /// Makes the reader end with `CancellationError`.
+    public func cancel() { end(with: CancellationError()) }
+
+    private func end(with error: any Error) {
+        state.withLock { $0.end = $0.end ?? error }
+        arrived.wake()
+    }
+
+    /// Delivers changes in rounds, each with one watch and perhaps a snapshot before it.
+    private func run(after revision: Int64) async throws {
+        var delivered: Int64 = revision
+        var head: Head?
+        var nextSnapshot: ContinuousClock.Instant = .now
+        while true {
+            let (before, start): (Int64, Int64) = (delivered, head?.header.revision ?? delivered)
+            let backlog: ChangeBacklog = ChangeBacklog(in: care.scratch, limit: care.backlogSize)
+            state.withLock { ($0.position, $0.isCatchingUp) = (Position(received: start), head != nil) }
+            try await withThrowingTaskGroup(of: Void.self) { group in
+                defer { group.cancelAll() }
+                group.addTask { await self.watch(after: start, into: backlog) }
+                if let head {
+                    try await Task.sleep(until: nextSnapshot, clock: .continuous)
+                    try await catchUp(after: delivered, to: head)
+                    (delivered, nextSnapshot) = (start, .now + Self.rest)
+                    state.withLock { $0.isCatchingUp = false }
+                }
+                while let batches = try await backlog.next() {
+                    try await deliver(batches)
+                    delivered = batches.last?.revision ?? delivered
+                }
+            }
+            // A head from before a slow reader took its changes is no longer the newest one.
+            head = delivered == before ? state.withLock { $0.position.tooFar } : nil
+        }
+    }
+
+    /// Hands batches over when the reader has taken the earlier ones.
+    private func deliver(_ batches: [ChangeBatch]) async throws {
+        while state.withLock({ !$0.ready.isEmpty }) {
+            try Task.checkCancellation()
+            await taken.wait()
+        }
+        state.withLock { $0.ready = batches[...] }
+        arrived.wake()
+    }
+
+    /// Reads a watch until it fails, is too far behind, or has filled the backlog.
+    private func watch(after revision: Int64, into backlog: ChangeBacklog) async {
+        var options: WatchStream.Options = options
+        options.mayConnect = { (member) async throws(EtcdError) in try await self.mayWatch(member) }
+        do {
+            try await members.withWatchStream(options: options) { stream in
+                let watch: Watch = stream.watch(.all, from: revision + 1)
+                state.withLock { $0.watch = watch }
+                defer { _ = state.withLock { $0.watch.take() } }
+                while true {
+                    let batch: WatchBatch = try await watch.next()
+                    guard batch.eventCount > 0 else { continue }
+                    // A slow network, or a process that was stopped, also leaves a watch behind.
+                    let missing: Int64 = batch.header.revision - batch.revision
+                    let caughtUp: Int64 = state.withLock { state in
+                        state.position.received = batch.revision
+                        if missing > 0 { state.position.caughtUpThrough = batch.header.revision }
+                        return state.position.caughtUpThrough
+                    }
+                    guard await backlog.add(ChangeBatch(batch, time: .now, caughtUpThrough: caughtUp)),
+                        await care.allows(.watch(revisionsBehind: missing))
+                    else { return }
+                }
+            }
+            backlog.end(.success(()))
+        } catch {
+            backlog.end(state.withLock { $0.position.tooFar } == nil ? .failure(error) : .success(()))
+        }
+    }
+
+    private func mayWatch(_ member: EtcdClient) async throws(EtcdError) -> Bool {
+        var request: RangeRequest = RangeRequest(.key([0]), content: .countOnly, isSerializable: true)
+        let head: Head = Head(member: member, header: try await member.range(request).header, time: .now)
+        let received: Int64 = state.withLock { state in
+            state.position.caughtUpThrough = max(state.position.caughtUpThrough, head.header.revision)
+            return state.position.received
+        }
+        let missing: Int64 = head.header.revision - received
+        if await care.allows(.watch(revisionsBehind: missing)) {
+            for rest in stride(from: missing, to: 0, by: -Self.revisionsPerAnswer) {
+                member.noteHold?(CostlyCall.watch(revisionsBehind: rest).longestHold)
+            }
+            return true
+        }
+        request.revision = received + 1
+        do throws(EtcdError) {
+            _ = try await member.range(request)
+        } catch {
+            // The member rejects such a watch at once, and names its compact revision.
+            guard error.code == .compacted else { throw error }
+            return true
+        }
+        state.withLock { $0.position.tooFar = head }
+        return false
+    }
+
+    /// Delivers the changes up to a head from a snapshot, of another member if necessary.
+    private func catchUp(after revision: Int64, to head: Head) async throws {
+        var others: ArraySlice<EtcdClient> = members.clients.filter { $0.endpoint.url != head.member.endpoint.url }[...]
+        var (member, delivered): (EtcdClient, Int64) = (head.member, revision)
+        while true {
+            do {
+                return try await catchUp(after: &delivered, to: head, from: member)
+            } catch let failure as SnapshotFailure {
+                guard failure.kind == .unavailable, let other = others.popFirst() else {
+                    // Readers start again at once, and each attempt opens a snapshot.
+                    if failure.kind != .refused { try await Task.sleep(for: Self.rest) }
+                    throw failure
+                }
+                member = other
+            }
+        }
+    }
+
+    private func catchUp(after delivered: inout Int64, to head: Head, from member: EtcdClient) async throws {
+        let last: Int64 = head.header.revision
+        let purpose: String = "to catch up with \(last - delivered) revisions"
+        let snapshot: MemberCare.Snapshot = try await care.snapshot(of: member, purpose)
+        let start: Int64 = try await snapshot.read { try $0.historyStart(tombstones: snapshot.tombstones) }
+        guard start <= delivered else {
+            throw EtcdError(
+                .compacted, "the history up to revision \(start) is deleted", endpoint: member.endpoint.url,
+                isIdempotent: true, compactRevision: start)
+        }
+        while delivered < last {
+            let revisions: ClosedRange<Int64> = (delivered + 1)...last
+            let batch: ChangeBatch = try await snapshot.read { file in
+                var batch: ChangeBatch = ChangeBatch(header: head.header, time: head.time, caughtUpThrough: last)
+                try file.addChanges(of: revisions, to: &batch, byteCount: Self.batchSize)
+                return batch
+            }
+            guard batch.eventCount > 0 else { throw snapshot.failure("it ends before revision \(delivered + 1)") }
+            try await deliver([batch])
+            delivered = batch.revision
+        }
+    }
+}

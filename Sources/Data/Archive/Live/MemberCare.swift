@@ -1,0 +1,87 @@
+package import Etcd
+public import Model
+package import System
+import Threads
+import Transport
+
+/// How a reader of a serving cluster spares its members: it asks the `HoldRule` before each call that can hold one up, and otherwise
+/// reads a snapshot.
+public struct MemberCare: Sendable {
+    /// The snapshot of a member in a scratch file.
+    package struct Snapshot: Sendable {
+        /// The rule of the member's release.
+        package let tombstones: TombstoneRule
+        let content: MemberSnapshot
+        let member: String
+        let purpose: String
+
+        /// Reads the file on a separate thread.
+        ///
+        /// - Throws: `EtcdError` with `compacted` if it no longer has a revision; `SnapshotFailure`;
+        ///   `CancellationError`.
+        package func read<Result: Sendable>(
+            _ body: @escaping @Sendable (DatabaseFile) throws -> Result
+        ) async throws -> Result {
+            do {
+                return try await BlockingTask.run { try body(content.database) }
+            } catch let error as DatabaseError {
+                try Task.checkCancellation()
+                guard error.code == .revisionCompacted else { throw failure("\(error)") }
+                throw EtcdError(.compacted, error.detail, endpoint: member, isIdempotent: true)
+            }
+        }
+
+        func failure(_ cause: String) -> SnapshotFailure { SnapshotFailure(.unavailable, of: member, purpose, cause) }
+    }
+
+    /// The directory for snapshots, and for changes that wait for their reader.
+    public var scratch: String
+    /// How many bytes of changes may wait there.
+    public var backlogSize: Int = 512 << 20
+    /// The turns of snapshots, where many readers can start together.
+    package var turns: Limiter?
+    private let rule: @Sendable () async -> HoldRule
+
+    /// Creates the care; `rule` is asked each time, because readers outlive a cluster's limit and its health.
+    public init(scratch: String = "/var/tmp", rule: @escaping @Sendable () async -> HoldRule = { HoldRule() }) {
+        (self.scratch, self.rule) = (scratch, rule)
+    }
+
+    package func allows(_ call: CostlyCall) async -> Bool {
+        // Frequent questions, such as that after each answer of a watch, need no record.
+        if call.longestHold < .microseconds(100) { return true }
+        return await rule().allows(call)
+    }
+
+    /// Whether a range over all keys of a member is short enough; not if their number is unknown.
+    package func allowsFarRange(at member: EtcdClient) async throws(EtcdError) -> Bool {
+        do {
+            let bytes: Int64 = Int64(clamping: try await member.status().databaseSize)
+            if await allows(.range(keys: CostlyCall.mostKeys(inBytes: bytes))) { return true }
+        } catch {
+            // Some releases show the status only to the role root.
+            guard error.code == .permissionDenied else { throw error }
+        }
+        guard let keys = try? await EtcdPages(member).keysTotal() else { return false }
+        return await allows(.range(keys: keys))
+    }
+
+    /// Receives the snapshot of a member; `purpose` begins with "to".
+    ///
+    /// - Throws: `SnapshotFailure`; `CancellationError`.
+    package func snapshot(of member: EtcdClient, _ purpose: String) async throws -> Snapshot {
+        let url: String = member.endpoint.url
+        do {
+            return try await (turns ?? Limiter()).run {
+                let version: String = try await member.status().version
+                let content: MemberSnapshot = try await MemberSnapshot.receive(
+                    DeferredSnapshot(of: member), from: "the snapshot of \(url)", scratch: scratch)
+                return Snapshot(
+                    tombstones: TombstoneRule(etcdVersion: version), content: content, member: url, purpose: purpose)
+            }
+        } catch {
+            try Task.checkCancellation()
+            throw SnapshotFailure(error, of: url, purpose)
+        }
+    }
+}
