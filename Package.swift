@@ -103,9 +103,6 @@ let package = Package(
         library(
             "Data/Archive", ["Model", "System", "Threads", "Transport", "Etcd", "Crypto", "CPlatform", "CZstd"], bytes),
         library("Formats/Kubernetes", ["Model", "Etcd"]),
-        library(
-            "Data/Replication",
-            ["Model", "System", "Threads", "Transport", "Etcd", "Kubernetes", "Crypto", "CPlatform"]),
         library("Data/KeyRestore", ["Model", "Crypto", "Etcd", "Kubernetes"]),
         library("Server/EtcdStore", ["Model", "System", "Store", "Transport", "Etcd"]),
         library("Inspectors", ["Model"]),
@@ -128,6 +125,9 @@ let package = Package(
         library(
             "Fleet/Trends",
             ["Model", "System", "Threads", "Telemetry", "Store", "Etcd", "Inspectors", "ControllerRuntime"]),
+        library(
+            "Data/Replication",
+            ["Model", "System", "Threads", "Transport", "Etcd", "Archive", "Kubernetes", "Crypto", "CPlatform"]),
         library("Data/Past", ["Model", "System", "Threads", "Etcd", "Archive"]),
         library("Plans", ["Model", "Inspectors"], plans),
 
@@ -215,7 +215,9 @@ let package = Package(
         tests(of: "Archive", ["TestSupport", "Model", "Etcd", "Crypto", "Transport"]),
         tests(of: "Trends", ["TestSupport", "Model", "System", "Telemetry", "Store", "Inspectors"]),
         tests(of: "Past", ["TestSupport", "Model", "Etcd", "Archive", "Crypto", "Transport"]),
-        tests(of: "Replication", ["TestSupport", "Model", "Etcd", "Kubernetes", "Crypto", "Transport", "Threads"]),
+        tests(
+            of: "Replication",
+            ["TestSupport", "Model", "Etcd", "Archive", "Kubernetes", "Crypto", "Transport", "Threads"]),
         tests(of: "Hosts", ["TestSupport", "Model", "System", "Crypto", "Transport", "Etcd", "Archive"]),
         tests(of: "Kubernetes", ["Model", "Etcd", "TestSupport"]),
         tests(of: "KeyRestore", ["Model", "Etcd", "Kubernetes", "TestSupport"]),

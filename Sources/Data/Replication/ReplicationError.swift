@@ -1,3 +1,4 @@
+import Archive
 public import Etcd
 
 /// An error while data is copied from one cluster to another or verified there.
@@ -64,6 +65,25 @@ extension ReplicationError {
         self.init(
             code, subject, "\(error)".trimmingFullStop,
             remedy: code == .unavailable ? "the operation is retried" : "check the log of the cluster's members")
+    }
+
+    init(_ failure: SnapshotFailure) {
+        let code: Code =
+            switch failure.kind {
+            case .unavailable: .unavailable
+            case .refused: .refused
+            case .noSpace: .spool
+            }
+        self.init(code, failure.member, failure.detail, remedy: failure.remedy)
+    }
+
+    /// Converts the error of a `ChangeFeed` that a comparison reads.
+    init(ofFeed error: any Error, _ subject: String) {
+        switch error {
+        case let error as EtcdError: self.init(error, subject)
+        case let error as SnapshotFailure: self.init(error)
+        default: self.init(.unavailable, subject, "its watch has ended", remedy: "the comparison is retried")
+        }
     }
 }
 

@@ -49,8 +49,7 @@ struct ExactProofTests {
         }
     }
 
-    @Test(
-        "The destination is compacted like the source before hashes are compared, and a higher compaction is reported")
+    @Test("Equal clusters are equal at any compaction of either, also at the newest revision and without keys")
     func compaction() async throws {
         try await withExactPair { pair in
             try await pair.whileReplicating { report in
@@ -61,10 +60,14 @@ struct ExactProofTests {
                 #expect(evidence.destination.first?.compactRevision == head - 10)
                 try await pair.to.clients[0].compact(at: head - 5)
                 let ahead = try await ExactProof(source: pair.from, destination: pair.to).prove(at: head)
-                #expect(
-                    ahead.differences == [
-                        .compaction(member: pair.to.clients[0].endpoint.url, expected: head - 10, found: head - 5)
-                    ])
+                #expect(ahead.isEqual && ahead.source.first?.compactRevision == head - 5)
+                try await pair.from.clients[0].compact(at: head)
+                #expect(try await pair.prove(report).destination.first?.compactRevision == head)
+                try await pair.from.clients[0].delete(.all)
+                #expect(try await pair.prove(report).keys == 0)
+                try await pair.to.clients[0].compact(at: head + 1, isPhysical: true)
+                #expect(try await pair.prove(report).keys == 0)
+                #expect(try await MemberWork(of: pair.source.members[0]).hashes == 0)
             }
         }
     }

@@ -64,24 +64,29 @@ struct ExactVerificationTests {
                 guard case .hash = bulk.differences.first else { throw TestSupportError("\(bulk)") }
                 #expect(try await !finish().isEqual)
             }
+            #expect(try await MemberWork(of: pair.source.members[0]).hashes == 0)
         }
     }
 
-    @Test("A destination that compacts by itself is compared key by key, with the revisions of each key")
+    @Test("An old source that compacts by itself is compared from snapshots, and no member computes a hash")
     func compactedAhead() async throws {
         try await withExactPair { pair in
             let (source, destination) = (pair.from.clients[0], pair.to.clients[0])
             var options = ExactProof.Options()
-            options.mayCompareKeys = true
+            options.sparesDestination = true
             let proof = ExactProof(source: pair.from, destination: pair.to, options: options)
+            for value in ["1", "2", "3"] { for client in [source, destination] { try await client.put("c", value) } }
             let base = try await source.latestRevision()
             try await destination.compact(at: base - 1)
             let equal = try await proof.proveKeyspace(at: base)
-            #expect(equal.isEqual && equal.isByKeys)
+            #expect(equal.isEqual && equal.keys == 52)
             for key in ["a", "b"] { try await source.put(key, "1") }
             for key in ["b", "a"] { try await destination.put(key, "1") }
             let found = try await proof.proveKeyspace(at: base + 2).differences.first
-            guard case .keys(2, _) = found else { throw TestSupportError("\(String(describing: found))") }
+            guard case .hash = found else { throw TestSupportError("\(String(describing: found))") }
+            for etcd in [pair.source, pair.destination] {
+                #expect(try await MemberWork(of: etcd.members[0]).hashes == 0)
+            }
             let common = await OldSource(pair.to).commonRevision(with: pair.from, after: base - 1, upTo: base + 2)
             #expect(common == base)
         }

@@ -6,11 +6,13 @@ import Replication
 
 /// Compares source and destination while the source accepts writes.
 ///
-/// Method Exact compares HashKV of every member of both clusters at one revision, and leases and users one by one,
+/// Method Exact compares HashKV of the members of both clusters at one revision, and leases and users one by one,
 /// because HashKV covers neither. Method Copy compares key by key in two streams. A comparison that cannot be made is
 /// Unknown and blocks the cut-over.
 struct ComparisonJob: MigrationJob {
     let work: MigrationWork
+
+    private var isStandby: Bool { migration.spec.cutover.mode == .never }
 
     func run() async throws -> MigrationResult {
         let source = try await work.source()
@@ -46,20 +48,21 @@ struct ComparisonJob: MigrationJob {
                 proof.add(objects)
             }
         } else {
-            var options = work.proofOptions
+            var options = work.proofOptions(source, destination)
             options.isAtRest = revision != nil
-            let exact = ExactProof(source: source.endpoints, destination: destination.endpoints, options: options)
+            // A standby is compared again and again, so each time one member sends its snapshot.
+            let one: EtcdClient? = isStandby && revision == nil ? source.members.randomElement()?.client : nil
+            let exact = ExactProof(
+                source: one.map { EtcdEndpoints($0) } ?? source.endpoints, destination: destination.endpoints,
+                options: options)
             guard let reached = revision ?? work.progress?.applied, reached > 0 else {
                 throw MigrationFailure("NotFollowing", "the destination does not follow yet", .again)
             }
             if let proof = silence(source, destination) { return proof }
-            // The member's own counter: counting the keys would take a tenth of a second while writes are stopped.
-            async let keys = EtcdPages(destination.members[0].client).keysTotal(timeout: .seconds(2))
             let evidence =
                 revision == nil
                 ? try await exact.proveKeyspace(at: reached) : try await exact.prove(at: reached)
             proof = MigrationProof(evidence)
-            proof.keys = try? await keys
         }
         proof.time = clock.now
         proof.duration = (clock.instant - start).wholeMilliseconds
@@ -69,6 +72,7 @@ struct ComparisonJob: MigrationJob {
     func keys(_ source: MigrationEnd, _ destination: MigrationEnd) throws -> KeyspaceComparison {
         var options = KeyspaceComparison.Options()
         options.timeout = .seconds(30)
+        options.care = work.care(of: source)
         return KeyspaceComparison(
             source: source.endpoints, destination: destination.endpoints, name: work.copyName,
             selection: try work.selection(), options: options)
@@ -79,7 +83,8 @@ struct ComparisonJob: MigrationJob {
         guard let registry = migration.spec.verification.kubernetesPrefix else { return nil }
         return try KubernetesComparison(
             source: source.endpoints, destination: destination.endpoints, name: work.copyName,
-            selection: try work.selection(), registry: registry.hasSuffix("/") ? registry : "\(registry)/")
+            selection: try work.selection(), registry: registry.hasSuffix("/") ? registry : "\(registry)/",
+            care: work.care(of: source))
     }
 
     /// The result of an exact comparison that is not possible because a member does not serve; nil if all serve.

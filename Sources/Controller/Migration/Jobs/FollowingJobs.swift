@@ -17,7 +17,10 @@ struct RecordingJob: MigrationJob {
         defer { work.endReports() }
         // A refill must not replace a good copy with the data of a source that lost its own.
         let known = migration.status.applied == nil ? 0 : migration.status.sourceRevision ?? 0
-        try await SourceRecorder(source.endpoints, into: try await work.spool(), known: known).run { progress in
+        var options: SourceRecorder.Options = SourceRecorder.Options()
+        options.care = work.care(of: source)
+        let spool: RevisionSpool = try await work.spool()
+        try await SourceRecorder(source.endpoints, into: spool, known: known, options: options).run { progress in
             var recorded = MigrationProgress()
             recorded.sourceRevision = progress.sourceRevision
             recorded.hearsSource = progress.failure == nil
@@ -64,6 +67,7 @@ struct FollowingJob: MigrationJob {
 
     private func copy(_ source: MigrationEnd, to destination: EtcdEndpoints) throws -> CopyReplication {
         var options = CopyReplication.Options()
+        options.care = work.care(of: source)
         options.conflictPolicy =
             switch migration.spec.conflictPolicy {
             case .refuse: .refuse
@@ -120,7 +124,8 @@ struct FollowingJob: MigrationJob {
         let roomy = destination.largeRequestEndpoints(work.ends.engine)
         defer { roomy.close() }
         var options = ExactReplication.Options()
-        // A cut-over needs hashes that can be compared.
+        options.care = work.care(of: source)
+        // After a cut-over, clients continue their watches in the history of the destination.
         options.space = ExactReplication.Space(
             patience: migration.spec.cutover.mode == .never ? Self.patience : nil)
         let replication = ExactReplication(

@@ -57,7 +57,7 @@ struct LateWritesJob: MigrationJob {
         LateWrites(
             source: source.endpoints, destination: try await work.destination().endpoints, name: work.copyName,
             selection: try work.selection(), frozen: migration.status.frozenRevision ?? 0,
-            isCopy: migration.spec.method == .copy)
+            isCopy: migration.spec.method == .copy, care: work.care(of: source))
     }
 
     fileprivate func note(_ found: LateWrites.Report) -> MigrationLateWrites {
@@ -92,7 +92,9 @@ struct KeyRemovalJob: MigrationJob {
             revision = found.revision
             try await late.beginRemoval()
             let proof = ComparisonProof(sourceID: id, sourceRevision: revision, selection: try work.selection())
-            let run = try await PacedRemoval(from: source.endpoints, proof: proof).run()
+            var options: PacedRemoval.Options = PacedRemoval.Options()
+            options.care = work.care(of: source)
+            let run = try await PacedRemoval(from: source.endpoints, proof: proof, options: options).run()
             removed += run.removed
             guard run.changed > 0 else { return .removed(Int64(removed)) }
         }

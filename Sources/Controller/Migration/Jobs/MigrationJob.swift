@@ -1,3 +1,4 @@
+import Archive
 import ControllerRuntime
 import Etcd
 import Model
@@ -87,10 +88,14 @@ struct MigrationWork: Sendable {
     func report(_ progress: MigrationProgress) { board.note(progress, of: migration.metadata.uid) }
     func endReports() { board.forget(migration.metadata.uid) }
 
-    /// How both clusters are compared; an old source compacts by itself.
-    var proofOptions: ExactProof.Options {
-        var options = ExactProof.Options()
-        options.mayCompareKeys = migration.spec.reverses != nil
+    /// What may be asked of the members of one side.
+    func care(of end: MigrationEnd) -> MemberCare { MemberCare(of: end.cluster, in: ends.store, scratch: scratch) }
+
+    /// How both clusters are compared; an old source may still have clients that read.
+    func proofOptions(_ source: MigrationEnd, _ destination: MigrationEnd) -> ExactProof.Options {
+        var options: ExactProof.Options = ExactProof.Options()
+        options.sparesDestination = migration.spec.reverses != nil
+        (options.care, options.destinationCare) = (care(of: source), care(of: destination))
         return options
     }
 

@@ -85,8 +85,8 @@ extension MigrationProof {
         self.init()
         verdict = evidence.isEqual ? .equal : evidence.differences.isEmpty ? .unknown : .different
         revision = evidence.revision
-        hashKV = evidence.isByKeys ? nil : evidence.source.first.map { Int64($0.hash) }
-        (hashRevision, keys) = (evidence.isByKeys ? nil : evidence.hashRevision, evidence.keys)
+        hashKV = evidence.isEmpty ? nil : evidence.source.first.map { Int64($0.hash) }
+        (hashRevision, keys) = (evidence.isEmpty ? nil : evidence.hashRevision, evidence.keys)
         members = Int64(evidence.source.count + evidence.destination.count)
         leases = evidence.leasesCompared > 0 ? Int64(evidence.leasesCompared) : nil
         differenceCount = Int64(evidence.differences.count)
@@ -102,7 +102,7 @@ extension MigrationProof {
             switch verdict {
             case .equal:
                 "\(evidence.source.count) and \(evidence.destination.count) members have "
-                    + "\(hashKV.map { "the HashKV \($0)" } ?? "the same keys") at revision \(base)"
+                    + "\(hashKV.map { "the HashKV \($0)" } ?? "no keys") at revision \(base)"
                     + (base < evidence.revision ? ", and the same changes up to revision \(evidence.revision)" : "")
             case .different, .unknown:
                 "\(differenceCount) differences at revision \(evidence.revision): "
@@ -175,7 +175,6 @@ extension MigrationDifference {
         let code =
             switch difference {
             case .hash, .changes, .skipped, .ahead: "HashKV"
-            case .keys: "Keyspace"
             case .compaction: "Compaction"
             case .leaseMissing, .leaseUnexpected, .leaseTimeToLive, .leaseKeys: "Leases"
             case .user, .password, .role, .authentication: "Users"

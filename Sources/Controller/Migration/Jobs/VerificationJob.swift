@@ -62,14 +62,16 @@ struct VerificationJob: MigrationJob {
         if let proof = ComparisonJob(work: work).silence(source, destination) { return .proof(proof) }
         var earlier: ExactVerification.Earlier?
         if let proof = migration.status.proof, proof.verdict == .equal,
+            proof.members == Int64(source.members.count + destination.members.count),
             let revision = proof.hashRevision ?? proof.revision,
             let hash = proof.hashKV.flatMap({ UInt32(exactly: $0) })
         {
-            earlier = ExactVerification.Earlier(revision: revision, hash: hash, keys: proof.keys ?? 0)
+            earlier = ExactVerification.Earlier(
+                revision: revision, hash: hash, keys: proof.hashRevision == nil ? proof.keys : nil)
         }
         let verification = ExactVerification(
             source: source.endpoints, destination: destination.endpoints, leases: work.board.leases(of: migration))
-        return try await verification.run(after: earlier, options: work.proofOptions) { bulk in
+        return try await verification.run(after: earlier, options: work.proofOptions(source, destination)) { bulk in
             var proof = MigrationProof(bulk)
             proof.time = clock.now
             guard MigrationPlan.allows(proof, migration.spec) else { return .proof(proof) }

@@ -33,8 +33,10 @@ struct WayBackRecordingJob: MigrationJob {
 
     func run() async throws -> MigrationResult {
         let (source, old) = (try await work.source(), try await work.destination())
+        var options: ExactReplication.Options = ExactReplication.Options()
+        options.care = work.care(of: source)
         let replication = ExactReplication(
-            source: source.endpoints, destination: old.endpoints, spool: try await work.spool())
+            source: source.endpoints, destination: old.endpoints, spool: try await work.spool(), options: options)
         let progress = Mutex(MigrationProgress())
         let report: @Sendable ((inout MigrationProgress) -> Void) -> Void = { change in
             progress.withLock { progress in
@@ -101,7 +103,7 @@ struct WayBackClosingJob: MigrationJob {
         var common = min(known, revision)
         if revision > known, let followed = try? await work.destination() {
             common = await OldSource(source.endpoints)
-                .commonRevision(with: followed.endpoints, after: known, upTo: revision)
+                .commonRevision(with: followed.endpoints, after: known, upTo: revision, care: work.care(of: followed))
         }
         try Task.checkCancellation()
         return .closed(revision: revision, common: common, isFrozen: isFrozen)

@@ -111,18 +111,20 @@ struct ComparisonWalk: Sendable {
         _ visit: (KeySelection.Item, KeyspaceMerge.Pair) -> Void
     ) async throws {
         do {
+            let map: KeyspaceMap = try await KeyspaceMap(of: source, selection)
             for part in selection.parts {
                 try await KeyspacePages.withPages(
-                    of: source.endpoints, ReadOnlySource.subject, part.source, at: pin.sourceRevision, reading
+                    of: source.endpoints, ReadOnlySource.subject, part.source, at: pin.sourceRevision,
+                    map.source(reading)
                 ) { left in
                     try await KeyspacePages.withPages(
-                        of: destination.endpoints, CopyDestination.subject, part.target, at: pin.targetRevision, reading
+                        of: destination.endpoints, CopyDestination.subject, part.target, at: pin.targetRevision,
+                        map.target(reading, part)
                     ) { right in
                         var merge = KeyspaceMerge(source: left, target: right, part.item)
                         var isFirst = true
                         while try await merge.advance({ page in
-                            // The first page was requested for the whole range, so its count includes all keys.
-                            if isFirst { expect(page.count) }
+                            if isFirst { expect(map.count(part, firstPage: page.count)) }
                             isFirst = false
                             passed(page.keyCount)
                         }) {

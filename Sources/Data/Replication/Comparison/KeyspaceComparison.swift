@@ -1,3 +1,4 @@
+public import Archive
 public import Etcd
 
 /// Compares the selected keys of two clusters: key, value, lease and count, in constant memory.
@@ -19,8 +20,8 @@ public struct KeyspaceComparison: Sendable {
         public var comparesLeases = true
         /// Whether leases must have the same ID without a copy, as after an exact migration.
         public var requiresSameLeases = false
-        /// Whether a key with another version or other revisions counts as another value.
-        var requiresSameRevisions: Bool = false
+        /// What may be asked of the source.
+        public var care: MemberCare = MemberCare()
         /// The time limit of one request.
         public var timeout: Duration = .seconds(15)
 
@@ -45,7 +46,7 @@ public struct KeyspaceComparison: Sendable {
         options: Options = Options()
     ) {
         walk = ComparisonWalk(
-            source: ReadOnlySource(endpoints: source, timeout: options.timeout),
+            source: ReadOnlySource(endpoints: source, timeout: options.timeout, care: options.care),
             destination: CopyDestination(
                 endpoints: destination, state: CopyState(name ?? ""), timeout: options.timeout),
             selection: selection, reading: options.reading, isCopy: name != nil)
@@ -107,12 +108,6 @@ public struct KeyspaceComparison: Sendable {
         guard let source = pair.source else { return .unexpected }
         guard let target = pair.target else { return .missing }
         if !source.value.isSame(as: target.value) { return .value }
-        if options.requiresSameRevisions,
-            (source.createRevision, source.modRevision, source.version)
-                != (target.createRevision, target.modRevision, target.version)
-        {
-            return .value
-        }
         return difference(ofLease: source.lease, target.lease, pin)
     }
 

@@ -1,3 +1,4 @@
+import Archive
 import Etcd
 import Synchronization
 
@@ -123,20 +124,16 @@ public final class KeyspaceVerification: Sendable {
     private func follow(isSource: Bool, after revision: Int64) async {
         let cluster = isSource ? walk.source.endpoints : walk.destination.endpoints
         do {
-            try await cluster.withWatchStream { stream in
-                let watch = stream.watch(.all, from: revision + 1)
+            try await ChangeFeed.with(cluster, after: revision, care: walk.source.care) { watch in
                 while true { note(try await watch.next(), isSource: isSource) }
             }
         } catch {
-            let name = ClusterHead.name(cluster)
-            let failure =
-                (error as? EtcdError).map { ReplicationError($0, name) }
-                ?? ReplicationError(.unavailable, name, "its watch has ended", remedy: "the comparison is retried")
+            let failure: ReplicationError = ReplicationError(ofFeed: error, ClusterHead.name(cluster))
             state.withLock { $0.failure = $0.failure ?? failure }
         }
     }
 
-    private func note(_ batch: WatchBatch, isSource: Bool) {
+    private func note(_ batch: ChangeBatch, isSource: Bool) {
         state.withLock { state in
             batch.forEachEvent { event in
                 let (key, revision) = ([UInt8](event.keyValue.key), event.keyValue.modRevision)

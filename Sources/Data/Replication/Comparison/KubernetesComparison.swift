@@ -1,3 +1,4 @@
+public import Archive
 public import Etcd
 internal import Kubernetes
 
@@ -24,14 +25,15 @@ public struct KubernetesComparison: Sendable {
     ///   - registry: the prefix of the registry: `/registry/`, or the `--etcd-prefix` of the API server with a slash at
     ///     the end.
     ///   - listedDifferences: the maximum number of listed differences; all differences are counted.
+    ///   - care: what may be asked of the source.
     /// - Throws: `ReplicationError` with `unsupported` if no key of the registry is selected.
     public init(
         source: EtcdEndpoints, destination: EtcdEndpoints, name: String?, selection: KeySelection = .everything,
-        registry: String = "/registry/", listedDifferences: Int = 1_000
+        registry: String = "/registry/", listedDifferences: Int = 1_000, care: MemberCare = MemberCare()
     ) throws(ReplicationError) {
         let timeout = Duration.seconds(15)
         walk = ComparisonWalk(
-            source: ReadOnlySource(endpoints: source, timeout: timeout),
+            source: ReadOnlySource(endpoints: source, timeout: timeout, care: care),
             destination: CopyDestination(endpoints: destination, state: CopyState(name ?? ""), timeout: timeout),
             selection: try selection.narrowed(to: registry),
             reading: CopyReplication.defaultReading, isCopy: name != nil)

@@ -1,3 +1,4 @@
+public import Archive
 public import Etcd
 import Model
 import Threads
@@ -16,6 +17,8 @@ public struct PacedRemoval: Sendable {
         public var pause: Duration = .milliseconds(100)
         /// The time limit of one request.
         public var timeout: Duration = .seconds(15)
+        /// What may be asked of the source.
+        public var care: MemberCare = MemberCare()
 
         /// Creates the defaults: at most 500 keys per second.
         public init() {}
@@ -35,7 +38,7 @@ public struct PacedRemoval: Sendable {
     private let options: Options
 
     public init(from source: EtcdEndpoints, proof: ComparisonProof, options: Options = Options()) {
-        self.source = ReadOnlySource(endpoints: source, timeout: options.timeout)
+        self.source = ReadOnlySource(endpoints: source, timeout: options.timeout, care: options.care)
         self.proof = proof
         self.options = options
     }
@@ -72,13 +75,15 @@ public struct PacedRemoval: Sendable {
     private func pass(
         at revision: Int64, _ isFirst: Bool, _ progress: inout Progress, _ report: (Progress) -> Void
     ) async throws {
+        let map: KeyspaceMap = try await KeyspaceMap(of: source, proof.selection)
         for part in proof.selection.parts {
             try await KeyspacePages.withPages(
-                of: source.endpoints, ReadOnlySource.subject, part.source, at: revision, CopyReplication.defaultReading
+                of: source.endpoints, ReadOnlySource.subject, part.source, at: revision,
+                map.source(CopyReplication.defaultReading)
             ) { pages in
                 var isFirstPage = true
                 while let page = try await pages.next() {
-                    if isFirst, isFirstPage { progress.total += Int(page.count) }
+                    if isFirst, isFirstPage { progress.total += Int(map.count(part, firstPage: page.count)) }
                     isFirstPage = false
                     var keys: [(key: [UInt8], revision: Int64)] = []
                     page.forEachKeyValue { pair in

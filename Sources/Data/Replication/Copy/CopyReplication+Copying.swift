@@ -7,6 +7,7 @@ extension CopyReplication {
     func copy(_ turn: inout Turn, _ carrier: LeaseCarrier, _ meter: CopyMeter) async throws {
         let revision: Int64
         do {
+            let map: KeyspaceMap = try await KeyspaceMap(of: source, selection)
             let head = try await source.head()
             guard head.clusterID == turn.checkpoint.sourceID else {
                 throw Self.otherSource(head.clusterID, expected: turn.checkpoint.sourceID)
@@ -15,10 +16,10 @@ extension CopyReplication {
             meter.source(revision)
             if turn.isFresh {
                 meter.begin(.bulk)
-                try await writeAll(at: revision, turn, carrier, meter)
+                try await writeAll(at: revision, map, turn, carrier, meter)
             } else {
                 meter.begin(.difference)
-                try await writeDifferences(at: revision, turn, carrier, meter)
+                try await writeDifferences(at: revision, map, turn, carrier, meter)
             }
         } catch let error as ReplicationError where error.code == .compacted {
             throw CopyInterruption.compacted
@@ -33,17 +34,16 @@ extension CopyReplication {
 
     /// Writes every selected key as it was at `revision`.
     private func writeAll(
-        at revision: Int64, _ turn: Turn, _ carrier: LeaseCarrier, _ meter: CopyMeter
+        at revision: Int64, _ map: KeyspaceMap, _ turn: Turn, _ carrier: LeaseCarrier, _ meter: CopyMeter
     ) async throws {
         try await withWriter(turn, carrier, meter) { writer in
             for part in selection.parts {
                 try await KeyspacePages.withPages(
-                    of: source.endpoints, ReadOnlySource.subject, part.source, at: revision, options.reading
+                    of: source.endpoints, ReadOnlySource.subject, part.source, at: revision, map.source(options.reading)
                 ) { pages in
                     var isFirst = true
                     while let page = try await pages.next() {
-                        // The first page was requested for the whole range, so its count includes all keys.
-                        if isFirst { meter.expect(page.count) }
+                        if isFirst { meter.expect(map.count(part, firstPage: page.count)) }
                         isFirst = false
                         let targets = try await carrier.bring(Self.leases(of: page))
                         page.forEachKeyValue { pair in writer.put(pair, part.item, targets[pair.lease] ?? 0) }
@@ -56,17 +56,17 @@ extension CopyReplication {
 
     /// Compares the destination with the source at `revision` and writes the differences.
     private func writeDifferences(
-        at revision: Int64, _ turn: Turn, _ carrier: LeaseCarrier, _ meter: CopyMeter
+        at revision: Int64, _ map: KeyspaceMap, _ turn: Turn, _ carrier: LeaseCarrier, _ meter: CopyMeter
     ) async throws {
         let targetRevision = try await destination.revision()
         let policy = turn.checkpoint.policy
         try await withWriter(turn, carrier, meter, counts: false) { writer in
             for part in selection.parts {
-                try await withMerge(part, revision, targetRevision) { merge in
+                try await withMerge(part, map, revision, targetRevision) { merge in
                     var isFirst = true
                     var targets: [Int64: Int64] = [:]
                     while try await merge.advance({ page in
-                        if isFirst { meter.expect(page.count) }
+                        if isFirst { meter.expect(map.count(part, firstPage: page.count)) }
                         isFirst = false
                         meter.note(keys: page.keyCount, bytes: 0)
                         targets = try await carrier.bring(Self.leases(of: page))
@@ -96,14 +96,15 @@ extension CopyReplication {
     }
 
     private func withMerge(
-        _ part: KeySelection.Part, _ revision: Int64, _ targetRevision: Int64,
+        _ part: KeySelection.Part, _ map: KeyspaceMap, _ revision: Int64, _ targetRevision: Int64,
         _ body: (inout KeyspaceMerge) async throws -> Void
     ) async throws {
         try await KeyspacePages.withPages(
-            of: source.endpoints, ReadOnlySource.subject, part.source, at: revision, options.reading
+            of: source.endpoints, ReadOnlySource.subject, part.source, at: revision, map.source(options.reading)
         ) { left in
             try await KeyspacePages.withPages(
-                of: destination.endpoints, CopyDestination.subject, part.target, at: targetRevision, options.reading
+                of: destination.endpoints, CopyDestination.subject, part.target, at: targetRevision,
+                map.target(options.reading, part)
             ) { right in
                 var merge = KeyspaceMerge(source: left, target: right, part.item)
                 try await body(&merge)

@@ -1,3 +1,4 @@
+import Archive
 internal import Etcd
 
 extension CopyReplication {
@@ -10,8 +11,8 @@ extension CopyReplication {
         options.bufferByteCount = 8 << 20
         options.maximumPause = .seconds(2)
         do {
-            try await source.endpoints.withWatchStream(options: options) { stream in
-                let watch = stream.watch(.all, from: turn.checkpoint.revision + 1)
+            let start: Int64 = turn.checkpoint.revision
+            try await ChangeFeed.with(source.endpoints, after: start, care: source.care, options: options) { watch in
                 var plan = TailPlan(after: turn.checkpoint.revision, limits: limits)
                 var lastWritten = ContinuousClock.now
                 while true {
@@ -44,10 +45,14 @@ extension CopyReplication {
             // The stream reports "cancelled" only when this task is cancelled.
             try Task.checkCancellation()
             throw ReplicationError(error, ReadOnlySource.subject)
+        } catch let error as SnapshotFailure {
+            // A user that only reads gets no snapshot, but can compare a small source.
+            guard error.kind != .refused else { throw CopyInterruption.gap }
+            throw ReplicationError(error)
         }
     }
 
-    private func take(_ batch: WatchBatch, _ plan: inout TailPlan, _ history: SourceHistory) throws {
+    private func take(_ batch: ChangeBatch, _ plan: inout TailPlan, _ history: SourceHistory) throws {
         var isWhole = true
         var newest: WatchEvent?
         var left = batch.eventCount

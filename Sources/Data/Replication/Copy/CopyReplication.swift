@@ -1,3 +1,4 @@
+public import Archive
 public import Etcd
 import Model
 
@@ -31,6 +32,8 @@ public struct CopyReplication: Sendable {
         public var timeout: Duration = .seconds(15)
         /// The longest pause between retries when a cluster does not answer.
         public var maximumPause: Duration = .seconds(5)
+        /// What may be asked of the source.
+        public var care: MemberCare = MemberCare()
 
         public init() {}
     }
@@ -64,7 +67,7 @@ public struct CopyReplication: Sendable {
         source: EtcdEndpoints, destination: EtcdEndpoints, name: String, selection: KeySelection = .everything,
         options: Options = Options()
     ) {
-        self.source = ReadOnlySource(endpoints: source, timeout: options.timeout)
+        self.source = ReadOnlySource(endpoints: source, timeout: options.timeout, care: options.care)
         self.destination = CopyDestination(
             endpoints: destination, state: CopyState(name), timeout: options.timeout)
         self.selection = selection

@@ -1,3 +1,4 @@
+public import Archive
 internal import Crypto
 public import Etcd
 
@@ -42,11 +43,12 @@ public struct LateWrites: Sendable {
     ///   - frozen: the revision of the source at the cut-over.
     ///   - isCopy: whether a `CopyReplication` filled the destination; otherwise both clusters have the same revisions.
     ///   - timeout: the time limit of one request.
+    ///   - care: what may be asked of the source.
     public init(
         source: EtcdEndpoints, destination: EtcdEndpoints, name: String, selection: KeySelection, frozen: Int64,
-        isCopy: Bool, timeout: Duration = .seconds(15)
+        isCopy: Bool, timeout: Duration = .seconds(15), care: MemberCare = MemberCare()
     ) {
-        self.source = ReadOnlySource(endpoints: source, timeout: timeout)
+        self.source = ReadOnlySource(endpoints: source, timeout: timeout, care: care)
         self.destination = CopyDestination(endpoints: destination, state: CopyState(name), timeout: timeout)
         self.selection = selection
         self.frozen = frozen
@@ -76,6 +78,9 @@ public struct LateWrites: Sendable {
         } catch let error as EtcdError {
             try Task.checkCancellation()
             guard error.code == .compacted else { throw ReplicationError(error, ReadOnlySource.subject) }
+            try await compare(settling, at: head.revision, &report)
+        } catch let error as SnapshotFailure {
+            guard error.kind == .refused else { throw ReplicationError(error) }
             try await compare(settling, at: head.revision, &report)
         }
         (report.conflicts, report.conflictCount) = try await settling.openConflicts()
@@ -107,12 +112,12 @@ public struct LateWrites: Sendable {
     ) async throws {
         guard head > report.revision || span > .zero else { return }
         var end = ContinuousClock.now + span
-        try await source.endpoints.withWatchStream { stream in
-            let watch = stream.watch(.all, from: report.revision + 1)
+        try await ChangeFeed.with(source.endpoints, after: report.revision, care: source.care) { watch in
             while report.revision < head || ContinuousClock.now < end {
                 let limit = report.revision < head ? source.timeout : end - .now
                 guard var batch = try await watch.next(within: limit) else {
                     guard report.revision < head else { return }
+                    if watch.isCatchingUp { continue }
                     throw ReplicationError(
                         .unavailable, ReadOnlySource.subject, "its watch sent nothing for \(limit)",
                         remedy: "the operation is retried")
@@ -136,14 +141,16 @@ public struct LateWrites: Sendable {
 
     /// Finds late writes without the history, which the source has compacted.
     private func compare(_ settling: LateWriteSettling, at revision: Int64, _ report: inout Report) async throws {
+        let map: KeyspaceMap = try await KeyspaceMap(of: source, selection)
         let present = try await destination.revision()
         for part in selection.parts {
             try await KeyspacePages.withPages(
-                of: source.endpoints, ReadOnlySource.subject, part.source, at: revision, CopyReplication.defaultReading
+                of: source.endpoints, ReadOnlySource.subject, part.source, at: revision,
+                map.source(CopyReplication.defaultReading)
             ) { left in
                 try await KeyspacePages.withPages(
                     of: destination.endpoints, CopyDestination.subject, part.target, at: present,
-                    CopyReplication.defaultReading
+                    map.target(CopyReplication.defaultReading, part)
                 ) { right in
                     var merge = KeyspaceMerge(source: left, target: right, part.item)
                     while try await merge.advance({ _ in }) {

@@ -1,3 +1,4 @@
+import Archive
 internal import Etcd
 
 /// The source of a copy, which is only read.
@@ -8,6 +9,7 @@ struct ReadOnlySource: Sendable {
     let endpoints: EtcdEndpoints
     /// The time limit of a request.
     let timeout: Duration
+    let care: MemberCare
 
     /// The cluster ID and the latest revision, by a linearizable read of a key that does not exist.
     func head() async throws(ReplicationError) -> ResponseHeader {

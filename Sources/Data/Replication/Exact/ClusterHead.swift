@@ -24,5 +24,18 @@ enum ClusterHead {
         }
     }
 
+    /// The revision at which a cluster is compacted, if it was at `known` before.
+    static func compaction(of cluster: EtcdEndpoints, from known: Int64) async throws(EtcdError) -> Int64 {
+        // The revision of a compaction can still be read, but no earlier one.
+        var low: Int64 = max(known, 1)
+        guard try await isCompacted(low, in: cluster) else { return known }
+        var high: Int64 = try await read(cluster).revision
+        while high - low > 1 {
+            let middle: Int64 = low + (high - low) / 2
+            if try await isCompacted(middle, in: cluster) { low = middle } else { high = middle }
+        }
+        return high
+    }
+
     static func name(_ cluster: EtcdEndpoints) -> String { cluster.preferred.endpoint.url }
 }

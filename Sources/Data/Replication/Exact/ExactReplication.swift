@@ -1,3 +1,4 @@
+public import Archive
 public import Etcd
 import Model
 
@@ -33,6 +34,8 @@ public struct ExactReplication: Sendable {
         public var reportInterval: Duration = .milliseconds(5)
         /// How the destination keeps room in its database; with nil, a full destination ends the replication.
         public var space: Space?
+        /// What may be asked of the source.
+        public var care: MemberCare = MemberCare()
         /// Whether a key that one revision deletes and writes again may keep its creation revision.
         ///
         /// Without this, such a revision ends the replication.
@@ -97,7 +100,7 @@ public struct ExactReplication: Sendable {
             source: source, destination: destination, board: board, interval: options.leaseInterval)
         leases?.connect(keeper)
         defer { leases?.connect(nil) }
-        let recorder = SourceRecorder(source, into: spool, witnesses: await firstKeys())
+        let recorder = SourceRecorder(source, into: spool, witnesses: await firstKeys(), options: recording)
         let runner = ReplayRunner(source: source, destination: destination, spool: spool, options: options)
         do {
             // Nothing is written to the destination if the source has another history.
@@ -131,7 +134,13 @@ public struct ExactReplication: Sendable {
     /// - Throws: the errors of `SourceRecorder.run`.
     public func record(report: @escaping @Sendable (SourceRecorder.Progress) -> Void) async throws {
         try await resume()
-        try await SourceRecorder(source, into: spool).run(report: report)
+        try await SourceRecorder(source, into: spool, options: recording).run(report: report)
+    }
+
+    private var recording: SourceRecorder.Options {
+        var recording: SourceRecorder.Options = SourceRecorder.Options()
+        recording.care = options.care
+        return recording
     }
 
     /// Begins the spool shortly before the revision of the destination, if its changes do not continue there.

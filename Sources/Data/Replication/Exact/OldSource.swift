@@ -1,3 +1,4 @@
+public import Archive
 public import Etcd
 import Transport
 
@@ -47,11 +48,14 @@ public struct OldSource: Sendable {
     /// The last revision up to `revision` that this cluster has in common with the one that it followed.
     ///
     /// Both are known to be equal up to `known`. Revisions that cannot be compared count as different.
-    public func commonRevision(with followed: EtcdEndpoints, after known: Int64, upTo revision: Int64) async -> Int64 {
+    public func commonRevision(
+        with followed: EtcdEndpoints, after known: Int64, upTo revision: Int64, care: MemberCare = MemberCare()
+    ) async -> Int64 {
         guard known < revision else { return revision }
         guard let head = try? await ClusterHead.read(followed).revision else { return known }
-        let (tail, end) = (HistoryTail([endpoints.preferred, followed.preferred], after: known), min(head, revision))
-        guard (try? await tail.running { try await tail.reach(end, until: .now + .seconds(60)) }) != nil else {
+        let tail: HistoryTail = HistoryTail([(endpoints.preferred, care), (followed.preferred, care)], after: known)
+        let end: Int64 = min(head, revision)
+        guard (try? await tail.running { try await tail.catchUp(with: end, patience: .seconds(60)) }) != nil else {
             return known
         }
         return max(known, min(end, tail.firstDifferentRevision.map { $0 - 1 } ?? end))

@@ -1,3 +1,4 @@
+public import Archive
 public import Etcd
 import Model
 import Synchronization
@@ -31,6 +32,8 @@ public struct SourceRecorder: Sendable {
         public var interval: Duration = .milliseconds(500)
         /// How often the recorder checks whether the watch is open, until it is.
         public var haste: Duration = .milliseconds(10)
+        /// What may be asked of the source.
+        public var care: MemberCare = MemberCare()
 
         public init() {}
     }
@@ -73,6 +76,8 @@ public struct SourceRecorder: Sendable {
             } catch let error as EtcdError {
                 guard !Task.isCancelled else { throw CancellationError() }
                 throw failure(error)
+            } catch let error as SnapshotFailure {
+                throw ReplicationError(error)
             }
         }
     }
@@ -109,8 +114,7 @@ public struct SourceRecorder: Sendable {
             if let changed { report(changed) }
         }
         update { $0.sourceRevision = head.revision }
-        try await source.withWatchStream { stream in
-            let watch = stream.watch(.all, from: spool.last + 1)
+        try await ChangeFeed.with(source, after: spool.last, care: options.care) { watch in
             try await withThrowingTaskGroup(of: Void.self) { group in
                 group.addTask { try await pollSource(watch, history, update) }
                 defer { group.cancelAll() }
@@ -125,18 +129,17 @@ public struct SourceRecorder: Sendable {
 
     /// Writes the changes from the watch to disk.
     private func follow(
-        _ watch: Watch, _ history: SourceHistory, _ update: @Sendable ((inout Progress) -> Void) -> Void
+        _ watch: ChangeFeed, _ history: SourceHistory, _ update: @Sendable ((inout Progress) -> Void) -> Void
     ) async throws {
         var encoder = SpoolFrame.Encoder()
         while true {
             let batch = try await watch.next()
             if batch.header.clusterID != 0 { try check(batch.header.clusterID) }
-            guard batch.eventCount > 0 else { continue }
             // After a restart, the watch may continue in another history.
             try await history.confirm()
             let first = spool.last + 1
             var current = first - 1
-            let now = Timestamp.now.nanosecondsSinceEpoch
+            let now = batch.time.nanosecondsSinceEpoch
             encoder.removeAll()
             var newest: WatchEvent?
             var left = batch.eventCount
@@ -161,7 +164,7 @@ public struct SourceRecorder: Sendable {
 
     /// Regularly reads the revision of the source and checks its history and whether the watch is open.
     private func pollSource(
-        _ watch: Watch, _ history: SourceHistory, _ update: @Sendable ((inout Progress) -> Void) -> Void
+        _ watch: ChangeFeed, _ history: SourceHistory, _ update: @Sendable ((inout Progress) -> Void) -> Void
     ) async throws {
         while true {
             let isEstablished = watch.isEstablished

@@ -24,8 +24,8 @@ public struct ExactEvidence: Sendable, Hashable {
     public var revision: Int64
     /// The revision of the hashes, if the later revisions were compared one by one.
     public var hashRevision: Int64?
-    /// Whether the keys were compared one by one, because the hashes of both clusters cannot be compared.
-    public var isByKeys: Bool = false
+    /// Whether no member has a key; their hashes then depend on the progress of compactions, and are not compared.
+    public var isEmpty: Bool = false
     /// The number of keys, if they were counted.
     public var keys: Int64?
     public var source: [MemberHash] = []
@@ -48,8 +48,8 @@ public struct ExactEvidence: Sendable, Hashable {
 public enum ExactDifference: Sendable, Hashable, CustomStringConvertible {
     /// A member has the same compaction as the first member of the source, but another hash.
     case hash(member: String, expected: UInt32, found: UInt32)
-    /// A member has another compaction, so its hash cannot be compared. The proof compacts a destination that is
-    /// behind.
+    /// A member has another compaction, so its hash cannot be compared. This happens only if a cluster is
+    /// compacted during each attempt.
     case compaction(member: String, expected: Int64, found: Int64)
     /// Two members have made different changes in one revision.
     case changes(Int64, member: String, other: String)
@@ -57,8 +57,6 @@ public enum ExactDifference: Sendable, Hashable, CustomStringConvertible {
     case skipped(member: String, revision: Int64)
     /// The destination has reached a revision that the source does not have.
     case ahead(Int64)
-    /// Keys differ: their number, and the first difference.
-    case keys(Int, first: String)
     /// A lease is missing at the destination.
     case leaseMissing(Int64)
     /// A lease exists only at the destination.
@@ -86,7 +84,6 @@ public enum ExactDifference: Sendable, Hashable, CustomStringConvertible {
             "\(member) and \(other) have different changes in revision \(revision)."
         case .skipped(let member, let revision): "\(member) did not deliver the changes of revision \(revision)."
         case .ahead(let revision): "The destination is at revision \(revision), which the source does not have."
-        case .keys(let count, let first): "\(count) keys differ, the first is \(first)."
         case .password(let name): "User \(name) has different passwords at source and destination."
         case .leaseMissing(let id): "Lease \(Self.text(id)) is missing at the destination."
         case .leaseUnexpected(let id): "Lease \(Self.text(id)) exists only at the destination."

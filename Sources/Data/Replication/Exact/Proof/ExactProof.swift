@@ -1,3 +1,4 @@
+public import Archive
 public import Etcd
 import Model
 import Transport
@@ -5,24 +6,41 @@ import Transport
 /// Proves that two clusters have the same history at one revision: keys, values, revisions, versions, leases and users.
 ///
 /// `HashKV` covers the keyspace with all its revisions, but neither leases nor users, which are compared individually.
-/// While a member computes its hash it takes no writes, for a second per gigabyte or longer. While clients write, the
-/// members of one cluster are therefore requested one after the other, and both clusters in parallel. Only hashes with the same compaction can
-/// be compared. A destination that is behind is compacted to the revision of the source, but never further.
+/// A member serves no client while it computes its hash, so the hashes of the source are computed here, from a snapshot
+/// of each member. A snapshot can be hashed as if it were compacted later. A destination has no clients and computes its
+/// own hashes; it is first compacted to the revision of the source, but never further.
 public struct ExactProof: Sendable {
     public struct Options: Sendable {
         /// How long a member may take to reach the revision and to compute its hash.
         public var timeout: Duration = .seconds(60)
         /// How many times the comparison is repeated if the source is compacted during it.
         public var attempts = 3
-        /// Whether no client writes, so that all members can compute their hashes at the same time.
+        /// Whether no client writes, so that all members are read at the same time.
         public var isAtRest = false
-        /// Whether the keys are compared one by one if the destination is compacted further than the source.
-        ///
-        /// Only a destination that compacts by itself needs this.
-        public var mayCompareKeys: Bool = false
+        /// Whether the destination is read from snapshots too, because it may have clients.
+        public var sparesDestination: Bool = false
+        /// What may be asked of the source.
+        public var care: MemberCare = MemberCare()
+        /// What may be asked of the destination.
+        public var destinationCare: MemberCare = MemberCare()
 
         public init() {}
     }
+
+    /// The hash of a member, and its number of keys if a snapshot was read.
+    private struct Hash: Sendable {
+        let member: ExactEvidence.MemberHash
+        let keys: Int?
+
+        init(_ hash: KeyspaceHash, of client: EtcdClient, id: MemberID, keys: Int?) {
+            member = ExactEvidence.MemberHash(
+                endpoint: client.endpoint.url, memberID: id, hash: hash.hash, compactRevision: hash.compactRevision)
+            self.keys = keys
+        }
+    }
+
+    /// Hashes by the position of their member.
+    private typealias Hashes = [Int: Hash]
 
     private let source: EtcdEndpoints
     private let destination: EtcdEndpoints
@@ -63,18 +81,36 @@ public struct ExactProof: Sendable {
     ///
     /// - Throws: the errors of `prove(at:)`.
     public func proveKeyspace(at revision: Int64) async throws -> ExactEvidence {
-        var evidence = ExactEvidence(revision: revision)
-        for attempt in 1... {
-            (evidence.source, evidence.destination) = try await hashes(at: revision)
-            guard attempt < options.attempts, let target = compactionToMake(evidence) else { break }
-            guard target > 0 else { continue }
-            try await compactDestination(at: target)
+        var compacted: Int64 = try await compaction()
+        var (atSource, atDestination): (Hashes, Hashes) = ([:], [:])
+        var keys: [Int] = []
+        for _ in 0..<max(1, options.attempts) {
+            // After a compaction in between, only the members that were read before it are read again.
+            let (ofSource, ofDestination): (Hashes, Hashes) = (
+                atSource.filter { $0.value.member.compactRevision == compacted },
+                atDestination.filter { $0.value.member.compactRevision == compacted }
+            )
+            let target: Int64 = compacted
+            async let fromSnapshots: Hashes = complete(ofSource, of: source) { member in
+                try await hash(ofSnapshot: member, revision, target, options.care)
+            }
+            atDestination = try await hashesOfDestination(ofDestination, revision, target)
+            atSource = try await fromSnapshots
+            keys = atSource.values.compactMap(\.keys)
+            let found: [Int64] = (Array(atSource.values) + atDestination.values).map(\.member.compactRevision)
+            compacted = found.max() ?? compacted
+            if found.allSatisfy({ $0 == compacted }) { break }
         }
+        var evidence: ExactEvidence = ExactEvidence(revision: revision)
+        (evidence.source, evidence.destination) = (Self.inOrder(atSource), Self.inOrder(atDestination))
+        evidence.keys = keys.first.map { Int64($0) }
         evidence.differences = Self.differences(evidence.source + evidence.destination)
-        guard options.mayCompareKeys, !evidence.differences.allSatisfy(\.isConclusive) else { return evidence }
-        evidence.isByKeys = true
-        evidence.differences = Self.differences(evidence.source) + Self.differences(evidence.destination)
-        evidence.differences += try await compareKeys(at: revision)
+        // Without a key, etcd also hashes the records that a compaction has not removed yet.
+        if !evidence.differences.isEmpty, compacted > 0, keys.allSatisfy({ $0 == 0 }),
+            try await isDestinationEmpty(at: revision)
+        {
+            (evidence.isEmpty, evidence.differences) = (true, [])
+        }
         return evidence
     }
 
@@ -82,7 +118,7 @@ public struct ExactProof: Sendable {
     func confirm(_ hash: UInt32, at revision: Int64) async throws -> ExactEvidence? {
         var evidence = ExactEvidence(revision: revision)
         do {
-            evidence.destination = Self.evidence(destination.clients, try await answers(destination.clients, revision))
+            evidence.destination = Self.inOrder(try await hashesOfDestination([:], revision, -1))
         } catch let error as ReplicationError where error.code == .compacted {
             return nil
         }
@@ -95,21 +131,25 @@ public struct ExactProof: Sendable {
         return evidence
     }
 
-    private func compareKeys(at revision: Int64) async throws -> [ExactDifference] {
-        var options = KeyspaceComparison.Options()
-        (options.requiresSameLeases, options.requiresSameRevisions, options.listedDifferences) = (true, true, 1)
-        let result = try await KeyspaceComparison(source: source, destination: destination, name: nil, options: options)
-            .run(sourceRevision: revision, targetRevision: revision)
-        return result.differences.map { .keys(result.differenceCount, first: $0.description) }
+    /// The later compaction of both clusters; -1 for none.
+    private func compaction() async throws(ReplicationError) -> Int64 {
+        var latest: Int64 = -1
+        for cluster in [source, destination] {
+            latest = try await Self.ask(cluster.preferred) { [latest] () async throws(EtcdError) in
+                try await ClusterHead.compaction(of: cluster, from: latest)
+            }
+        }
+        return latest
     }
 
-    /// The revision to which the destination must be compacted; 0 while the source is compacting, nil if all hashes can
-    /// be compared.
-    private func compactionToMake(_ evidence: ExactEvidence) -> Int64? {
-        let atSource = Set(evidence.source.map(\.compactRevision))
-        guard atSource.count == 1, let target = atSource.first else { return 0 }
-        let behind = evidence.destination.contains { $0.compactRevision < target }
-        return behind ? target : nil
+    private func isDestinationEmpty(at revision: Int64) async throws(ReplicationError) -> Bool {
+        for member in destination.clients {
+            let count: Int64 = try await Self.ask(member) { () async throws(EtcdError) in
+                try await member.count(.all, revision: revision, timeout: options.timeout)
+            }
+            guard count == 0 else { return false }
+        }
+        return true
     }
 
     private static func differences(_ members: [ExactEvidence.MemberHash]) -> [ExactDifference] {
@@ -134,61 +174,87 @@ public struct ExactProof: Sendable {
         }
     }
 
-    /// The hashes of all members of both clusters.
-    private func hashes(
-        at revision: Int64
-    ) async throws -> (source: [ExactEvidence.MemberHash], destination: [ExactEvidence.MemberHash]) {
-        async let ofSource = answers(source.clients, revision)
-        async let ofDestination = answers(destination.clients, revision)
-        var (atSource, atDestination) = try await (ofSource, ofDestination)
-        if (atSource + atDestination).mustBeRequestedAgain(at: revision) {
-            async let newestOfSource = answers(source.clients, revision, areNewest: true)
-            async let newestOfDestination = answers(destination.clients, revision, areNewest: true)
-            (atSource, atDestination) = try await (newestOfSource, newestOfDestination)
+    private func hashesOfDestination(_ known: Hashes, _ revision: Int64, _ compacted: Int64) async throws -> Hashes {
+        if !options.sparesDestination, compacted > 0, compacted <= revision {
+            _ = try await reach(revision, at: destination.preferred)
+            try await compactDestination(at: compacted)
         }
-        return (Self.evidence(source.clients, atSource), Self.evidence(destination.clients, atDestination))
-    }
-
-    private static func evidence(_ members: [EtcdClient], _ answers: [HashKV]) -> [ExactEvidence.MemberHash] {
-        zip(members, answers).map { member, answer in
-            ExactEvidence.MemberHash(
-                endpoint: member.endpoint.url, memberID: answer.header.memberID, hash: answer.hash,
-                compactRevision: answer.compactRevision)
-        }
-    }
-
-    private func answers(
-        _ members: [EtcdClient], _ revision: Int64, areNewest: Bool = false
-    ) async throws -> [HashKV] {
-        let width = options.isAtRest ? members.count : 1
-        return try await withThrowingTaskGroup(of: (Int, HashKV).self) { group in
-            var answers: [Int: HashKV] = [:]
-            for (index, member) in members.enumerated() {
-                if index >= width, let (index, answer) = try await group.next() { answers[index] = answer }
-                group.addTask { (index, try await hash(of: member, revision, isNewest: areNewest)) }
+        return try await complete(known, of: destination) { member in
+            if !options.sparesDestination {
+                _ = try await reach(revision, at: member)
+                let answer: HashKV = try await Self.ask(member) { () async throws(EtcdError) in
+                    try await member.hashKV(revision: revision, timeout: options.timeout)
+                }
+                // From etcd 3.5.5 on, the hash at the compact revision is a kept one, of the compaction before.
+                if answer.compactRevision >= compacted {
+                    return Hash(KeyspaceHash(answer, at: revision), of: member, id: answer.header.memberID, keys: nil)
+                }
             }
-            while let (index, answer) = try await group.next() { answers[index] = answer }
-            return answers.sorted { $0.key < $1.key }.map(\.value)
+            return try await hash(ofSnapshot: member, revision, compacted, options.destinationCare)
         }
     }
 
-    private func hash(of member: EtcdClient, _ revision: Int64, isNewest: Bool) async throws -> HashKV {
-        let clock = ContinuousClock()
-        let deadline = clock.now + options.timeout
+    /// Adds the hashes of the members that have none yet.
+    private func complete(
+        _ known: Hashes, of cluster: EtcdEndpoints, _ hash: @escaping @Sendable (EtcdClient) async throws -> Hash
+    ) async throws -> Hashes {
+        try await withThrowingTaskGroup(of: (Int, Hash).self) { group in
+            var hashes: Hashes = known
+            for (index, member) in cluster.clients.enumerated() where known[index] == nil {
+                if !options.isAtRest, let (index, found) = try await group.next() { hashes[index] = found }
+                group.addTask { (index, try await hash(member)) }
+            }
+            while let (index, found) = try await group.next() { hashes[index] = found }
+            return hashes
+        }
+    }
+
+    private func hash(
+        ofSnapshot member: EtcdClient, _ revision: Int64, _ compacted: Int64, _ care: MemberCare
+    ) async throws -> Hash {
+        let id: MemberID = try await reach(revision, at: member)
+        do {
+            let snapshot: MemberCare.Snapshot = try await care.snapshot(of: member, "to compare its data")
+            let (hash, keys): (KeyspaceHash, Int) = try await snapshot.read { file in
+                try file.hashAndKeys(at: revision, tombstones: snapshot.tombstones, compacted: compacted)
+            }
+            return Hash(hash, of: member, id: id, keys: keys)
+        } catch let error as SnapshotFailure {
+            throw ReplicationError(error)
+        } catch let error as EtcdError {
+            throw ReplicationError(error, member.endpoint.url)
+        }
+    }
+
+    /// Waits until a member can be read at a revision, and returns its ID.
+    private func reach(_ revision: Int64, at member: EtcdClient) async throws -> MemberID {
+        let deadline: ContinuousClock.Instant = .now + options.timeout
+        let request: RangeRequest = RangeRequest(
+            .key([0]), content: .countOnly, revision: revision, isSerializable: true)
         while true {
             do throws(EtcdError) {
-                // After a write, the hash at the fixed revision is no longer a cached one.
-                if isNewest, let hash = try await member.newestHashKV(at: revision, timeout: options.timeout) {
-                    return hash
-                }
-                return try await member.hashKV(revision: revision, timeout: options.timeout)
+                return try await member.range(request, timeout: options.timeout).header.memberID
             } catch {
                 // A follower may lag behind for a short time.
-                guard error.code == .futureRevision, clock.now < deadline else {
+                guard error.code == .futureRevision, ContinuousClock.now < deadline else {
                     throw ReplicationError(error, member.endpoint.url)
                 }
             }
             try await Task.sleep(for: .milliseconds(5))
+        }
+    }
+
+    private static func inOrder(_ hashes: Hashes) -> [ExactEvidence.MemberHash] {
+        hashes.sorted { $0.key < $1.key }.map(\.value.member)
+    }
+
+    private static func ask<Answer>(
+        _ member: EtcdClient, _ call: () async throws(EtcdError) -> Answer
+    ) async throws(ReplicationError) -> Answer {
+        do {
+            return try await call()
+        } catch {
+            throw ReplicationError(error, member.endpoint.url)
         }
     }
 }

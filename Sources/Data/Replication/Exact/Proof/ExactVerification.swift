@@ -1,4 +1,6 @@
+import Archive
 public import Etcd
+import Model
 import Synchronization
 
 /// Proves what ``ExactProof`` proves, but does all that grows with the data while clients still write.
@@ -11,19 +13,11 @@ public final class ExactVerification: Sendable {
     public struct Earlier: Sendable {
         let revision: Int64
         let hash: UInt32
-        let keys: Int64
+        let keys: Int64?
 
-        /// Creates the result; `keys` is the approximate number of keys.
-        public init(revision: Int64, hash: UInt32, keys: Int64) {
+        /// Creates the result; `keys` is the number of keys at the revision, if it is known.
+        public init(revision: Int64, hash: UInt32, keys: Int64?) {
             (self.revision, self.hash, self.keys) = (revision, hash, keys)
-        }
-
-        /// Whether it costs the source less to send the changes up to `head` again than to compute another hash.
-        ///
-        /// Both stop its writes. etcd reads all missing changes for every 1,000 that it sends (`syncWatchers`).
-        func isWorthwhile(at head: Int64) -> Bool {
-            let missing = Double(head - revision)
-            return missing >= 0 && missing * missing / 2000 <= Double(max(keys, 1000))
         }
     }
 
@@ -50,8 +44,7 @@ public final class ExactVerification: Sendable {
 
     /// Verifies the bulk of the data, and then every change while `body` runs.
     ///
-    /// A member takes no writes while it computes its hash. With an `earlier` result that is still valid, only the members
-    /// of the destination compute one.
+    /// With an `earlier` result that is still valid and recent, the source sends no further snapshots.
     ///
     /// - Parameters:
     ///   - earlier: the last comparison of both clusters, if it found them equal.
@@ -65,18 +58,17 @@ public final class ExactVerification: Sendable {
     ) async throws -> Result {
         let proof = ExactProof(source: source, destination: destination, options: options)
         var confirmed: ExactEvidence?
-        if let earlier, earlier.isWorthwhile(at: try await head(of: source)), try await has(earlier.revision) {
+        if let earlier, try await isNear(earlier.revision, options.care), try await has(earlier.revision) {
             confirmed = try await proof.confirm(earlier.hash, at: earlier.revision)
+            confirmed?.keys = earlier.keys
         }
         let newest = min(try await head(of: source), try await head(of: destination))
         let base = confirmed?.revision ?? newest
-        let tail = HistoryTail(source.clients + destination.clients, after: base)
+        let tail = HistoryTail(
+            source.clients.map { ($0, options.care) } + destination.clients.map { ($0, options.destinationCare) },
+            after: base)
         return try await tail.running {
-            var bulk = if let confirmed { confirmed } else { try await proof.proveKeyspace(at: base) }
-            // The count delays no client, because the destination has none yet.
-            bulk.keys = try await ask(destination) { (client) throws(EtcdError) in
-                try await client.count(.all, revision: base, timeout: Self.patience)
-            }
+            let bulk = if let confirmed { confirmed } else { try await proof.proveKeyspace(at: base) }
             state.withLock { $0 = State(tail: tail, bulk: bulk) }
             if bulk.differences.allSatisfy(\.isConclusive) { try await surveyLeases(tail) }
             return try await body(bulk)
@@ -178,6 +170,13 @@ public final class ExactVerification: Sendable {
             _ = try await client.latestRevision()
             return Set(try await client.leases())
         }
+    }
+
+    /// Whether the source may send the changes after a revision through a watch.
+    private func isNear(_ revision: Int64, _ care: MemberCare) async throws -> Bool {
+        let missing: Int64 = try await head(of: source) - revision
+        guard missing >= 0 else { return false }
+        return await care.allows(.watch(revisionsBehind: missing))
     }
 
     /// Whether both clusters can still send all changes after a revision.

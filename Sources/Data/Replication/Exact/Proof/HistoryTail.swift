@@ -1,3 +1,4 @@
+public import Archive
 public import Etcd
 import Synchronization
 import Transport
@@ -22,7 +23,7 @@ public final class HistoryTail: Sendable {
 
     private struct State {
         var reached: [Int64]
-        var watches: [Int: Watch] = [:]
+        var watches: [Int: ChangeFeed] = [:]
         var pending: [Int64: Pending] = [:]
         var first: (revision: Int64, difference: ExactDifference)?
         var failure: ReplicationError?
@@ -32,12 +33,13 @@ public final class HistoryTail: Sendable {
     }
 
     private let members: [EtcdClient]
+    private let cares: [MemberCare]
     private let base: Int64
     private let state: Mutex<State>
 
     /// Creates the comparison of all revisions after `base`.
-    public init(_ members: [EtcdClient], after base: Int64) {
-        (self.members, self.base) = (members, base)
+    public init(_ members: [(client: EtcdClient, care: MemberCare)], after base: Int64) {
+        (self.members, cares, self.base) = (members.map(\.client), members.map(\.care), base)
         state = Mutex(State(reached: members.map { _ in base }))
     }
 
@@ -54,28 +56,35 @@ public final class HistoryTail: Sendable {
     ///
     /// - Throws: `ReplicationError` if a watch has failed, and with `unavailable` at the deadline; `CancellationError`.
     public func reach(_ revision: Int64, until deadline: ContinuousClock.Instant) async throws {
-        while true {
-            let (late, failure) = state.withLock { state in
-                (members.indices.first { state.reached[$0] < revision }, state.failure)
-            }
-            guard let late else { return }
-            if let failure { throw failure }
-            guard ContinuousClock.now < deadline else {
-                throw ReplicationError(
-                    .unavailable, members[late].endpoint.url, "it has not reached revision \(revision) in time",
-                    remedy: "the comparison is retried")
-            }
-            try await Task.sleep(for: .milliseconds(1))
-        }
+        while try !hasReached(revision, until: deadline) { try await Task.sleep(for: .milliseconds(1)) }
     }
 
     /// Waits until all members have delivered a revision, for as long as the last of them advances within `patience`.
     ///
+    /// The time for a snapshot does not count.
+    ///
     /// - Throws: the errors of `reach(_:until:)`.
     func catchUp(with revision: Int64, patience: Duration) async throws {
+        var (reached, deadline): (Int64, ContinuousClock.Instant) = (base, .now + patience)
         while let slowest = state.withLock({ $0.reached.min() }), slowest < revision {
-            try await reach(slowest + 1, until: .now + patience)
+            let isCatchingUp: Bool = state.withLock { $0.watches.values.contains(where: \.isCatchingUp) }
+            if slowest > reached || isCatchingUp { (reached, deadline) = (slowest, .now + patience) }
+            if try !hasReached(revision, until: deadline) { try await Task.sleep(for: .milliseconds(1)) }
         }
+    }
+
+    private func hasReached(_ revision: Int64, until deadline: ContinuousClock.Instant) throws -> Bool {
+        let (late, failure) = state.withLock { state in
+            (members.indices.first { state.reached[$0] < revision }, state.failure)
+        }
+        guard let late else { return true }
+        if let failure { throw failure }
+        guard ContinuousClock.now < deadline else {
+            throw ReplicationError(
+                .unavailable, members[late].endpoint.url, "it has not reached revision \(revision) in time",
+                remedy: "the comparison is retried")
+        }
+        return false
     }
 
     /// The first revision in which two members differ; nil if there is none so far.
@@ -109,21 +118,17 @@ public final class HistoryTail: Sendable {
 
     private func follow(_ member: Int) async {
         do {
-            try await members[member].withWatchStream { stream in
-                let watch = stream.watch(.all, from: base + 1)
+            try await ChangeFeed.with(EtcdEndpoints(members[member]), after: base, care: cares[member]) { watch in
                 state.withLock { $0.watches[member] = watch }
                 while true { take(try await watch.next(), of: member) }
             }
         } catch {
-            let url = members[member].endpoint.url
-            let failure =
-                (error as? EtcdError).map { ReplicationError($0, url) }
-                ?? ReplicationError(.unavailable, url, "its watch has ended", remedy: "the comparison is retried")
+            let failure: ReplicationError = ReplicationError(ofFeed: error, members[member].endpoint.url)
             state.withLock { $0.failure = $0.failure ?? failure }
         }
     }
 
-    private func take(_ batch: WatchBatch, of member: Int) {
+    private func take(_ batch: ChangeBatch, of member: Int) {
         var digests: [Digest] = []
         batch.forEachEvent { event in
             let pair = event.keyValue

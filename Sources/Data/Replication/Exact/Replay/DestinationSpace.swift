@@ -77,19 +77,7 @@ struct DestinationSpace: Sendable {
     /// The revision at which the source is compacted, if it was at `known` before; nil if it does not answer.
     private func sourceCompaction(from known: Int64) async -> Int64? {
         guard let source else { return nil }
-        do throws(EtcdError) {
-            // The revision of a compaction can still be read, but no earlier one.
-            var low = max(known, 1)
-            guard try await ClusterHead.isCompacted(low, in: source) else { return known }
-            var high = try await ClusterHead.read(source).revision
-            while high - low > 1 {
-                let middle = low + (high - low) / 2
-                if try await ClusterHead.isCompacted(middle, in: source) { low = middle } else { high = middle }
-            }
-            return high
-        } catch {
-            return nil
-        }
+        return try? await ClusterHead.compaction(of: source, from: known)
     }
 
     private func compact(at revision: Int64, isPhysical: Bool) async throws(EtcdError) {
