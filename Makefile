@@ -68,6 +68,7 @@ bench:
 	@for clusters in 1000 10000; do scripts/bench fleet --etcd 3.5.30 --clusters $$clusters --window 300 || exit; done
 	@scripts/bench snapshot restore migrate exact --etcd 3.5.30 --brief --keys 360000
 	@scripts/bench snapshot restore migrate --etcd 3.5.30 --brief --keys 3600000 --rounds 1
+	@scripts/bench harm --etcd 3.5.30 --window 15
 	@Benchmarks/disk.py .build/release/lodestone .build
 
 # PREFIX is the place, DESTDIR a directory in front of it for packages, BUILT an existing executable to install. Without

@@ -28,12 +28,13 @@ struct Bench {
     ]
     private static let onTheirOwn = [
         "exact", "legacy", "fleet", "members", "start", "list", "watch", "records", "dashboard", "logs", "gateway",
-        "flood",
+        "flood", "harm",
     ]
     private static let all = onDatabase + onTheirOwn
 
     private static func run(_ options: BenchOptions) async throws {
-        let names = options.names.isEmpty ? all : options.names
+        // `harm` needs as much time and disk as all others together.
+        let names = options.names.isEmpty ? all.filter { $0 != "harm" } : options.names
         if let unknown = names.first(where: { !all.contains($0) }) {
             throw BenchError("there is no benchmark \(unknown); there are \(all.joined(separator: ", "))")
         }
@@ -62,6 +63,7 @@ struct Bench {
         case "logs": try await LogsBenchmark(options).run()
         case "gateway": try await GatewayBenchmark(options).run()
         case "flood": try await FloodBenchmark(options).run()
+        case "harm": try await HarmBenchmark.run(options)
         case "records": try await RecordsBenchmark(options).run()
         case "watch": try await WatchBenchmark(options).run()
         default: try await StartBenchmark(options).run()

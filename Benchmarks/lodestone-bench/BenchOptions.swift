@@ -35,8 +35,14 @@ struct BenchOptions: Sendable {
     var records = 10_000
     /// How many watches are held.
     var watches = 5_000
-    /// How long the fleet is watched, in seconds.
+    /// How long the fleet is watched, and how long a row of `harm` lasts at least, in seconds.
     var window = 60
+    /// The rows of the benchmark `harm`.
+    var rows = HarmBenchmark.Row.allCases
+    /// Whether its databases are in the page cache.
+    var caches = HarmBenchmark.Cache.allCases
+    /// How many revisions its storage misses.
+    var revisions = 300_000
 
     /// This executable, for its workers; `/proc/self/exe` itself would be another's in another process.
     let executable: String
@@ -55,6 +61,15 @@ struct BenchOptions: Sendable {
                 throw BenchError("\(option) needs a number greater than 0")
             }
             return number
+        }
+        func choices<Choice: CaseIterable>(_ option: String) throws -> [Choice] {
+            try (rest.popFirst() ?? "").split(separator: ",", omittingEmptySubsequences: false).map { name in
+                guard let choice = Choice.allCases.first(where: { "\($0)" == name }) else {
+                    throw BenchError(
+                        "\(option) needs some of \(Choice.allCases.map { "\($0)" }.joined(separator: ","))")
+                }
+                return choice
+            }
         }
         while let word = rest.popFirst() {
             switch word {
@@ -83,6 +98,9 @@ struct BenchOptions: Sendable {
                 }
             case "--records": records = try number(word)
             case "--watches": watches = try number(word)
+            case "--rows": rows = try choices(word)
+            case "--cache": caches = try choices(word)
+            case "--revisions": revisions = try number(word)
             case "--window": window = try number(word)
             default:
                 guard !word.hasPrefix("-") else { throw BenchError("there is no option \(word)") }

@@ -134,6 +134,7 @@ struct MigrateBenchmark {
                 due += .microseconds(1_000_000 / writesPerSecond)
                 try? await Task.sleep(until: due)
             }
+            seen.longestGap = max(seen.longestGap, (.now - last).seconds)
             return seen
         }
     }
