@@ -89,6 +89,21 @@ struct Remedies {
             + "The user needs the role root."
     }
 
+    /// For members that serve their open connections, and no new ones.
+    func admitClients(at names: [String], isOfCertificates: Bool) -> Remedy {
+        guard isOfCertificates else {
+            return "Check the firewall and the limit of open files of \(names.listed). \(readLog(of: names))"
+        }
+        let secret: Remedy? = cluster.flatMap { cluster in
+            cluster.spec.tls?.secretRef.map { "\(cluster.metadata.command("edit secret \($0.name)"))" }
+        }
+        guard !isLocal else { return secret.map { "Run \($0) and correct the certificates." } ?? readLog(of: names) }
+        let files: Remedy =
+            "Correct the certificate files of \(names.listed); etcd uses them from the next connection on."
+        return secret.map { "\(files) If the change is intended, or the client certificate has expired, run \($0)." }
+            ?? files
+    }
+
     /// For members that do not run, or cannot be reached.
     func start(_ names: [String]) -> Remedy {
         if let removal = removeStrays(among: names) {
@@ -236,6 +251,17 @@ struct Remedies {
 
     // MARK: Wrong data
 
+    /// Ends the alarm CORRUPT after a repair; etcd never ends it by itself.
+    var endCorruptionAlarm: Remedy {
+        guard let compare = onMembers("inspect", ["consistency"]), let disarm = onMembers("alarm disarm") else {
+            return "When all members hold the same data again, run \(etcdctl("alarm disarm"))."
+        }
+        let commands: Remedy = Remedy(inOrder: [compare, disarm])
+        return isLocal && cluster?.spec.repair == .automatic
+            ? "The controller replaces a member that differs from the majority, and then ends the alarm. If the alarm stays, run \(commands)."
+            : "When all members hold the same data again, run \(commands)."
+    }
+
     /// For members that hold other data than the majority, or whose database is damaged.
     func replace(_ names: [String]) -> Remedy {
         guard isLocal || members.count > 1 else {
@@ -285,9 +311,4 @@ struct Remedies {
         let (first, second) = (save("1.db", of: urls[0]), save("2.db", of: urls[1]))
         return "\(warning) List the keys that differ: \(first), \(second), then `lodestone snapshot diff 1.db 2.db`."
     }
-}
-
-extension ObjectMeta {
-    /// The command that applies a JSON merge patch to the cluster of this name.
-    func patchCommand(_ patch: Value) -> ShellCommand { command("patch ec \(name) -p \(patch.json)") }
 }

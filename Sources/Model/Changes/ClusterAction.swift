@@ -17,7 +17,7 @@ public struct ClusterAction: Structure {
         /// Restart a member, with its stored settings.
         case restart = "Restart"
         case changePeerURL = "ChangePeerURL"
-        /// Disarm the alarm NOSPACE of a member.
+        /// Disarm an alarm.
         case disarm = "Disarm"
         /// Remove old revisions.
         case compact = "Compact"
@@ -94,6 +94,14 @@ public struct ClusterAction: Structure {
         Field("retryTime", \.retryTime, "When the next attempt is due after a failure."),
         Field("message", \.message, "The error of the last attempt."),
     ]
+
+    /// The alarm that a change of the type Disarm ends: CORRUPT after a repair and for a freeze, and otherwise NOSPACE.
+    package var alarm: RaisedAlarm? {
+        guard type == .disarm, let id = knownMemberID else { return nil }
+        // A freeze is an alarm of no member.
+        let isFreeze: Bool = member.isEmpty && RaisedAlarm.isFreezeTag(id)
+        return RaisedAlarm(kind: isFreeze || cause == .repair ? .corrupt : .noSpace, memberID: id)
+    }
 
     /// Whether both are the same change for the same cause, at any attempt.
     ///

@@ -12,7 +12,7 @@ public struct ClusterOperation: Structure {
         case defragment = "Defragment"
         /// Remove old revisions.
         case compact = "Compact"
-        /// Disarm all alarms NOSPACE.
+        /// Disarm all alarms NOSPACE, and CORRUPT if the members hold the same data again.
         case disarm = "Disarm"
         /// Remove a member that the controller has not added.
         case removeMember = "RemoveMember"

@@ -37,6 +37,13 @@ public struct CheckupMember: Sendable, Equatable {
     public var clientCertificate: Evidence<ServedCertificate> = .notAsked
     /// The certificate of the peer port; not asked for without TLS.
     public var peerCertificate: Evidence<ServedCertificate> = .notAsked
+    /// What the member serves through the API v2; not asked for from etcd 3.6 on, which has no such API.
+    public var v2Store: Evidence<V2StoreContent> = .notAsked
+
+    /// Whether the version of the member has the API v2, or is unknown.
+    public var mayHaveV2Store: Bool {
+        status.answer.flatMap { EtcdVersion($0.version) }.map { $0 < EtcdVersion(3, 6, 0) } ?? true
+    }
 
     /// Creates a member without answers.
     public init(name: String, id: MemberID?, endpoint: String, isLearner: Bool) {
@@ -45,6 +52,16 @@ public struct CheckupMember: Sendable, Equatable {
         self.endpoint = endpoint
         self.isLearner = isLearner
     }
+}
+
+/// What a search for one key in the v2 store of a member has found.
+public enum V2StoreContent: Sendable, Equatable {
+    /// The member does not serve the API v2, or lists no key there.
+    case noKeys
+    /// Keys at or below this path, which is at the top of the store.
+    case keys(below: String)
+    /// The store has users of its own, and only they can list its keys.
+    case protected
 }
 
 public struct ListedMember: Sendable, Hashable {

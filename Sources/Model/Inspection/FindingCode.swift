@@ -26,6 +26,8 @@ public struct FindingCode: OpenName {
     public static let memberReadFails: FindingCode = "MemberReadFails"
     /// A member cannot confirm reads with the other members.
     public static let memberWithoutQuorum: FindingCode = "MemberWithoutQuorum"
+    /// A member serves its open connections, but new ones fail, for example because of its certificate.
+    public static let newConnectionsFail: FindingCode = "NewConnectionsFail"
     /// A probe was slow.
     public static let slowProbe: FindingCode = "SlowProbe"
     /// A member reports errors.
@@ -121,6 +123,8 @@ public struct FindingCode: OpenName {
     public static let membersDownWhilePaused: FindingCode = "MembersDownWhilePaused"
     /// A change of the members fails again and again.
     public static let changeFailing: FindingCode = "ChangeFailing"
+    /// The work on a record has stopped, and waits for a person.
+    public static let workStopped: FindingCode = "WorkStopped"
     /// So many members run on one node of Kubernetes that its failure ends the quorum.
     public static let quorumOnOneNode: FindingCode = "QuorumOnOneNode"
     /// The members still run although `spec.hibernated` is set.

@@ -104,6 +104,8 @@ public struct MemberHealth: Sendable, Equatable {
     public var serializableRead: Evidence<Duration>
     /// The time of a read that a quorum confirms (raft ReadIndex, no proposal).
     public var linearizableRead: Evidence<Duration>
+    /// Why a new client cannot connect although the open connection works; nil if no such failure is known.
+    public var newConnectionFailure: EvidenceFailure?
     /// How many connections the member has ended so far; each restart ends one.
     public var lostConnections = 0
     /// The URLs at which the other members reach it; none if they are unknown.

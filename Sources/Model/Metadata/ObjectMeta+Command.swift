@@ -5,4 +5,7 @@ extension ObjectMeta {
     public func command(_ words: ShellCommand) -> ShellCommand {
         "lodestone \(words) \(namespace.isEmpty || namespace == "default" ? [] : ["-n", namespace])"
     }
+
+    /// The command that applies a JSON merge patch to the cluster of this name.
+    package func patchCommand(_ patch: Value) -> ShellCommand { command("patch ec \(name) -p \(patch.json)") }
 }

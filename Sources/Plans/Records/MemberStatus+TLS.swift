@@ -1,11 +1,6 @@
 package import Model
 
 extension EtcdCluster {
-    /// The annotation that, set to `true`, ends a change of `spec.tls` although clients still connect in the old way.
-    ///
-    /// The controller removes it when the change has ended.
-    package static let dropOldClients: String = "lodestone.dev/drop-old-clients"
-
     /// The members that still accept the old way of connecting, once all members have moved to the new one.
     package var membersWithOldClients: [MemberStatus] {
         let members = plannedMembers

@@ -1,8 +1,6 @@
-import Model
-
 extension Value {
     /// The merge patch (RFC 7396) that turns `old` into `new`: changed members, and null for removed members.
-    static func mergePatch(from old: Value, to new: Value) -> Value {
+    package static func mergePatch(from old: Value, to new: Value) -> Value {
         guard let before = old.members, let after = new.members else { return new }
         var patch = Value.Members()
         for key in before.keys where after[key] == nil { patch[key] = .null }
