@@ -20,7 +20,7 @@ public struct SourceSettings: Sendable, Equatable {
     /// Reads the settings of a record.
     public init(of cluster: EtcdCluster) {
         labels = cluster.metadata.labels.filter { !$0.key.hasPrefix("lodestone.dev/") }
-        Inheritance.fill(&spec, from: cluster.appliedSpec, without: [])
+        Inheritance.fill(&spec, from: cluster.provenSpec, without: [])
         let urls = cluster.spec.endpoints + cluster.status.members.map(\.endpoint)
         let isEncrypted = urls.contains { $0.hasPrefix("https://") } || cluster.status.tls?.required ?? false
         if cluster.spec.provider == .imported {

@@ -284,7 +284,13 @@ package enum RecoveryStep {
     /// Forgets the former members except for their names, addresses and settings.
     private static func beginAgain(_ cluster: inout EtcdCluster, as incarnation: String) {
         // All members start with the newest settings that one of them had: an older etcd cannot read data of a newer one.
-        let newest = cluster.plannedMembers.compactMap(\.settings).max {
+        let settings = cluster.plannedMembers.compactMap { member -> MemberSettings? in
+            var own = member.settings
+            // Flags that a member was still trying may keep etcd from starting.
+            if let former = member.formerSettings, former.version == own?.version { own?.takeOptions(of: former) }
+            return own
+        }
+        let newest = settings.max {
             EtcdVersion($0.version) ?? EtcdVersion(0, 0, 0) < EtcdVersion($1.version) ?? EtcdVersion(0, 0, 0)
         }
         var status = cluster.status
