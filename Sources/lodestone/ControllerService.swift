@@ -13,6 +13,7 @@ import Hosts
 import Services
 import Store
 import Telemetry
+import Threads
 import Transport
 import Trends
 
@@ -132,6 +133,7 @@ struct ControllerService {
         if let keeper = basis.selfBackup { metrics.addCollector { keeper.metrics } }
         if election == nil { await basis.selfBackup?.successors.checkFirst() }
         try await BackupPipeline.clearScratch(data + "/scratch")
+        await prepareBackupDirectory(try backupDirectory(in: data))
         let services = try services(basis, store)
         let current = CurrentServices(services, keptFor: command.quarantineAge)
         if election == nil { try await prepare(services, store) }
@@ -169,7 +171,7 @@ struct ControllerService {
             local: LocalProvider(
                 basis.host, connector: basis.hosts, isShared: basis.election != nil, releases: basis.releases),
             archives: BackupArchives(
-                defaultDirectory: try Self.directory(command.backupDirectory ?? data + "/backups"),
+                defaultDirectory: try backupDirectory(in: data),
                 scratchDirectory: data + "/scratch", writer: "lodestone \(Version.current)", engine: basis.engine,
                 grants: command.storages.grants(environment: session.environment, engine: basis.engine),
                 directories: basis.directories),
@@ -184,6 +186,21 @@ struct ControllerService {
         services.authoredWriter = { await basis.authors.make($0, for: $1, isTrial: $2, in: store) }
         services.mirroredWriter = { await basis.authors.make($0, in: store) }
         return services
+    }
+
+    private func backupDirectory(in data: String) throws -> String {
+        try Self.absolute(command.backupDirectory ?? data + "/backups")
+    }
+
+    /// Creates the default directory for backups; the members must start also if its disk is read-only, away or hangs.
+    private func prepareBackupDirectory(_ path: String) async {
+        await Patience.wait(atMost: .seconds(5)) { [logger] in
+            do {
+                _ = try await BlockingTask.run { try Self.directory(path) }
+            } catch {
+                logger.warning("Backups into the default directory will fail", ["error": .text("\(error)")])
+            }
+        }
     }
 
     /// Creates the records that every store has, reserves the ports of all members and connects with all machines.
@@ -289,8 +306,7 @@ struct ControllerService {
         }
     }
 
-    /// Creates a directory that only its owner can use, and returns its absolute path.
-    static func directory(_ path: String) throws -> String {
+    private static func absolute(_ path: String) throws -> String {
         var absolute = path
         if !path.hasPrefix("/") {
             guard let here = getcwd(nil, 0) else {
@@ -299,8 +315,13 @@ struct ControllerService {
             defer { free(here) }
             absolute = String(cString: here) + "/" + path
         }
+        return "/" + absolute.split(separator: "/").filter { $0 != "." }.joined(separator: "/")
+    }
+
+    /// Creates a directory that only its owner can use, and returns its absolute path.
+    static func directory(_ path: String) throws -> String {
         var made = ""
-        for part in absolute.split(separator: "/") where part != "." {
+        for part in try absolute(path).split(separator: "/") {
             made += "/\(part)"
             guard mkdir(made, 0o700) == 0 || errno == EEXIST else {
                 throw CommandFailure(

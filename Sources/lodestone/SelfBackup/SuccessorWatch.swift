@@ -52,20 +52,8 @@ struct SuccessorWatch: Component {
 
     /// Checks before the controller begins to work; it returns in time even if a file system hangs.
     func checkFirst() async {
-        let (ended, end) = AsyncStream<Void>.makeStream()
-        let tasks: [Task<Void, Never>] = [
-            Task {
-                // `run` repeats the check, and logs its error.
-                try? await check()
-                end.finish()
-            },
-            Task {
-                try? await Task.sleep(for: Self.patience)
-                end.finish()
-            },
-        ]
-        for await _ in ended {}
-        for task in tasks { task.cancel() }
+        // `run` repeats the check, and logs its error.
+        await Patience.wait(atMost: Self.patience) { try? await check() }
     }
 
     func check() async throws {
