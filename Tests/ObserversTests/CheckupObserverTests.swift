@@ -36,6 +36,28 @@ struct CheckupObserverTests {
         }
     }
 
+    @Test("Keys in the v2 store are found at any depth, and empty directories are none")
+    func v2Store() async throws {
+        try await withRealEtcd(extraArguments: EtcdV2Store.arguments) { etcd in
+            let engine = HTTPEngine(name: "test")
+            defer { engine.shutdown() }
+            let observer = CheckupObserver(finder: MemberFinder(engine: engine), selection: CheckCatalogue.selection)
+            func content() async -> V2StoreContent? {
+                await observer.observe(ClusterTarget(endpoints: etcd.endpoints), named: "test", timeout: .seconds(30))
+                    .members.first?.v2Store.answer
+            }
+            let store = try EtcdV2Store(engine: engine, url: etcd.endpoints[0])
+            #expect(await content() == .noKeys)
+            for (key, top) in [("/app/a/b", "/app"), ("/service/main/leader", "/service")] {
+                _ = try await store.put(key, "x")
+                // The second round reads only the key that the first has found.
+                for _ in 0..<2 { #expect(await content() == .keys(below: top)) }
+                _ = try await store.delete(key)
+                #expect(await content() == .noKeys)
+            }
+        }
+    }
+
     @Test("Members show their certificates, and those that expire soon are found")
     func certificates() async throws {
         let fixture = try TLSFixture()

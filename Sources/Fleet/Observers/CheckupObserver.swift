@@ -6,7 +6,7 @@ import Transport
 ///
 /// Each member answers four requests, one after the other: a Status, its member list, `/metrics` and `/debug/vars`. None
 /// of them is a proposal, and together they cost a member about 5 ms of CPU time. With TLS, both its ports also show their
-/// certificates.
+/// certificates. Before etcd 3.6, a member is also asked for keys in its v2 store.
 public struct CheckupObserver: Sendable {
     /// No request is worth a longer wait.
     private static let patience = Duration.seconds(5)
@@ -14,6 +14,7 @@ public struct CheckupObserver: Sendable {
     private let finder: MemberFinder
     private let reader: MetricsReader
     private let certificates = ServedCertificates()
+    private let v2Stores: V2StoreSearch = V2StoreSearch()
 
     /// Creates an observer.
     ///
@@ -71,6 +72,9 @@ public struct CheckupObserver: Sendable {
                     isLearner: listed.isLearner)
             }
         }
+        if member.mayHaveV2Store {
+            member.v2Store = await v2Stores.content(at: client.endpoint, timeout: limit(), on: finder.engine)
+        }
         if case .answered(let bytes) = await finder.page(
             "/debug/vars", at: client.endpoint, timeout: limit(), isLast: true)
         {
@@ -83,7 +87,8 @@ public struct CheckupObserver: Sendable {
         if let url = peerURLs.first(where: { $0.hasPrefix("https://") }),
             let endpoint = try? Endpoint(url: url, tls: client.endpoint.tls)
         {
-            member.peerCertificate = await certificates.read(endpoint, timeout: limit(), on: finder.engine)
+            member.peerCertificate = await certificates.read(
+                endpoint, isPeerPort: true, timeout: limit(), on: finder.engine)
         }
         return member
     }

@@ -6,7 +6,7 @@ import Transport
 /// Reads the certificates that members serve, and remembers them.
 ///
 /// A member whose peer port does not accept the controller's client certificate logs each attempt, and certificates
-/// change rarely. So a certificate is read once an hour, or in each round if it expires soon.
+/// change rarely. So the certificate of a peer port is read once an hour, or in each round if it expires soon.
 final class ServedCertificates: Sendable {
     private static let lifetime = Duration.seconds(3600)
     private static let soon = Duration.seconds(60 * 86_400)
@@ -19,7 +19,9 @@ final class ServedCertificates: Sendable {
     private let known = Mutex<[String: Entry]>([:])
 
     /// The certificate of a port; not asked for if the endpoint has no TLS.
-    func read(_ endpoint: Endpoint, timeout: Duration, on engine: HTTPEngine) async -> Evidence<ServedCertificate> {
+    func read(_ endpoint: Endpoint, isPeerPort: Bool = false, timeout: Duration, on engine: HTTPEngine) async
+        -> Evidence<ServedCertificate>
+    {
         guard endpoint.scheme == .https else { return .notAsked }
         let now = ContinuousClock.now
         let entry = known.withLock { known in
@@ -45,7 +47,7 @@ final class ServedCertificates: Sendable {
         var certificate = ServedCertificate(own)
         (certificate.authorityNotBefore, certificate.authorityExpires) = (authority?.notBefore, authority?.expires)
         let first = min(certificate.expires, certificate.authorityExpires ?? certificate.expires)
-        if first - .now > Self.soon {
+        if isPeerPort, first - .now > Self.soon {
             known.withLock { $0[endpoint.url] = Entry(certificate: certificate, end: now + Self.lifetime) }
         }
         return .answered(certificate)

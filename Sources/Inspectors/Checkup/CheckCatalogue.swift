@@ -15,6 +15,7 @@ public enum CheckCatalogue {
         ConfigurationCheck(),
         MembershipCheck(),
         BackupCheck(),
+        V2StoreCheck(),
         SkewCheck(),
         CapacityCheck(),
         HostCheck(),

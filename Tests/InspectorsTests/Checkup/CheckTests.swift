@@ -50,6 +50,14 @@ struct CheckTests {
 
     private static let cases: [Case] = [
         Case("ordinary load") { _ in },
+        Case("one member serves keys of the v2 store", "V2KeysNotBackedUp") {
+            $0.members[2].v2Store = .keys(below: "/a")
+        },
+        Case("the v2 store has users", "V2KeysNotBackedUp") { $0.members[0].v2Store = .protected },
+        Case("the API v2 keeps its keys in the database") { cluster in
+            cluster.members[0].v2Store = .keys(below: "/a")
+            cluster.members[0].arguments.append("--experimental-enable-v2v3=/v2")
+        },
         Case("the data grows by 100 MiB in five minutes", "QuotaFillsUp") { cluster in
             for index in 0..<3 {
                 cluster.members[index].status.dbSizeInUse += 100 << 20

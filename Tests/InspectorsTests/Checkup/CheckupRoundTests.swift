@@ -233,7 +233,7 @@ struct CheckupRoundTests {
         // The check "host" never judges a cluster without a record, so no user should wait for it.
         #expect(counting.isDisjoint(with: ["host", "quota", "capacity", "configuration"]))
         for check in checks {
-            #expect(!check.summary.isEmpty && check.name.allSatisfy { $0.isLowercase })
+            #expect(!check.summary.isEmpty && check.name.allSatisfy { $0.isLowercase || $0.isNumber })
             for limit in check.limits { #expect(limit.range.contains(limit.standard), "\(check.name).\(limit.name)") }
         }
     }

@@ -10,6 +10,7 @@ struct SimulatedCluster {
         var values: [MetricSeries: Double] = [:]
         var arguments = ["etcd", "--logger=zap"]
         var isSilent = false
+        var v2Store = V2StoreContent.noKeys
     }
 
     static let start = Timestamp(secondsSinceEpoch: 1_800_000_000)
@@ -105,6 +106,7 @@ struct SimulatedCluster {
             }
             seen.metrics = .answered(reading)
             seen.list = .answered(list)
+            seen.v2Store = .answered(member.v2Store)
             seen.process = .answered(ProcessReport(arguments: member.arguments))
             return seen
         }
