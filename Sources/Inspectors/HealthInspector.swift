@@ -48,6 +48,7 @@ public struct HealthInspector: Inspector {
         // If no member can be reached, one finding of the cluster replaces those of the members.
         if results.allSatisfy({ $0.isUnreachable }) { findings.removeAll { $0.code == .memberUnreachable } }
         findings += clusterFindings(observation, voters: voters, serving: serving, work, remedies)
+        findings += newConnectionFindings(voters.filter(\.1.serves).map(\.0), remedies)
         findings += cluster.map { HistoryJudge(observation, of: $0).findings } ?? []
         findings += alarmFindings(observation, remedies)
         findings += cluster.map { LearnerJudge(observation, of: $0).findings } ?? []
@@ -173,6 +174,19 @@ public struct HealthInspector: Inspector {
         return findings + IdentityJudge(observation, remedies).findings
     }
 
+    /// The finding about serving members to which no new client can connect; critical if that is all of them.
+    private func newConnectionFindings(_ serving: [MemberHealth], _ remedies: Remedies) -> [Finding] {
+        let closed: [MemberHealth] = serving.filter { $0.newConnectionFailure != nil }
+        guard let failure = closed.first?.newConnectionFailure else { return [] }
+        let names: [String] = closed.map(\.name)
+        return [
+            Finding(
+                .newConnectionsFail, closed.count == serving.count ? .critical : .warning, members: names,
+                "new connections to \(names.listed) fail, although open ones still work: \(failure)",
+                remedy: remedies.admitClients(at: names, isOfCertificates: failure.failureClass == .refused))
+        ]
+    }
+
     /// The finding if no voting member serves a linearizable read.
     private func outage(_ voters: [(MemberHealth, ProbeResult)], quorum: Int, _ remedies: Remedies) -> Finding {
         let names = voters.map(\.0.name)
@@ -215,7 +229,7 @@ public struct HealthInspector: Inspector {
                 + (names.isEmpty
                     ? "etcd does not know which member is wrong"
                     : "etcd names \(names.listed), but another member may be wrong"),
-            remedy: remedies.compareData(of: examples.map(\.name)))
+            remedy: "\(remedies.compareData(of: examples.map(\.name))) \(remedies.endCorruptionAlarm)")
     }
 
     private func alarmFindings(_ observation: HealthObservation, _ remedies: Remedies) -> [Finding] {

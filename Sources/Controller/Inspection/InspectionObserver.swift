@@ -77,6 +77,9 @@ struct InspectionObserver: Sendable {
         if target.endpoints.isEmpty, target.knownMembers.isEmpty { return .noMembers }
         let (type, record) = (inspection.spec.type, RecordID(of: inspection))
         let timeout = inspection.spec.timeout ?? .seconds(5)
+        if type == .health, inspection.metadata.annotations[EtcdInspection.requestKey] != nil {
+            observer.health.hastenNewConnections(to: key)
+        }
         if type != .health {
             guard let health = await health(of: cluster, target, key, for: record) else { return .running }
             guard InspectionPace.isWorthAsking(health, for: type) else { return .silent(health) }

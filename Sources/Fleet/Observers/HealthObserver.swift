@@ -6,10 +6,12 @@ import Transport
 ///
 /// A healthy voter gets three requests. It answers its list and a Status from memory, and a linearizable read costs a
 /// heartbeat (raft ReadIndex) but no proposal. Up to etcd 3.5, `/health` and the alarm list are proposals, so neither
-/// is used; the Status also contains the alarms. Further probes run only to find out why one of these failed.
+/// is used; the Status also contains the alarms. Further probes run only to find out why one of these failed, and
+/// sometimes over a new connection (``NewConnections``).
 public struct HealthObserver: Sendable {
     private let finder: MemberFinder
     private let quotas: MemberQuotas
+    private let newConnections: NewConnections = NewConnections()
 
     public init(finder: MemberFinder) {
         self.finder = finder
@@ -41,6 +43,7 @@ public struct HealthObserver: Sendable {
             }
             members = await climbAll(membership, until: deadline)
         }
+        await connectAnew(to: &members, of: membership, named: name, until: deadline)
         let learners = withLearners ? await climbLearners(membership, after: members, until: deadline) : []
         var observation = HealthObservation(
             takenAt: .now, members: members, membershipProblem: membership.problem, quota: target.quota,
@@ -60,6 +63,23 @@ public struct HealthObserver: Sendable {
     /// Takes the quotas from a checkup of a cluster, which saves later observations a request for `/metrics`.
     public func takeQuotas(from checkup: CheckupObservation, named name: String) {
         quotas.take(from: checkup, named: name)
+    }
+
+    /// Makes the next observation of a cluster connect to each member as a new client would.
+    public func hastenNewConnections(to name: String) { newConnections.hasten(name) }
+
+    private func connectAnew(
+        to members: inout [MemberHealth], of membership: MemberFinder.Membership, named name: String,
+        until deadline: ContinuousClock.Instant
+    ) async {
+        for index in members.indices where members[index].isServing {
+            // A handshake that is cut off is an error in the log of the member; a later probe has more time.
+            let left: Duration = deadline - ContinuousClock.now
+            guard left >= .milliseconds(200), let id = members[index].id, let client = membership.members[index].client
+            else { continue }
+            members[index].newConnectionFailure = await newConnections.failure(
+                of: id, in: name, at: client, timeout: left / (members.count - index + 1))
+        }
     }
 
     /// The delay before members that may be electing a leader are probed again.

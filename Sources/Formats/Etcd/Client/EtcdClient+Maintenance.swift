@@ -26,6 +26,19 @@ extension EtcdClient {
         return try await call(.status, timeout: max(limit / 4, limit - start.duration(to: .now)))
     }
 
+    /// Sends a Status over a connection of its own, with a whole TLS handshake, and closes that connection.
+    ///
+    /// - Throws: `EtcdError` if the member does not answer; an answer that is an error counts as an answer.
+    public func connectAnew(timeout: Duration) async throws(EtcdError) {
+        let stream: GRPCStream = try await open(.status, sending: [], timeout: timeout, idleTimeout: timeout).stream
+        do throws(GRPCError) {
+            // A connection that is cut off before the end of the call is a warning in the log of the member.
+            while try await stream.next() != nil {}
+        } catch {
+            if error.isTransport { throw EtcdError(error, isIdempotent: true) }
+        }
+    }
+
     /// The active alarms of the cluster.
     public func alarms(timeout: Duration? = nil) async throws(EtcdError) -> [EtcdAlarm] {
         try await alarm(.get, nil, timeout)
