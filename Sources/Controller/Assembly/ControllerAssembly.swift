@@ -33,6 +33,7 @@ public struct ControllerAssembly: Sendable {
     let backlog: Backlog = Backlog()
     let local: LocalProvider
     let orphans = OrphanBoard()
+    let stoppedWork: StoppedWorkWatch
     let oldClients = OldClientBoard()
     let spools: MigrationSpools
     let archives: BackupArchives
@@ -104,6 +105,7 @@ public struct ControllerAssembly: Sendable {
         reach = ReachControl(store: store, remains: local.remains, storeEndpoints: storeEndpoints)
         access = ClusterAccess(store: store, secretUsers: secretUsers, local: local, reach: reach)
         renewals = JobRenewals(access)
+        stoppedWork = StoppedWorkWatch(in: store)
         members = MemberFinder(engine: engine)
         health = HealthObserver(finder: members)
         consistency = ConsistencyObserver(finder: members)
@@ -160,7 +162,7 @@ public struct ControllerAssembly: Sendable {
     /// Findings that belong to no cluster's record: members without one, and silent machines.
     public var findings: [Finding] {
         orphans.findings + gatewayOrphans.findings + local.hosts.findings() + budget.findings + pools.findings
-            + mirrorBoard.findings + Overload.findings(backlog.lines, at: .now)
+            + mirrorBoard.findings + stoppedWork.findings + Overload.findings(backlog.lines, at: .now)
     }
 
     /// Returns the findings of the report that belong to no record, also those of the API; nil for ``findings`` alone.

@@ -93,8 +93,9 @@ public struct ReportBuilder: Sendable {
             + drill.findings + MissingBackup.findings(of: cluster, backup.report, at: now)
             + restartFindings(cluster) + FailingChange.findings(of: cluster, at: now)
             + SourceFindings.findings(of: cluster) + SharedNode.findings(of: cluster)
+        let stopped: [Finding] = StoppedWork.findings(of: cluster, backups, at: now)
         let ofGateways = gateways.flatMap { GatewaySummary.findings(of: $0, at: now) }
-        let all = (own + ofGateways + ofRollouts).map { ReportedFinding($0) } + inspected.flatMap(\.findings)
+        let all = (own + stopped + ofGateways + ofRollouts).map { ReportedFinding($0) } + inspected.flatMap(\.findings)
         report.findings = Symptoms.explaining(Self.withoutDuplicates(all))
         report.state = Self.state(report)
         return report

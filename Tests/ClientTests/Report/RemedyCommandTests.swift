@@ -48,6 +48,11 @@ struct RemedyCommandTests {
             moved.areEndpointsOutdated = true
             take(health.inspect(moved).findings)
         }
+        for _ in 0..<40 {
+            var closed = Self.health(&random)
+            for index in closed.members.indices { closed.members[index].newConnectionFailure = Self.failure(&random) }
+            take(health.inspect(closed).findings)
+        }
         let far = Self.withLearner(cluster)
         for _ in 0..<300 {
             var (seen, compared) = (Self.health(&random), Self.consistency(&random))
@@ -341,6 +346,18 @@ struct RemedyCommandTests {
                 $0.status.source = SourceProtection()
                 $0.status.source?.tls = true
             })
+        for reason in [
+            "SettingsRefused", "RecordOlder", "RepairIsManual", "BackupFailed", "MembersDiffer", "WaitingForClients",
+        ] {
+            clusters.append(
+                ReportFixtures.cluster {
+                    ($0.spec.size, $0.status.rollout) = (5, ClusterRolloutStatus())
+                    $0.status.rollout?.stopReason = "SettingsRefused"
+                    $0.status.conditions.set(
+                        Condition(.progressing, .false, reason: reason, message: "why"), at: ReportFixtures.now,
+                        generation: $0.metadata.generation)
+                })
+        }
         for verdict in [DrillVerdict.failed, .unknown, .passed] {
             clusters.append(
                 ReportFixtures.cluster {

@@ -25,6 +25,7 @@ package enum Symptoms {
         "LogDiskSlow": ["LeaderChanges", "ProposalsPending", "ProposalsFailed", .slowProbe],
         .hashesDiffer: [.revisionsDiffer, .revisionOutOfBracket, .keyCountsDiffer],
         .revisionsDiffer: [.revisionOutOfBracket, .keyCountsDiffer],
+        .fleetRolloutStopped: [.workStopped],
         .backupFailing: [.backupFailed, .backupOverdue],
         .backupFailed: [.backupOverdue, .noBackup],
         .backupLost: [.noBackup],

@@ -1,0 +1,90 @@
+import Model
+import Report
+import Testing
+
+struct StoppedWorkTests {
+    private let now = Timestamp(secondsSinceEpoch: 1_800_000_000)
+
+    private func findings(_ condition: Condition, for seconds: Int, _ change: (inout EtcdCluster) -> Void = { _ in })
+        -> [Finding]
+    {
+        var (cluster, member, settings) = (EtcdCluster(), MemberStatus(), MemberSettings())
+        cluster.metadata = ObjectMeta(name: "a", namespace: "default")
+        (cluster.metadata.generation, cluster.spec.version, cluster.spec.size) = (2, "3.5.30", 1)
+        settings.version = "3.5.30"
+        (member.settings, member.phase, member.version) = (settings, .running, "3.5.30")
+        (cluster.status.phase, cluster.status.members) = (.running, [member])
+        cluster.status.conditions.set(condition, at: now - .seconds(seconds), generation: 2)
+        change(&cluster)
+        return ReportBuilder(at: now).report([cluster], inspections: [], backups: []).clusters.flatMap(\.findings)
+            .map(\.finding).filter { $0.code == .workStopped }
+    }
+
+    @Test(
+        "A condition of a cluster that stays unmet is a finding, unless its reason is known to be harmless",
+        arguments: [
+            ("Progressing", ConditionStatus.false, "AnyNewReason", 0, true),
+            ("Progressing", .false, "UpToDate", 9000, false),
+            ("Progressing", .true, "NotCompared", 3599, false), ("Progressing", .true, "NotCompared", 3600, true),
+            ("Progressing", .true, "WaitingForClients", 300, true),
+            ("Progressing", .true, "WaitingForBudget", 9000, false),
+            ("UsersReady", .false, "SecretInvalid", 299, false), ("UsersReady", .false, "SecretInvalid", 300, true),
+            ("Placed", .false, "NoMachineFits", 300, true), ("Placed", .false, "MachineShared", 9000, false),
+            ("StorageApplied", .false, "AgentTooOld", 300, true), ("AnyNewCondition", .false, "Any", 300, true),
+        ] as [(String, ConditionStatus, String, Int, Bool)])
+    func rule(type: String, status: ConditionStatus, reason: String, seconds: Int, isFound: Bool) {
+        let condition = Condition(ConditionType(rawValue: type), status, reason: reason, message: "why")
+        #expect(findings(condition, for: seconds).count == (isFound ? 1 : 0))
+        #expect(findings(condition, for: seconds) { $0.spec.paused = true }.isEmpty)
+    }
+
+    @Test("The remedy takes back the flag and keeps the quota, and takes no command from a message")
+    func withdrawal() {
+        let condition = Condition(.progressing, .false, reason: "SettingsRefused", message: "bad value `rm -r x`")
+        let found = findings(condition, for: 0) {
+            ($0.spec.args, $0.spec.storage.quota) = (["bad": "1"], .gibibytes(8))
+        }
+        let commands = found.flatMap(\.remedySteps.commands).map(\.line)
+        #expect(commands == [#"lodestone patch ec a -p '{"spec":{"args":null}}'"#, "lodestone edit ec a"])
+        #expect(findings(condition, for: 0) { $0.metadata.generation = 3 }.isEmpty)
+    }
+
+    @Test("The remedy for an older record first keeps what runs")
+    func olderRecord() {
+        let found = findings(Condition(.progressing, .false, reason: "RecordOlder", message: ""), for: 0) {
+            $0.spec.size = 3
+        }
+        #expect(
+            found.flatMap(\.remedySteps.commands).map(\.line) == [
+                #"lodestone patch ec a -p '{"spec":{"size":1}}'"#, "lodestone annotate ec a lodestone.dev/unconfirmed-",
+            ])
+    }
+
+    @Test("Every kind with a status is judged by the rule, or has findings of its own")
+    func kinds() {
+        let elsewhere = [
+            EtcdCluster.kind, EtcdBackup.kind, EtcdInspection.kind, EtcdGateway.kind, EtcdHost.kind,
+            EtcdDisruptionBudget.kind,
+        ]
+        // These describe something, and no loop works on them.
+        let passive = [Namespace.kind, EtcdRelease.kind, AccessToken.kind]
+        let open = RegisteredKind.all.map(\.kind).filter {
+            $0.hasStatus && !(StoppedWork.otherKinds + elsewhere + passive).contains($0)
+        }
+        #expect(open == [])
+    }
+
+    @Test("Other records are reported if they are not ready, or are not deleted", arguments: StoppedWork.otherKinds)
+    func otherRecords(kind: Kind) {
+        var (metadata, conditions) = (ObjectMeta(name: "x", namespace: "shop"), [Condition]())
+        conditions.set(Condition(.ready, .false, reason: "Broken", message: "why"), at: now, generation: 1)
+        func count(after seconds: Int) -> Int {
+            let document: Value = ["metadata": metadata.encoded, "status": ["conditions": conditions.encoded]]
+            return StoppedWork.findings(of: kind, document, at: now + .seconds(seconds)).count
+        }
+        let hasOwn = kind == EtcdMigration.kind || kind == EtcdHostPool.kind
+        #expect(count(after: 299) == 0 && count(after: 300) == (hasOwn ? 0 : 1))
+        metadata.deletionTimestamp = now
+        #expect(count(after: 299) == 0 && count(after: 300) == 1)
+    }
+}
