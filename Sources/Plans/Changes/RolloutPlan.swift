@@ -11,6 +11,8 @@ struct RolloutPlan {
 
     /// How long a member with new settings may take to serve before it gets its former settings back.
     static let settingsLimit = Duration.seconds(90)
+    /// How often a member that may have converted its data ends with the new version before the former one is tried.
+    static let uncertainStarts: Int = 3
 
     /// Restarts a member that does not run with its stored settings, and undoes settings with which it does not serve.
     var restart: Decision? {
@@ -37,14 +39,17 @@ struct RolloutPlan {
         if let objection = changed.objectionToLowerLimit(since: situation.status.rollout?.memberTime) {
             return upgrade.undo(changed, reason: "MemoryLimitTooLow", objection)
         }
+        // A member that may have converted its data gets further starts with the new version, which surely reads it.
+        let isUncertain: Bool = upgrade.wayBack(of: changed) == .uncertain
         switch process?.trouble {
         case .settingsRefused: return upgrade.undo(changed, reason: "SettingsRefused", process?.message ?? "")
         // A single end can have another cause than the settings; a new version must not have any.
-        case .crashing(let times) where times > 1 || changed.cause == .version:
+        case .crashing(let times)
+        where isUncertain ? times >= Self.uncertainStarts : times > 1 || changed.cause == .version:
             return upgrade.undo(changed, reason: "MemberEnded", process?.message ?? "")
         default: break
         }
-        if changed.cause == .version, let process, process.newRestarts > 0 {
+        if changed.cause == .version, !isUncertain, let process, process.newRestarts > 0 {
             return upgrade.undo(
                 changed, reason: "MemberEnded",
                 "\(changed.name) ended unexpectedly with etcd \(changed.settings?.version ?? "")")

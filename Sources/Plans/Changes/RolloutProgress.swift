@@ -1,3 +1,4 @@
+import Inspectors
 import Model
 
 /// How a change of settings is prepared, noted and stopped.
@@ -39,6 +40,19 @@ enum RolloutProgress {
         case .halt(let name, let reason, let message):
             step.record.update(member: name) { $0.formerSettings = nil }
             stop(&step, reason, message, step.record.adviceWithoutReturn, at: now)
+        case .resume(let name, let version):
+            // The former flags may be unknown to that version.
+            let wanted: MemberSettings = MemberSettings(of: step.record.spec)
+            let isWanted: Bool = EtcdVersion(wanted.version)?.line == EtcdVersion(version)?.line
+            step.record.update(member: name) { member in
+                member.settings?.version = version
+                if isWanted { member.settings?.takeOptions(of: wanted) }
+            }
+            let message: String =
+                "\(name) gets etcd \(version), because its former version cannot read its data any more"
+            if step.record.status.rollout?.stopReason.isEmpty == false { step.record.status.rollout?.message = message }
+            step.record.beginChange(.version, message, at: now)
+            step.warning("DataConverted", message)
         }
         return .zero
     }

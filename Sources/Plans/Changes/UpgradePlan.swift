@@ -30,6 +30,8 @@ package enum RolloutStep: Equatable {
     case downgrade(String)
     /// Let a member keep its new settings, although something is worse, and change no other member.
     case halt(String, reason: String, String)
+    /// Give a member a newer version without a way back, because its data is converted.
+    case resume(String, String)
 }
 
 /// How the etcd version of a cluster changes.
@@ -157,27 +159,50 @@ struct UpgradePlan {
         return .accept(member.name)
     }
 
-    /// Gives a member its former settings back if it can still read its data with them.
+    /// Gives a member its former settings back, unless it is known that it cannot read its data with them.
+    ///
+    /// If it turns out that it cannot, ``resumption`` follows.
     func undo(_ member: MemberStatus, reason: String, _ message: String) -> Decision {
-        canReturn(member)
+        wayBack(of: member) != .closed
             ? .revert(member.name, reason: reason, message)
             : .rollout(.halt(member.name, reason: reason, message))
     }
 
-    /// Whether a member can run with its former version again.
-    ///
-    /// Once all members have a new minor version, the cluster uses it, and the former one cannot read the data any
-    /// more.
-    private func canReturn(_ member: MemberStatus) -> Bool {
+    /// Whether a member can still read its data with its former version.
+    enum WayBack {
+        case open
+        /// The member was not seen to serve with the new version, but it may have done so for a moment.
+        case uncertain
+        case closed
+    }
+
+    /// Once all members have a new minor version, the cluster uses it, and the former one cannot read the data any more.
+    func wayBack(of member: MemberStatus) -> WayBack {
         guard let former = member.formerSettings.flatMap({ EtcdVersion($0.version) }),
             let present = member.settings.flatMap({ EtcdVersion($0.version) }), former.line != present.line,
-            former < present
-        else { return true }
-        let hasServed = EtcdVersion(member.version)?.line == present.line
-        return !hasServed
-            || situation.planned.contains { other in
+            former < present,
+            !situation.planned.contains(where: { other in
                 other.name != member.name && other.settings.flatMap { EtcdVersion($0.version) }?.line == former.line
+            })
+        else { return .open }
+        let formats: [String] = situation.voters.compactMap { $0.status.answer?.answer.storageVersion }
+        let isConverted: Bool = ([member.version] + formats).contains { EtcdVersion($0)?.line == present.line }
+        return isConverted ? .closed : .uncertain
+    }
+
+    /// Gives a newer version to a member whose etcd has refused its data as converted; nothing else lets it serve again.
+    var resumption: Decision? {
+        for member in situation.planned
+        where member.formerSettings == nil && situation.processes[member.name]?.hasNewerData ?? false {
+            guard let own = member.settings.flatMap({ EtcdVersion($0.version) }) else { continue }
+            let known: [String?] =
+                situation.planned.map(\.settings?.version) + [situation.status.rollout?.next, situation.spec.version]
+            let newer: [EtcdVersion] = known.compactMap { $0.flatMap { EtcdVersion($0) } }.filter {
+                $0 > own && $0.line != own.line
             }
+            if let version = newer.min() { return .rollout(.resume(member.name, version.description)) }
+        }
+        return nil
     }
 }
 

@@ -13,6 +13,8 @@ package struct ProcessView: Equatable, Sendable {
     package var message: String
     /// Why the process does not run; nil if it runs or was stopped.
     package var trouble: MemberTrouble?
+    /// Whether etcd has ended because a newer minor version has converted the data.
+    package var hasNewerData: Bool = false
     /// Whether the process runs with other settings than the stored ones.
     package var isOutdated: Bool = false
     /// Whether the host gives no answer, so that nothing is known about the process.

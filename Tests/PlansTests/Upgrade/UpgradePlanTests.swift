@@ -213,21 +213,37 @@ struct UpgradePlanTests {
         #expect(Self.reason(Self.watched(2, for: .seconds(2), busy)) == "wait: NotCompared")
         let differs = Self.check(.diverged)
         #expect(reverted(Self.watched(1, for: .seconds(31), differs)) == "m-1 returns: MembersDiffer")
-        func crashed(_ count: Int, hasServed: Bool) -> String {
+        func crashed(_ count: Int, hasServed: Bool, times: Int = 1) -> String {
             reverted(
                 Self.watched(count, for: .seconds(2)) {
                     let index = [1, 2, 0][count - 1]
                     Plan.observe("m-\(index)", in: &$0, serving: false)
-                    $0.processes["m-\(index)"]?.trouble = .crashing(1)
+                    $0.processes["m-\(index)"]?.trouble = .crashing(times)
                     if !hasServed { $0.status.members[index].version = "3.4.23" }
                 })
         }
         #expect(crashed(1, hasServed: true) == "m-1 returns: MemberEnded")
-        #expect(crashed(3, hasServed: false) == "m-0 returns: MemberEnded")
+        #expect(crashed(1, hasServed: false) == "m-1 returns: MemberEnded")
+        #expect(crashed(3, hasServed: false).contains("Configuring"), "it may have converted its data unseen")
+        #expect(crashed(3, hasServed: false, times: 3) == "m-0 returns: MemberEnded")
         #expect(crashed(3, hasServed: true) == "m-0 stays: MemberEnded")
         // It has already been started again.
         let restarted = Self.watched(1, for: .seconds(2)) { $0.processes["m-1"]?.newRestarts = 1 }
         #expect(reverted(restarted) == "m-1 returns: MemberEnded")
+    }
+
+    @Test("A member whose former version refuses its converted data gets the new version again")
+    func converted() {
+        func decision(hasNewerData: Bool) -> ClusterPlan.Decision {
+            Self.decision(upgraded: 2) {
+                $0.status.rollout?.stopReason = "MemberEnded"
+                Plan.observe("m-0", in: &$0, serving: false)
+                $0.processes["m-0"] = ProcessView(newRestarts: 0, message: "", trouble: .settingsRefused)
+                $0.processes["m-0"]?.hasNewerData = hasNewerData
+            }
+        }
+        #expect(decision(hasNewerData: true) == .rollout(.resume("m-0", "3.5.30")))
+        #expect(Self.reason(decision(hasNewerData: false)) == "stop: MemberEnded")
     }
 
     @Test("A change that was called off returns the members that have the new version, without a backup")

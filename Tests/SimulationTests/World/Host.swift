@@ -138,6 +138,8 @@ final class Home {
     var lastLaunch: Launch?
     /// Why the process does not run.
     var trouble: MemberTrouble?
+    /// Whether its last start has found data that a newer version has converted.
+    var hasNewerData = false
     /// Whether the start was refused, so that each pass tries it again.
     var isBlocked = false
     var restartTime: Timestamp?

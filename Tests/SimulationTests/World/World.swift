@@ -208,6 +208,7 @@ final class World {
     /// What etcd does when it has read its flags and its directory.
     private func boot(_ home: Home, _ launch: Home.Launch) {
         home.process?.readyTime = nil
+        home.hasNewerData = false
         if launch.settings.args[Self.badFlag] != nil { return exit(home, .settingsRefused) }
         // All members in a Pod have the same ports.
         let isTaken =
@@ -219,6 +220,7 @@ final class World {
         if let damage = data.damage { return exit(home, damage == .corrupt ? .dataDamaged : .crashing(1)) }
         guard Self.line(of: launch) < data.raft.line else { return }
         life.count(Self.earlyStart)
+        home.hasNewerData = true
         exit(home, .settingsRefused)
     }
 

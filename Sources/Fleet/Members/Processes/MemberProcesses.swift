@@ -140,10 +140,12 @@ package final class MemberProcesses: Sendable {
         case .exited(let exit):
             view.phase = .failed
             view.message = exit.description
+            view.hasNewerData = exit.reason == .invalidDowngrade
         case .backingOff(let until, let failures, let last):
             let wait = max(.zero, until - .now).components.seconds
             view.phase = .backingOff
             view.isRestarting = failures <= Self.quickFailures
+            view.hasNewerData = last.reason == .invalidDowngrade
             view.message = "\(last) Failures in a row: \(failures); next start in \(wait)s"
         case .blocked(let error):
             view.phase = .failed
