@@ -124,6 +124,8 @@ struct ChangeStep {
         (situation.processes, situation.accused) = (observed.processes, Set(accused.map(\.name)))
         situation.learnerProcesses = observed.learnerProcesses
         situation.isUndecided = situation.voters.count > 1 && situation.voters.allSatisfy(suspicion.accuses)
+        situation.isAlarmRefuted = AgreementProof.exists(
+            among: observed.inspections, for: situation.voters, of: cluster)
         (situation.upgrade, situation.oldClients) = (facts.upgrade, facts.oldClients)
         (situation.placement, situation.metadata) = (facts.placement, cluster.metadata)
         situation.upgrade.backups.removeAll { !RolloutProgress.counts($0, for: cluster) }

@@ -64,6 +64,7 @@ package struct ClusterPlan {
     private func nextForVoters() -> Decision {
         guard situation.spec.provider == .local else { return care }
         guard situation.health != nil else { return .wait(reason: "NotObserved", "the members are being observed") }
+        if let resumption = UpgradePlan(situation: situation).resumption { return resumption }
         guard situation.voters.contains(where: \.isServing) else {
             return rollout.undoing ?? repair.withoutQuorum
         }
@@ -76,6 +77,7 @@ package struct ClusterPlan {
         // A change that is blocked does not hold up those of other members.
         if let change = changes.first(where: { !$0.isBlocked }) { return operation.step(before: change) ?? change }
         if let blocked = changes.first { return bypass(of: blocked) }
+        if let reopening = repair.reopening, situation.status.operation?.state != .running { return reopening }
         let wish =
             GrowthPlan(situation: situation).next ?? operation.next ?? members.resize ?? moves.relocation
             ?? rollout.unfitQuota ?? rollout.unfitLimits ?? rollout.next

@@ -17,6 +17,8 @@ package struct ClusterSituation {
     package var accused: Set<String> = []
     /// Whether all voting members are accused, so that nothing shows which data is right.
     package var isUndecided = false
+    /// Whether all voting members were proven to hold the same data since etcd raised the alarm CORRUPT.
+    package var isAlarmRefuted: Bool = false
     /// The etcd versions that are installed on the members' hosts.
     package var installed: HostVersions
     /// What is known for a change of the etcd version.

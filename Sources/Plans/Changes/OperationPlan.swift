@@ -156,8 +156,9 @@ struct OperationPlan {
 
     private func disarming(_ operation: ClusterOperation) -> Decision {
         guard let member = situation.members(with: .noSpace).first else {
+            guard situation.members(with: .corrupt).isEmpty else { return reopening }
             let names = operation.done.joined(separator: ", ")
-            return .complete(.succeeded, names.isEmpty ? "no member has the alarm NOSPACE" : "disarmed \(names)")
+            return .complete(.succeeded, names.isEmpty ? "no member has an alarm" : "disarmed \(names)")
         }
         guard !operation.done.contains(member.name) else {
             return .complete(
@@ -168,6 +169,19 @@ struct OperationPlan {
             ClusterAction(
                 .disarm, member.name, id: member.id.text, for: .operation,
                 because: "a user requested it"))
+    }
+
+    /// The requested end of the alarm CORRUPT, which needs the same proof as its automatic end.
+    private var reopening: Decision {
+        if let action = situation.status.action, action.type == .disarm, action.failures >= Self.operationAttempts {
+            return .complete(.failed, action.message)
+        }
+        let compare: ShellCommand = situation.metadata.command("inspect \(situation.metadata.name) consistency")
+        return RepairPlan(situation: situation).disarming
+            ?? .complete(
+                .failed,
+                "the alarm CORRUPT stays, because no comparison since the alarm shows that all members hold the same "
+                    + "data. Run \(compare), repair what it reports, and try again")
     }
 
     private func wait(_ operation: ClusterOperation, _ reason: String, _ message: String) -> Decision {

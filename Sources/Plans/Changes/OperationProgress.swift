@@ -49,7 +49,7 @@ enum OperationProgress {
 
     /// Records what a change has done for the running operation.
     static func note(_ action: ClusterAction, _ message: String, _ cluster: inout EtcdCluster) {
-        guard action.cause == .operation, var operation = cluster.status.operation, operation.state == .running else {
+        guard var operation = cluster.status.operation, operation.state == .running, action.isPart(of: operation) else {
             return
         }
         operation.message = message
@@ -66,11 +66,20 @@ enum OperationProgress {
         step.record.status.operation?.state = state
         step.record.status.operation?.message = message
         step.record.status.operation?.completionTime = now.wholeSeconds
-        if step.record.status.action?.cause == .operation { step.record.status.action = nil }
+        if let operation = step.record.status.operation, step.record.status.action?.isPart(of: operation) ?? false {
+            step.record.status.action = nil
+        }
         guard state == .failed else {
             return step.normal("OperationSucceeded", "\(type): \(message)")
         }
         step.error("OperationFailed", "\(type): \(message)", at: now)
+    }
+}
+
+extension ClusterAction {
+    /// Whether an operation has asked for the change; the end of the alarm CORRUPT has the cause Repair in any case.
+    fileprivate func isPart(of operation: ClusterOperation) -> Bool {
+        cause == .operation || operation.type == .disarm && type == .disarm && cause == .repair
     }
 }
 

@@ -85,6 +85,27 @@ struct RepairPlan {
         return .wait(reason: "NoQuorum", message)
     }
 
+    /// Ends the alarm CORRUPT when the members hold the same data again; etcd would reject writes for ever.
+    ///
+    /// One member agrees with itself whatever it holds, so only a person ends the alarm there.
+    var reopening: Decision? {
+        guard situation.spec.repair == .automatic, situation.voters.count > 1, !situation.status.isFollowing,
+            !situation.planned.contains(where: \.isJoining)
+        else { return nil }
+        return disarming
+    }
+
+    /// Disarms the next alarm CORRUPT; nil without one, and while the members are not proven to agree.
+    var disarming: Decision? {
+        guard situation.isAlarmRefuted, situation.allServe, let alarm = situation.members(with: .corrupt).first else {
+            return nil
+        }
+        return .act(
+            ClusterAction(
+                .disarm, alarm.name, id: alarm.id.text, for: .repair,
+                because: "a comparison since the alarm has shown that all members hold the same data"))
+    }
+
     /// What comes before a member joins or gets a vote: with a copy of wrong data, the majority would be wrong.
     var correction: Decision? {
         situation.accused.allSatisfy(situation.status.hasLearner(named:)) ? doubt : next

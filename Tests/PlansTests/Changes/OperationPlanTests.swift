@@ -96,7 +96,7 @@ struct OperationPlanTests {
         #expect(Self.text(Self.decision(.compact) { $1.revision = 40 }) == "Compact 40 Operation")
         let done = Self.decision(.compact) { ($1.revision, $1.done, $1.message) = (40, ["m"], "removed") }
         #expect(done == .complete(.succeeded, "removed"))
-        #expect(Self.decision(.disarm) == .complete(.succeeded, "no member has the alarm NOSPACE"))
+        #expect(Self.decision(.disarm) == .complete(.succeeded, "no member has an alarm"))
     }
 
     @Test("A freeze ends on request only if no migration here has made it")

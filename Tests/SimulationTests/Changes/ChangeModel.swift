@@ -154,7 +154,13 @@ struct ChangeModel {
                 state.keys.compactRevision = max(state.keys.compactRevision, action.revision ?? 0)
                 state.inUse = 1 << 20
             }
-        case .disarm: raft.commit { $0.alarms.removeAll { $0.memberID == id } }
+        case .disarm:
+            if action.cause == .repair {
+                let wrong = raft.connected.first { $0.data?.hasDiverged ?? false }
+                life.require(wrong == nil, .alarmRefuted, "\(wrong?.name ?? "") has other data")
+                life.count("the alarm CORRUPT ends")
+            }
+            raft.commit { $0.alarms.removeAll { $0 == action.alarm } }
         case .defragment:
             guard let home = world.homes.first(where: { $0.data?.id == id && $0.answers }) else {
                 throw ChangeRefusal(reason: "MemberMissing", description: "\(action.member) cannot be defragmented")

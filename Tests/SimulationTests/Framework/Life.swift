@@ -95,6 +95,8 @@ enum Invariant: String, Sendable {
     case withinBudget = "planned work has a stored turn, and the budget of disruption is never exceeded"
     case stopsForHarm = "a rollout passes no wave with a harmed cluster, and stops for nothing else"
     case writtenOnce = "a rollout writes a cluster once, after it has stored that"
+    case confirmedFirst = "a record that is older than its cluster changes no member before a person confirms it"
+    case alarmRefuted = "the alarm CORRUPT ends only when all members hold the same data"
     case editWins = "the later edit of a user stays"
     case roomKept = "under the autopilot, no database reaches its quota within the bounds"
     case boundsKept = "the autopilot keeps its bounds, and leaves the spec alone"

@@ -13,6 +13,7 @@ private final class InspectionScenario: Scenario, Activity {
     static let expected = [
         "the spec is reached", "the controller is killed", "Health is Healthy", "Health is Degraded",
         "Consistency is Consistent", "Consistency is Unknown", "Consistency is Diverged", "Checkup is Unknown",
+        "the alarm CORRUPT ends",
     ]
 
     /// A database that stays nearly full keeps the cluster from being healthy.
@@ -55,6 +56,7 @@ private final class InspectionScenario: Scenario, Activity {
         simulator.settle {
             user.help()
             repairUndecidedData()
+            endAlarmOfSingleMember(user)
         }
     }
 
@@ -68,6 +70,16 @@ private final class InspectionScenario: Scenario, Activity {
         }
     }
 
+    /// The controller ends the alarm only where it can compare several members.
+    private func endAlarmOfSingleMember(_ user: User) {
+        guard let raft = simulator.main.raft, raft.voters.count == 1, !raft.state.alarms.isEmpty,
+            let cluster = simulator.main.record, cluster.waitingRequest == nil,
+            cluster.status.operation?.state != .running,
+            cluster.status.operation?.completionTime.map({ life.now - $0 > .seconds(60) }) ?? true
+        else { return }
+        user.request(.disarm)
+    }
+
     /// Mostly the member restarts, so that the controller has a reason to compare it soon.
     private func letMemberDiverge() {
         guard let raft = simulator.main.raft, raft.voters.count > 2, let home = life.pick(raft.connected),
@@ -76,6 +88,11 @@ private final class InspectionScenario: Scenario, Activity {
         else { return }
         life.note("FAULT \(home.name) has other data")
         home.data?.hasDiverged = true
+        if life.chance(40), raft.hasQuorum, raft.state.alarms.isEmpty {
+            life.note("etcd raises the alarm CORRUPT")
+            let named = life.either(home.data?.id ?? 0, raft.leader, 0)
+            raft.commit { $0.alarms = [RaisedAlarm(kind: .corrupt, memberID: named)] }
+        }
         if life.chance(70) { simulator.faults.strike(.crash, home) }
     }
 

@@ -122,12 +122,11 @@ package struct ClusterActuator: Job {
     // MARK: Databases
 
     private func disarm() async throws -> ChangeResult {
-        guard let id = action.knownMemberID else { return ChangeResult() }
-        // A freeze is an alarm of no member.
-        let isFreeze = action.member.isEmpty && RaisedAlarm(kind: .corrupt, memberID: id).isFreeze
-        try await membership().client.deactivateAlarm(EtcdAlarm(memberID: id, kind: isFreeze ? .corrupt : .noSpace))
-        return ChangeResult(
-            message: "\(isFreeze ? "ended the freeze" : "disarmed the alarm NOSPACE"): \(action.reason)")
+        guard let alarm = action.alarm else { return ChangeResult() }
+        try await membership().client.deactivateAlarm(
+            EtcdAlarm(memberID: alarm.memberID, kind: alarm.kind == .corrupt ? .corrupt : .noSpace))
+        let what: String = alarm.isFreeze ? "ended the freeze" : "disarmed the alarm \(alarm.kind.rawValue)"
+        return ChangeResult(message: "\(what): \(action.reason)")
     }
 
     /// Rewrites a member's database without its free pages, and proves that the member serves again.
