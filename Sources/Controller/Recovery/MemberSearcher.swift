@@ -27,6 +27,8 @@ struct MemberSearcher: Sendable {
     }
 }
 
+extension ConfirmationStage: WorkedStage {}
+
 extension SearchStage: WorkedStage {
     static func facts(of _: EtcdCluster, in _: ClusterPass, from _: ClusterParts) -> Facts { .notSearched }
 

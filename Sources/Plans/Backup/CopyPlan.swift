@@ -90,7 +90,7 @@ struct CopyPlan {
         return status.failures == 0 && !status.lastBackup.isEmpty && (isAccused || isRetentionNew)
     }
 
-    private var isRetentionNew: Bool { status.retention != retention && !cluster.spec.paused }
+    private var isRetentionNew: Bool { status.retention != retention && !cluster.spec.paused && !cluster.isUnconfirmed }
 
     /// Whether a trial restore from this copy has failed since its last verification.
     private var isAccused: Bool {
@@ -117,7 +117,7 @@ struct CopyPlan {
         order.exempt = Set(exempt.map(\.storedName))
         let isRecent: Bool = status.verifiedTime.map { $0 <= now && now - $0 < Self.verificationInterval } ?? false
         order.trusted = isRecent && !isAccused && !isRetentionNew ? status.lastBackup : nil
-        (order.damaged, order.removes) = (status.damaged, !cluster.spec.paused)
+        (order.damaged, order.removes) = (status.damaged, !cluster.spec.paused && !cluster.isUnconfirmed)
         return order
     }
 

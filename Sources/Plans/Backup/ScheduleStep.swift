@@ -103,10 +103,10 @@ package struct ScheduleStep {
         }
         // A backup that is already due waits for the cluster, not for a time.
         let (later, restart) = (next.flatMap { $0 > now ? $0 : nil }, now + ChangeLogPlan.restartDelay)
-        // While the cluster is paused, nothing is removed.
+        // While the cluster is paused, or its record may have an outdated retention, nothing is removed.
         return ScheduleStep(
             step: step, nextTime: need == .again ? min(later ?? restart, restart) : later,
-            retention: cluster.spec.paused
+            retention: cluster.spec.paused || cluster.isUnconfirmed
                 ? nil : RetentionFacts(plan: current, retention: policy.retention, place: place, prunesLog: !wentBack))
     }
 

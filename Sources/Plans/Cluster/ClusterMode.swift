@@ -37,7 +37,8 @@ package enum ClusterMode: Int, CaseIterable, Sendable {
         Preparation, ReservationStage, RestStage, OwnedInspectionStage, SealingStage, BackupCopyStage, StopStage
     >
     package typealias Serving = Stages<
-        Preparation, AdoptionStage, RunStage, Observation, SearchStage, PlacementStage, OldClientStage, UserStage,
+        Preparation, AdoptionStage, RunStage, Observation, SearchStage, ConfirmationStage, PlacementStage,
+        OldClientStage, UserStage,
         AutopilotStage, Changes, HibernationStage, ReportStage
     >
 

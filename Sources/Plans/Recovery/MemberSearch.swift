@@ -55,10 +55,10 @@ package enum MemberSearch {
         guard !missing.isEmpty, members != cluster.status.members else { return step }
         (step.record.status.members, step.record.status.action) = (members, nil)
         step.effects = [.forgetMembers]
-        step.warning(
-            "MembersFound",
-            "the record was older than the cluster; it now has "
-                + missing.map { "\($0.name) on machine \($0.host)" }.joined(separator: ", "))
+        let places: String = missing.map { "\($0.name) on machine \($0.host)" }.joined(separator: ", ")
+        // Its spec is as old, and would remove these members.
+        step.record.metadata.annotations[EtcdCluster.unconfirmedKey] = "the cluster also had \(places)"
+        step.warning("MembersFound", "the record was older than the cluster; it now has \(places)")
         step.next = .again(after: .zero, because: "the members that were found are stored before they are observed")
         return step
     }

@@ -2,7 +2,8 @@ package import Model
 
 /// The work in a backup of the controller that is harmful to continue if it has ended since.
 ///
-/// A cluster that was being created would start empty, although it got data. A migration would lift the freeze of its
+/// A cluster that was being created would start empty, although it got data. A hibernated one would stop members
+/// that serve again. A migration would lift the freeze of its
 /// source, and fill a destination again that serves clients. The records cannot show what happened, so a restore holds
 /// them (`ObjectMeta.heldKey`), and a person decides. Each function returns the reason, or nil if the work can continue.
 package enum UnfinishedWork {
@@ -13,8 +14,15 @@ package enum UnfinishedWork {
         case .recovering: "it was being recovered"
         case .following: "it was following another cluster"
         case .restoring: cluster.status.restore?.phase == .failed ? nil : "it was being restored"
-        case .creating, .serving, .hibernated: cluster.status.clusterID.isEmpty ? "it was being created" : nil
+        case .creating, .serving, .hibernated:
+            cluster.status.clusterID.isEmpty
+                ? "it was being created" : cluster.spec.hibernated ? "it was hibernated" : nil
         }
+    }
+
+    /// Whether the members of a cluster show if they were changed after the backup (``ConfirmationStage``).
+    package static func needsCheck(_ cluster: EtcdCluster) -> Bool {
+        ClusterMode(of: cluster) == .serving && of(cluster) == nil && !cluster.isUnconfirmed
     }
 
     package static func of(_ migration: EtcdMigration) -> String? {

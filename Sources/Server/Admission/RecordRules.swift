@@ -12,10 +12,11 @@ public enum RecordRules {
     /// - Returns: The problems; none if the record may be written.
     public static func problems(_ new: Value, replacing old: Value?, of kind: Kind) -> [FieldProblem] {
         // A user who could hold a record could keep it from drains and rollouts.
-        if let held = new[path: "metadata", "annotations", ObjectMeta.heldKey],
-            held != old?[path: "metadata", "annotations", ObjectMeta.heldKey]
-        {
-            let path: FieldPath = FieldPath("metadata.annotations").appending(ObjectMeta.heldKey)
+        for key in [ObjectMeta.heldKey, EtcdCluster.unconfirmedKey] {
+            guard let held = new[path: "metadata", "annotations", key],
+                held != old?[path: "metadata", "annotations", key]
+            else { continue }
+            let path: FieldPath = FieldPath("metadata.annotations").appending(key)
             return [FieldProblem(path, .forbidden, "is set only by the restore of a controller; remove it")]
         }
         if let old, let problem = OriginRules.problem(new, replacing: old, of: kind) { return [problem] }

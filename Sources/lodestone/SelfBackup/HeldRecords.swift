@@ -46,6 +46,10 @@ final class HeldRecords: Component {
             _ = try await store.updateStatus(migration)
         }
         try await hold(EtcdCluster.self) { UnfinishedWork.of($0) }
+        for var cluster in try await store.readable(EtcdCluster.self).objects where UnfinishedWork.needsCheck(cluster) {
+            cluster.metadata.annotations[EtcdCluster.unconfirmedKey] = EtcdCluster.uncheckedValue
+            _ = try await store.update(cluster)
+        }
         try await hold(EtcdMigration.self) { UnfinishedWork.of($0) }
         try await hold(EtcdGateway.self) { UnfinishedWork.of($0, among: migrations) }
         try await hold(EtcdRollout.self) { UnfinishedWork.of($0) }

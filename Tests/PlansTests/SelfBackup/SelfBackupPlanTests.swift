@@ -59,7 +59,9 @@ struct SelfBackupPlanTests {
     @Test("Work that may have ended after the backup is held")
     func held() {
         var record = cluster(on: ["a"])
-        #expect(UnfinishedWork.of(record) == nil)
+        #expect(UnfinishedWork.of(record) == nil && UnfinishedWork.needsCheck(record))
+        record.spec.hibernated = true
+        #expect(UnfinishedWork.of(record) == "it was hibernated" && !UnfinishedWork.needsCheck(record))
         record.status.clusterID = ""
         #expect(UnfinishedWork.of(record) == "it was being created")
         record.spec.restore = ClusterRestore()

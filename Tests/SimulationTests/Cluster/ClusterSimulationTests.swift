@@ -43,6 +43,7 @@ enum ClusterScenario: Scenario {
             configure(&cluster, size: life.either(1, 1, 3, 3, 3, 3, 3, 3, 5), life)
         }
         let user = User(simulator)
+        user.isRestoredByCommand = life.index.isMultiple(of: 2)
         // Most faults meet a cluster that has formed.
         if life.chance(85) {
             simulator.run(atMost: 30) { simulator.gap == nil }

@@ -102,6 +102,8 @@ extension UndeletionStage: ModelledStage {}
 
 extension AdoptionStage: ModelledStage {}
 
+extension ConfirmationStage: ModelledStage {}
+
 extension SearchStage: ModelledStage {
     static func facts(of _: EtcdCluster, in _: ClusterPass, _: ControllerModel) -> Facts { .notSearched }
 

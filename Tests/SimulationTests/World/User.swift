@@ -21,6 +21,8 @@ final class User {
         case deletion = "the record is deleted"
     }
 
+    /// Whether older records return through `lodestone controller restore`.
+    var isRestoredByCommand = false
     private let simulator: Simulator
     private let subject: SimulatedCluster
     private var saved: EtcdCluster?
@@ -73,7 +75,11 @@ final class User {
             (host.isDrained, detail) = (true, host.name)
             controller.clusters.loop.wakeAll()
         case .olderRecord:
-            guard let saved else { return }
+            guard var saved else { return }
+            // Without the annotation, the file with the records was copied back by hand.
+            if isRestoredByCommand, UnfinishedWork.needsCheck(saved) {
+                saved.metadata.annotations[EtcdCluster.unconfirmedKey] = EtcdCluster.uncheckedValue
+            }
             controller.kill()
             simulator.store.clusters.replace(saved)
             spec = saved.spec
@@ -198,6 +204,10 @@ final class User {
             life.count("a deletion gives up a host", "USER \(host.name) is removed")
         }
         guard let cluster = subject.record, let progress = cluster.status.conditions[.progressing] else { return }
+        if progress.reason == EtcdCluster.olderRecordReason, cluster.isUnconfirmed {
+            life.count("an older record is confirmed", "USER the record is confirmed")
+            return subject.edit { $0.metadata.annotations[EtcdCluster.unconfirmedKey] = nil }
+        }
         let isStopped = progress.status == .false && progress.observedGeneration == cluster.metadata.generation
         // Only an older record lacks a learner; in all other lives the controller must manage alone.
         if life.counts[Edit.olderRecord.rawValue] != nil { removeStray(of: cluster, progress) }

@@ -66,7 +66,14 @@ package struct MemberExecutor: Sendable {
             do {
                 // A cluster that serves replaces a member whose host has no record; one that is restored cannot.
                 if isFenced { _ = try hosts.host(of: launch.member) }
-                try await hosts.reach(launch.member.hostName) { try await start(spec, on: $0) }
+                try await hosts.reach(launch.member.hostName) { host in
+                    // A running member would get the certificates and the limits of a record that may be older.
+                    if cluster.isUnconfirmed, try await host.observe([spec]).first?.state.isRunning ?? false {
+                        try await host.leaveAlone(spec)
+                    } else {
+                        try await start(spec, on: host)
+                    }
+                }
             } catch  where !(error is CancellationError) {
                 // A learner that does not start has a finding, and must not hold up the voting members.
                 if !cluster.status.hasLearner(named: launch.member.name) { problem = problem ?? error }
