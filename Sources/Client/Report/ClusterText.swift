@@ -71,17 +71,13 @@ struct ClusterText {
                 .init("Recoverable", .bold), .init("Unknown", .yellow), .init(""),
                 .init("only while the leading controller stays the same"),
             ])
-        } else if let from = cluster.backup.recoverableFrom, let to = cluster.backup.recoverableTo {
-            let logged = cluster.backup.isLogged ? cluster.backup.loggedFrom : nil
-            // The log from before a gap, or in a former storage, is still read, but the status does not have its span.
-            let before = "; before that the stored backups, and the times that an earlier change log covers"
-            let span =
-                logged.map { "any point in time from \($0) to \(to)" + ($0 > from ? before : "") }
-                ?? "only the states of the stored backups"
+        } else if cluster.backup.isUnchecked {
             table.add([
-                .init("Recoverable", .bold), .init(cluster.backup.isLogged ? "Logged" : "Backups", .green),
-                .init("\((now - to).ageText) ago"), .init(span),
+                .init("Recoverable", .bold), .init("Unknown", .yellow), .init(""),
+                .init("the storage cannot be checked"),
             ])
+        } else {
+            for row in rows(ofRecoverable: cluster.backup) { table.add(row) }
         }
         if let lock = cluster.backup.lock {
             let newest: String = lock.newestUntil > lock.until ? ", the newest until \(lock.newestUntil)" : ""
@@ -91,6 +87,50 @@ struct ClusterText {
             ])
         }
         return table.lines(paint, headings: false)
+    }
+
+    /// What can be restored: the present span, and then the last earlier spans and gaps, newest first.
+    private func rows(ofRecoverable backup: BackupReport) -> [[TextTable.Cell]] {
+        guard let from = backup.recoverableFrom, let to = backup.recoverableTo else { return [] }
+        let logged = backup.isLogged ? backup.loggedFrom : nil
+        let before =
+            backup.gaps.isEmpty && logged ?? from > from + .seconds(1) ? "; before that the stored backups" : ""
+        let span =
+            logged.map { "any point in time from \($0) to \(to)\(before)" }
+            ?? (backup.earlierSpans.isEmpty
+                ? "only the states of the stored backups" : "the stored backups, and these times:")
+        let isCut: Bool = backup.gaps.last.map { $0.to == nil } ?? false
+        let first: [TextTable.Cell] = [
+            .init("Recoverable", .bold),
+            isCut ? .init("Gap", .yellow) : .init(backup.isLogged ? "Logged" : "Backups", .green),
+            .init("\((now - to).ageText) ago"), .init(span),
+        ]
+        var parts: [(time: Timestamp, row: [TextTable.Cell])] = backup.earlierSpans.map { span in
+            (
+                span.from,
+                [
+                    .init(""), .init("Logged", .green), .init(""),
+                    .init("any point in time from \(span.from) to \(span.to)"),
+                ]
+            )
+        }
+        for gap in backup.gaps {
+            let times: String = (gap.from.map { " after \($0)" } ?? "") + (gap.to.map { " before \($0)" } ?? "")
+            let revisions: String = gap.cause == .timesUnknown ? "; use \(gap.revisionText)" : ""
+            parts.append(
+                (
+                    gap.from ?? Timestamp(secondsSinceEpoch: 0),
+                    [
+                        .init(""), .init("Gap", gap.cause.isHarm ? .yellow : .dim), .init(""),
+                        .init("no time\(times): \(gap.message)\(revisions)"),
+                    ]
+                ))
+        }
+        let rows: [[TextTable.Cell]] = parts.sorted { $0.time > $1.time }.map(\.row)
+        let more: [TextTable.Cell] = [
+            .init(""), .init(""), .init(""), .init("\(rows.count - 6) earlier spans and gaps are in -o json"),
+        ]
+        return [first] + (rows.count > 7 ? rows.prefix(6) + [more] : rows)
     }
 
     private func row(_ backup: BackupReport) -> [TextTable.Cell] {

@@ -43,14 +43,15 @@ struct StateOptions: Sendable {
         let path = RecordQuery(EtcdCluster.kind, namespace: connection.namespace, name: cluster).path + "/state"
         let given: [(String, String)] =
             point.parameters.compactMap { name, text in text.map { (name, $0) } }
-            + (wantsNodeFiles ? [("nodeFiles", "true")] : [])
-        return { take in
-            var bytes: [UInt8] = []
-            for try await chunk in try await connection.client.open(
-                path, given + (isPlanOnly ? [("plan", "true")] : []))
-            {
-                bytes += chunk
-                while let part = try StatePart.take(from: &bytes) { try await take(part) }
+            + (wantsNodeFiles ? [("nodeFiles", "true")] : []) + (isPlanOnly ? [("plan", "true")] : [])
+        return StatePart.verifyingRepeats { verifies in
+            { take in
+                var bytes: [UInt8] = []
+                let all: [(String, String)] = given + [("warnings", "true")] + (verifies ? [("verify", "true")] : [])
+                for try await chunk in try await connection.client.open(path, all) {
+                    bytes += chunk
+                    while let part = try StatePart.take(from: &bytes) { try await take(part) }
+                }
             }
         }
     }
@@ -62,12 +63,16 @@ struct StateOptions: Sendable {
         let location = try await location(text, cluster: cluster, engine, in: session)
         var point = point
         point.incarnation = point.incarnation ?? location.point.incarnation
-        if !isLatest { point.backup = point.backup ?? location.point.backup }
+        point.backup = point.backup ?? location.point.backup
         let keys = try reading.keys(in: session)
         var states: StoredStates = StoredStates(
             of: location.cluster, namespace: location.namespace, in: location.storage, keys: keys)
-        states.sendsNodeFiles = wantsNodeFiles
-        let feed: StatePart.Feed = states.feed(at: point, isPlanOnly: isPlanOnly)
+        (states.sendsNodeFiles, states.continuesBackup) = (wantsNodeFiles, isLatest)
+        let feed: StatePart.Feed = StatePart.verifyingRepeats { [states, point] verifies in
+            var states: StoredStates = states
+            states.verifiesFirst = verifies && !isPlanOnly
+            return states.feed(at: point, isPlanOnly: isPlanOnly)
+        }
         return { take in
             do {
                 try await feed(take)

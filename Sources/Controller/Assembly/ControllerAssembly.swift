@@ -44,6 +44,7 @@ public struct ControllerAssembly: Sendable {
     let chores: JobBoard<Never, RetentionListing>
     let logs: JobBoard<ChangeLogPlan.Progress, Int64>
     let copies: JobBoard<Never, CopyResult>
+    let storageChecks: JobBoard<Never, StorageCheck>
     let copyTurns: Limiter = Limiter()
     let sealing: SealingKeeper
     let readings: JobBoard<Never, DataReading>
@@ -126,6 +127,7 @@ public struct ControllerAssembly: Sendable {
             jobs: JobBoard("sealings of backups", limit: 100_000, wakeups: wakeups, logger: logger),
             listings: Limiter(),
             wakeups: wakeups)
+        storageChecks = JobBoard("checks of storages", limit: 16, wakeups: wakeups, logger: logger)
         readings = JobBoard("readings of snapshots", limit: 2, wakeups: wakeups, logger: logger)
         // A watch waits most of its time, and those of a large fleet must all end within an hour.
         watches = JobBoard("watches of writes", limit: 32, wakeups: wakeups, logger: logger)
@@ -204,6 +206,8 @@ public struct ControllerAssembly: Sendable {
             }, creation: ClusterCreator(store: store, reach: reach, local: local), succession: succession,
             restorer: restorer, recovery: recovery,
             drills: DrillExecutor(store: store, hosts: local.hosts, turns: drillTurns), backups: backupScheduler,
+            maps: RestoreMapKeeper(
+                store: store, access: access, archives: archives, origins: origins, jobs: storageChecks, logs: logs),
             copies: CopyKeeper(
                 store: store, access: access, renewals: renewals, archives: archives, jobs: copies, logs: logs,
                 turns: copyTurns),
@@ -258,7 +262,8 @@ public struct ControllerAssembly: Sendable {
     func deletionWatch(logger: Logger) -> DeletionWatch {
         DeletionWatch(
             store: store, planner: local.planner, observing: observing, secretUsers: secretUsers, finder: members,
-            endWork: { [logs, copies, drillTurns, sealing] uid in
+            endWork: { [logs, copies, drillTurns, sealing, storageChecks] uid in
+                await storageChecks.forget(recordWith: uid)
                 await sealing.jobs.forget(recordWith: uid)
                 await copies.forget(recordWith: uid)
                 await logs.forget(recordWith: uid)

@@ -32,6 +32,7 @@ struct ClusterParts: Sendable {
     let recovery: ClusterRecovery
     let drills: DrillExecutor
     let backups: BackupScheduler
+    let maps: RestoreMapKeeper
     let copies: CopyKeeper
     let sealing: SealingKeeper
     let certificates: CertificateKeeper

@@ -34,7 +34,7 @@ struct RestoreFallback {
             var attempt: ClusterRestoreStatus = restore
             if source.copy != restore.copy { attempt.take(source.chosen(with: DataFigures())) }
             var result: RestoreResult = try await fetch(attempt)
-            if source.copy != restore.copy { result.choice = source.chosen(with: DataFigures()) }
+            if source.copy != restore.copy { result.choice = result.choice ?? source.chosen(with: DataFigures()) }
             return result
         }
     }
@@ -44,7 +44,8 @@ struct RestoreFallback {
         guard let first = backup.status.storage else { return nil }
         return try await copies(of: cluster, besides: first).read { copy in
             if copy == nil, backup.status.phase == .lost { throw RestoreFailure("BackupUnusable", "it is lost", .over) }
-            return try await archive(copy?.storage ?? first).lastRevision(of: backup.storedID)
+            let source: RestoreSource = RestoreSource(storage: copy?.storage ?? first, id: backup.storedID)
+            return try await sources.lastRevision(of: source, for: cluster)
         }
     }
 

@@ -41,21 +41,55 @@ struct RestoreFetch {
         let id = BackupID(
             cluster: ClusterIncarnation(namespace: namespace, name: owner.name, incarnation: incarnation),
             name: restore.backup)
-        let keys = try await BackupKeys(store: store).keyring(
-            restore.encryption, in: cluster.metadata.namespace)
+        var source = RestoreSource(storage: storage, id: id, encryption: restore.encryption, copy: restore.copy)
+        let keys = try await sources.keys(of: source, for: cluster)
         let place = try await sources.archives.place(storage, with: sources.access.secrets(of: cluster))
-        let share = cluster.spec.restore?.isRewritten ?? false ? 0.4 : 0.7
-        let staged = try await local.staging.stage(.backup(id, in: place, keys: keys), for: cluster) {
-            received, expected in
-            let isWhole = received >= expected
-            report(
-                share * Double(received) / Double(max(1, expected)),
-                isWhole ? "verifying \(restore.backup)" : "fetching \(restore.backup)")
+        guard var search = try await RestoreSearch(for: cluster, in: source, sources) else {
+            return try await fetch(source, upTo: nil, in: place, keys, report)
         }
-        try requireLogin(staged.users, of: restore.backup)
+        while true {
+            let choice: StateSearch.Choice = try await search.find()
+            source.id = choice.backup.id
+            do {
+                var result: RestoreResult = try await fetch(source, upTo: choice.revision, in: place, keys, report)
+                if source.id != id { result.choice = source.chosen(with: DataFigures()) }
+                if let note = choice.note { sources.events.warning(cluster, "BackupChosen", note) }
+                return result
+            } catch let bad as BadBackup {
+                try search.passBy(choice.backup, because: bad.error)
+            }
+        }
+    }
+
+    /// The bytes of a backup cannot be fetched.
+    private struct BadBackup: Error {
+        let error: ArchiveError
+    }
+
+    /// Stages a backup, with the changes up to a revision; nil for exactly the backup.
+    private func fetch(
+        _ source: RestoreSource, upTo target: Int64?, in place: StoragePlace, _ keys: BackupKeyring?,
+        _ report: @escaping Report
+    ) async throws -> RestoreResult {
+        let id: BackupID = source.id
+        let share = cluster.spec.restore?.isRewritten ?? false ? 0.4 : 0.7
+        let staged: StagedSnapshot
+        do {
+            staged = try await local.staging.stage(.backup(id, in: place, keys: keys), for: cluster) {
+                received, expected in
+                report(
+                    share * Double(received) / Double(max(1, expected)),
+                    received >= expected ? "verifying \(id.name)" : "fetching \(id.name)")
+            }
+        } catch let error as ArchiveError where target != nil {
+            throw BadBackup(error: error)
+        }
+        try requireLogin(staged.users, of: id.name)
         guard let manifest = staged.manifest else { return RestoreResult() }
-        let source = RestoreSource(storage: storage, id: id, encryption: restore.encryption)
-        var replayed = try await replay(source, in: place, manifest, keys) { part in
+        if !manifest.doubt.isEmpty {
+            sources.events.warning(cluster, "BackupInDoubt", "the backup \(manifest.name) was \(manifest.doubt)")
+        }
+        var replayed = try await replay(manifest, upTo: target, in: place, keys) { part in
             report(share + (1 - share) * part, "replaying the change log")
         }
         // The changes are replayed first: they can bring the first keys of Kubernetes, and a raise would compact the
@@ -74,33 +108,24 @@ struct RestoreFetch {
         return RestoreResult(backup: DataFigures(manifest), replayed: DataFigures(replayed), revisionBump: bump)
     }
 
-    /// Replays the change log on the fetched backup, up to the wanted point in time.
+    /// Replays the change log on the fetched backup, up to a revision.
     private func replay(
-        _ source: RestoreSource, in place: StoragePlace, _ manifest: BackupManifest, _ keys: BackupKeyring?,
+        _ manifest: BackupManifest, upTo target: Int64?, in place: StoragePlace, _ keys: BackupKeyring?,
         _ report: @escaping @Sendable (Double) -> Void
     ) async throws -> SnapshotFigures? {
         guard let wish = cluster.spec.restore, wish.isRewritten else { return nil }
         let own = manifest.content.revision
-        var point = wish.point ?? .revision(own)
-        let log = try await sources.log(of: source, keys, for: cluster)
-        // No changes follow the backup: all are in it, or belong to data that was replaced before it was made. Segments
-        // after a gap are different: the replay rejects them.
-        let former = manifest.replaced?.log ?? own
-        if point == .latest, try await log.segments().allSatisfy({ $0.through <= former }) {
-            guard wish.revisionBump ?? 0 > 0 else { return nil }
-            point = .revision(own)
-        }
+        if wish.latest, target == own, wish.revisionBump ?? 0 == 0 { return nil }
         do {
             return try await local.staging.replay(
                 SnapshotChanges(
-                    of: source.id.cluster, in: place, keys: keys, to: point, etcdVersion: manifest.etcdVersion,
-                    revisionBump: wish.revisionBump ?? 0, knownThrough: await knownThrough(source), base: own),
+                    of: manifest.id.cluster, in: place, keys: keys, to: .revision(target ?? own),
+                    etcdVersion: manifest.etcdVersion, revisionBump: wish.revisionBump ?? 0, base: own),
                 for: cluster, progress: report)
         } catch let error as ArchiveError where error.code == .incomplete {
             throw RestoreFailure("NotRecoverable", "\(error)", .over)
         } catch let error as ArchiveError where error.code == .contradiction {
-            throw RestoreFailure(
-                "LogDamaged", "\(error); restore an earlier point in time into a new EtcdCluster", .over)
+            throw RestoreFailure.damagedLog(error)
         }
     }
 
@@ -118,17 +143,6 @@ struct RestoreFetch {
             mayBeBehind: true, keepsEndpoints: false, isKubernetes: isKubernetes ?? true,
             knownGap: (record?.status.revision ?? 0) - revision
         ).amount
-    }
-
-    /// Up to where the recorder confirmed that the log is complete, if it still records this cluster.
-    private func knownThrough(_ source: RestoreSource) async -> ChangeLogRecorder.Progress? {
-        let owner = source.id.cluster
-        let record = try? await store.get(EtcdCluster.self, named: owner.name, in: owner.namespace)
-        guard let log = record?.status.backup?.log, log.incarnation == owner.incarnation,
-            log.storage == source.storage || !restore.copy.isEmpty,
-            let revision = log.revision, let time = log.time
-        else { return nil }
-        return ChangeLogRecorder.Progress(revision: revision, time: time)
     }
 
     /// Verifies the file that the client sent, and reads its figures.

@@ -33,13 +33,21 @@ struct RestoreReader: Sendable {
         return try await RestoreFallback(sources: sources, cluster: cluster).read { try await check($0, for: cluster) }
     }
 
-    private func check(_ source: RestoreSource, for cluster: EtcdCluster) async throws -> ChosenBackup {
-        let keys = try await BackupKeys(store: sources.store).keyring(source.encryption, in: cluster.metadata.namespace)
+    private func check(_ first: RestoreSource, for cluster: EtcdCluster) async throws -> ChosenBackup {
+        var source: RestoreSource = first
+        let search: RestoreSearch? = try await RestoreSearch(for: cluster, in: source, sources)
+        if let search, !search.readsLog { source.id = try await search.find().backup.id }
+        let keys = try await sources.keys(of: source, for: cluster)
         let archive = try await sources.archives.archive(
             source.storage, with: sources.access.secrets(of: cluster), keys: keys)
         let manifest: BackupManifest
         do {
-            manifest = try await archive.confirm(source.id)
+            // The backup before a time may still be passed by.
+            manifest =
+                try await search?.readsLog ?? false ? archive.manifest(of: source.id) : archive.confirm(source.id)
+            if let key = manifest.stored.encryption?.keyID, keys?.contains(key) != true {
+                _ = try await archive.confirm(source.id)
+            }
         } catch let error as ArchiveError
             where error.code == .keyMissing && source.encryption == nil && cluster.recoveredChoice == nil
         {
@@ -49,10 +57,7 @@ struct RestoreReader: Sendable {
                     + "and name the Secret with the key in --key-secret or spec.restore.encryption.secretRef",
                 .over)
         }
-        try Self.requireVersion(of: manifest, cluster)
-        if let point = cluster.spec.restore?.point {
-            try await source.requireLog(sources.log(of: source, keys, for: cluster), point, behind: manifest)
-        }
+        if search == nil { try Self.requireVersion(of: manifest, cluster) }
         try await local.staging.requireRoom(
             for: cluster, backupSize: Int(manifest.file.size), isReplayed: cluster.spec.restore?.isRewritten ?? false)
         return source.chosen(with: DataFigures(manifest))

@@ -31,7 +31,7 @@ struct RestoreSource {
     static func choose(
         from listing: BackupListing, _ wish: ClusterRestore, _ place: String
     ) throws(RestoreFailure) -> BackupManifest {
-        var named = wish.backup.map { name in listing.backups.filter { $0.name == name } } ?? listing.backups
+        var named = listing.manifests.filter { $0.name == wish.backup ?? $0.name }
         // A history that no user accepted is restored only if it is named, or if there is no other.
         let accepted = named.filter { !$0.cluster.incarnation.hasSuffix(EtcdCluster.unacceptedSuffix) }
         if !accepted.isEmpty { named = accepted }
@@ -41,7 +41,10 @@ struct RestoreSource {
             throw RestoreFailure("BackupMissing", "\(place) has \(what)\(unreadable)", .over)
         }
         // The incarnation must be named; a guess could restore the wrong cluster.
-        let incarnations = Set(named.map(\.cluster.incarnation)).sorted()
+        let rival =
+            wish.backup == nil ? BackupChoice.rival(of: newest.cluster.incarnation, among: listing.unusable) : nil
+        let incarnations = Set(named.map(\.cluster.incarnation) + [rival?.id.cluster.incarnation].compactMap(\.self))
+            .sorted()
         guard incarnations.count == 1 else {
             throw RestoreFailure(
                 "IncarnationUnclear",
@@ -50,24 +53,6 @@ struct RestoreSource {
                 .over)
         }
         return try wish.base(among: named, place) ?? newest
-    }
-
-    /// Rejects a revision at once if the names of the log's segments show that it is missing.
-    ///
-    /// - Throws: `RestoreFailure`, `ArchiveError`.
-    func requireLog(_ log: ChangeLog, _ point: PointInTime, behind manifest: BackupManifest) async throws {
-        let own = manifest.content.revision
-        guard case .revision(let wanted) = point, wanted > own else { return }
-        // Changes that were stored before the backup was made belong to data that was replaced.
-        let isFormer = wanted <= manifest.replaced?.log ?? own
-        let reach = isFormer ? own : try await log.reach(behind: own)
-        guard reach < wanted else { return }
-        let extent = reach == own ? "no change log follows it" : "its change log ends at revision \(reach)"
-        throw RestoreFailure(
-            "NotRecoverable",
-            "revision \(wanted) cannot be restored: \(id.name) has revision \(own), and \(extent); restore "
-                + "an earlier revision into a new EtcdCluster",
-            .over)
     }
 }
 
@@ -102,17 +87,7 @@ struct RestoreSources: Sendable {
                 try await archive.backups(namespace: namespace, cluster: owner.name)
             }
         let place = "\(archive.location), cluster \(namespace)/\(owner.name)"
-        var manifest = try RestoreSource.choose(from: listing, wish, place)
-        if wish.latest, let sound = BackupChoice.soundBackup(before: manifest, in: listing.backups) {
-            let log = ChangeLog(
-                of: manifest.id.cluster,
-                in: try await archives.storage(storage, with: access.secrets(of: cluster)))
-            // The changes since an older backup give the same state without the doubtful data.
-            if try await log.reach(behind: sound.content.revision) >= manifest.content.revision { manifest = sound }
-        }
-        if !manifest.doubt.isEmpty {
-            events.warning(cluster, "BackupInDoubt", "the backup \(manifest.name) was \(manifest.doubt)")
-        }
+        let manifest = try RestoreSource.choose(from: listing, wish, place)
         return RestoreSource(storage: storage, id: manifest.id, encryption: wish.encryption, copy: copy?.name ?? "")
     }
 
@@ -155,10 +130,5 @@ struct RestoreSources: Sendable {
         return RestoreSource(
             storage: storage, id: backup.storedID,
             encryption: cluster.spec.restore?.encryption ?? backup.status.encryption, copy: copy?.name ?? "")
-    }
-
-    func log(of source: RestoreSource, _ keys: BackupKeyring?, for cluster: EtcdCluster) async throws -> ChangeLog {
-        let storage = try await archives.storage(source.storage, with: access.secrets(of: cluster))
-        return ChangeLog(of: source.id.cluster, in: storage, keys: keys)
     }
 }

@@ -47,16 +47,17 @@ package struct StateSender: Sendable {
         let copies = CopyFallback(of: cluster) { try await states(of: query, at: point, in: $0).storage }
         return { take in
             do {
-                let chosen: StoredStates = try await copies.read { copy in
-                    let states = try await states(of: query, at: point, in: copy)
-                    let plan = try await StateFile.plan(of: states.feed(at: point, isPlanOnly: true))
+                let (chosen, plan): (StoredStates, StatePlan) = try await copies.read { copy in
+                    var states = try await states(of: query, at: point, in: copy)
+                    // Another storage can be chosen only before the first byte is sent.
+                    states.verifiesFirst = !isPlanOnly
+                    let plan = try await states.plan(at: point)
                     if copy == nil, point.time == nil, point.revision == nil, point.backup == nil {
                         try copies.requireLatest(plan.revision, of: plan.backup.id.cluster)
                     }
-                    if !isPlanOnly { try await states.verify(plan) }
-                    return states
+                    return (states, plan)
                 }
-                try await chosen.feed(at: point, isPlanOnly: isPlanOnly)(take)
+                try await chosen.feed(of: plan, isPlanOnly: isPlanOnly)(take)
             } catch let all as CopyFallback.Failure {
                 guard let first = all.first as? ArchiveError else { throw all }
                 throw ArchiveError(first.code, first.subject, first.detail + all.notes, remedy: first.remedy)
@@ -70,11 +71,10 @@ package struct StateSender: Sendable {
         guard var cluster = try await store.find(EtcdCluster.self, named: query.cluster, in: query.namespace) else {
             throw KeyReadingError(.notFound, "\(EtcdCluster.kind.qualifiedPlural) \"\(query.cluster)\" not found")
         }
-        let backups = try await store.list(
+        let records = try await store.list(
             EtcdBackup.self, in: query.namespace, labels: [EtcdCluster.label: query.cluster]
-        )
-        .filter { $0.spec.clusterRef.name == query.cluster && $0.status.phase == .succeeded }
-        .sorted { $0.storedName < $1.storedName }
+        ).filter { $0.spec.clusterRef.name == query.cluster }
+        let backups = records.filter { $0.status.phase == .succeeded }.sorted { $0.storedName < $1.storedName }
         let named = backups.last { [$0.metadata.name, $0.storedName].contains(point.backup) }
         let policy = cluster.spec.backup.map { archives.resolved($0.storage) }
         let incarnation = point.incarnation ?? cluster.acceptedIncarnation
@@ -95,13 +95,18 @@ package struct StateSender: Sendable {
         } else {
             throw KeyReadingError(.notFound, "EtcdCluster \"\(query.cluster)\" has no backup")
         }
-        let encryptions = backups.filter { $0.status.storage == place || copy != nil }.map(\.status.encryption)
         var states = StoredStates(
             of: query.cluster, namespace: query.namespace,
             in: try await archives.storage(place, with: access.secrets(of: cluster)),
-            keys: try await keys(
-                encryptions + [cluster.spec.backup?.encryption, named?.status.encryption], query.namespace))
-        states.sendsNodeFiles = query.includesNodeFiles
+            keys: try await ClusterKeys(store: store).all(
+                of: query.cluster, in: query.namespace, and: named?.status.encryption))
+        (states.sendsNodeFiles, states.sendsNotes) = (query.includesNodeFiles, query.includesWarnings)
+        states.verifiesFirst = query.verifiesFirst
+        if copy == nil {
+            states.storedRevisions[incarnation] = cluster.storedRevision(in: place, of: incarnation, among: records)
+        } else if let copy {
+            states.origin = "the first storage does not give this state, so the copy \(copy.name) is read"
+        }
         states.seenRevision = max(cluster.status.revision ?? 0, cluster.history?.highestRevision ?? 0)
         if let log = cluster.status.backup?.log, log.storage == place || copy != nil, let revision = log.revision,
             let time = log.time
@@ -112,18 +117,5 @@ package struct StateSender: Sendable {
         if cluster.spec.provider == .imported { cluster.status.incarnation = cluster.status.clusterID }
         states.present = cluster.status.incarnation.isEmpty ? nil : cluster.acceptedIncarnation
         return states
-    }
-
-    /// The keys of all Secrets with which objects in the storage were encrypted; the last Secret wins.
-    private func keys(_ encryptions: [BackupEncryption?], _ namespace: String) async throws -> BackupKeyring? {
-        var names: [String] = []
-        for name in encryptions.compactMap({ $0?.secretRef.name }) { names = names.filter { $0 != name } + [name] }
-        var entries: [String: [UInt8]] = [:]
-        for name in names {
-            // If a missing Secret has the needed key, reading the object reports that.
-            guard let secret = try await store.find(Secret.self, named: name, in: namespace) else { continue }
-            entries.merge(try BackupKeyring(secret).entries) { $1 }
-        }
-        return try names.last.map { try BackupKeyring(entries: entries, source: "Secret \"\($0)\"") }
     }
 }

@@ -81,6 +81,21 @@ public struct ArchiveError: RetryAdvice, Sendable, Equatable, CustomStringConver
         }
     }
 
+    /// Whether other objects of the same storage may be readable.
+    package var mayBeOfOneObject: Bool {
+        [.contradiction, .notFound, .accessDenied, .storageUnavailable, .invalidManifest].contains(code)
+    }
+
+    /// Why the object cannot be restored, if this is the error of reading it.
+    package var gapCause: GapCause {
+        switch code {
+        case .notFound: .missing
+        case .contradiction, .invalidManifest, .damaged: .damaged
+        case .keyMissing, .wrongKey, .invalidKey: .keyMissing
+        default: detail.contains("InvalidObjectState") ? .archived : .unreadable
+        }
+    }
+
     private static func remedy(for code: Code) -> String {
         switch code {
         case .exists: "use another name, or delete the existing backup first"

@@ -7,10 +7,12 @@ struct PastCatalog: Sendable {
     let backups: [BackupManifest]
     /// The segments, in order.
     let segments: [LogSegmentName]
+    private let map: RestoreMap
 
     init(backups: [BackupManifest], segments: some Sequence<LogSegmentName>) {
         self.backups = backups.sorted { $0.isEarlier(than: $1) }
         self.segments = segments.sorted()
+        map = RestoreMap(StorageContents(backups, segments: self.segments))
     }
 
     /// The highest stored revision.
@@ -20,14 +22,7 @@ struct PastCatalog: Sendable {
     var usedTwice: Int64 { backups.map { max($0.replaced?.log ?? 0, $0.replaced?.backups ?? 0) }.max() ?? 0 }
 
     /// The last revision that the log gives from a backup.
-    ///
-    /// After a replacement of the data, the log has the former history up to some revision, and then the new one.
-    func reach(behind backup: BackupManifest) -> Int64 {
-        let own = backup.content.revision
-        guard backup.replaced?.log == nil else { return own }
-        let former = backups.filter { backup.isEarlier(than: $0) }.compactMap { $0.replaced?.log }.min()
-        return max(own, min(LogSegmentName.reach(segments, from: own), former ?? .max))
-    }
+    func reach(behind backup: BackupManifest) -> Int64 { map.reach(behind: backup.name) ?? backup.content.revision }
 
     /// The revisions that a backup and the log after it give; a backup also has the versions that were not compacted.
     func revisions(from backup: BackupManifest) -> ClosedRange<Int64> {

@@ -125,15 +125,31 @@ package final class PastReader: Sendable {
             let session = PastSession(place, self.take(name), scratch: self.scratch)
             let result: Result<Answer, any Error>
             do {
-                result = .success(try await read(session))
+                result = .success(try await Self.passingDamage(session, read))
             } catch {
                 // Retention may have deleted what the listing names.
                 if error is ArchiveError { session.memory.listed = nil }
                 result = .failure(error)
             }
+            // The next request must see the backups that this one has passed by.
+            if !session.rejected.isEmpty { session.memory.listed = nil }
             await session.finish()
             self.keep(session.memory, as: name)
             return try result.get()
+        }
+    }
+
+    /// Reads again without a backup that cannot be opened, because an older one and the log may give the same state.
+    @concurrent private static func passingDamage<Answer: Sendable>(
+        _ session: PastSession, _ read: @concurrent @Sendable (PastSession) async throws -> Answer
+    ) async throws -> Answer {
+        while true {
+            let known: Int = session.rejected.count
+            do {
+                return try await read(session)
+            } catch  where !(error is CancellationError) {
+                guard session.rejected.count > known, known < 3 else { throw session.rejected.first?.error ?? error }
+            }
         }
     }
 

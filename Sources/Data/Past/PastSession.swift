@@ -10,7 +10,7 @@ struct PastMemory: Sendable {
     /// When the storage was listed; nil if it was not.
     var listed: ContinuousClock.Instant?
     /// The backups that the listing could not use.
-    var unreadable: [ArchiveError] = []
+    var unreadable: [BackupListing.Unusable] = []
     var backup: OpenBackup?
     /// The times of the segments that were read; a segment never changes.
     var times: [LogSegmentName: SegmentTimes] = [:]
@@ -25,11 +25,14 @@ struct SegmentTimes: Sendable {
     let earliest: Timestamp
     let latest: Timestamp
     /// The time up to which no later change had happened.
-    let covered: Timestamp
+    let covered: Timestamp?
+    /// Whether some changes were caught up, so that their times say less.
+    let hasCaughtUp: Bool
 
     init(_ segment: LogSegment) {
         let times = segment.entries.map { $0.time }
-        (earliest, latest, covered) = (times.min() ?? segment.time, times.max() ?? segment.time, segment.time)
+        (earliest, latest) = (times.min() ?? segment.time, times.max() ?? segment.time)
+        (covered, hasCaughtUp) = (segment.completeTime, segment.entries.contains { $0.isCaughtUp })
     }
 }
 
@@ -54,6 +57,8 @@ final class PastSession {
     private var opening: (backup: BackupManifest, task: Task<OpenBackup, any Error>)?
     private(set) var isListed: Bool = false
     private var isAsked: Bool = false
+    /// The backups that could not be opened during this request.
+    private(set) var rejected: [(backup: BackupManifest, error: ArchiveError)] = []
 
     var catalog: PastCatalog { memory.catalog }
 
@@ -67,8 +72,8 @@ final class PastSession {
     func list() async throws {
         guard !isListed else { return }
         let listing = try await BackupArchive(storage: place.storage).backups(of: place.cluster)
-        memory.unreadable = listing.unreadable
-        try await listLog(beside: listing.backups)
+        memory.unreadable = listing.unusable
+        try await listLog(beside: listing.backups.filter { backup in !rejected.contains { $0.backup == backup } })
         (isListed, memory.listed) = (true, .now)
     }
 
@@ -119,10 +124,16 @@ final class PastSession {
         await prepare(backup)
         if let task = opening?.task {
             opening = nil
-            memory.backup = try await withTaskCancellationHandler {
-                try await task.value
-            } onCancel: {
-                task.cancel()
+            do {
+                memory.backup = try await withTaskCancellationHandler {
+                    try await task.value
+                } onCancel: {
+                    task.cancel()
+                }
+            } catch let error as ArchiveError where error.mayBeOfOneObject {
+                rejected.append((backup, error))
+                (isListed, memory.listed) = (false, nil)
+                throw error
             }
         }
         guard let open = memory.backup else { throw CancellationError() }

@@ -31,7 +31,7 @@ struct StateFinder {
         }
         try await session.list()
         guard !catalog.backups.isEmpty else {
-            let unusable = session.memory.unreadable.first.map { "; an unusable backup was found: \($0)" } ?? ""
+            let unusable = session.memory.unreadable.first.map { "; an unusable backup was found: \($0.error)" } ?? ""
             let other = await otherIncarnations()
             throw KeyReadingError(
                 .notFound, "\(place.storage.location) has no backup of \(place.cluster)\(unusable)\(other)")
@@ -41,14 +41,24 @@ struct StateFinder {
             return try await state(from: try base(forRevision: revision, named: point.backup), at: revision, of: point)
         }
         let named = try point.backup.map(backup(named:))
-        if let time = point.time { return try await state(at: time, from: named) }
+        if let time = point.time {
+            do {
+                return try await state(at: time, from: named)
+            } catch let error as KeyReadingError where error.reason == .compacted {
+                let backups: [BackupManifest] = named.map { [$0] } ?? catalog.backups
+                guard let shown = BackupChoice.shown(at: time, among: backups) else { throw error }
+                var state: PastState = try await state(from: shown, at: shown.content.revision)
+                state.source.warn(BackupChoice.note(onTaking: shown, for: time))
+                return state
+            }
+        }
         guard let named else { return try await latest() }
         return try await state(from: named, at: named.content.revision)
     }
 
     private func backup(named name: String) throws(KeyReadingError) -> BackupManifest {
         if let found = catalog.backups.last(where: { place.name(of: $0) == name || $0.name == name }) { return found }
-        let unusable = session.memory.unreadable.first { $0.subject.contains(name) }.map { ": \($0)" } ?? ""
+        let unusable = session.memory.unreadable.first { $0.id.name.contains(name) }.map { ": \($0.error)" } ?? ""
         throw KeyReadingError(.notFound, "\(place.storage.location) has no usable backup \"\(name)\"\(unusable)")
     }
 
@@ -62,6 +72,9 @@ struct StateFinder {
         (source.backup, source.incarnation) = (place.name(of: base), place.cluster.incarnation)
         (source.revision, source.time) = (revision, time)
         if !base.doubt.isEmpty { source.warning = "the backup \(source.backup) was \(base.doubt)" }
+        if let passed = session.rejected.first {
+            source.warn("the backup \(place.name(of: passed.backup)) is passed by: \(passed.error.detail)")
+        }
         if let copy = place.copy {
             source.warn("the first storage does not give this state, so the copy \(copy) is read")
         }
@@ -105,7 +118,17 @@ struct StateFinder {
         if base.replaced == nil, catalog.resumption(after: end) != nil {
             throw KeyReadingError(.compacted, "the latest state is not stored: \(try await ending(behind: base))")
         }
+        let later: [BackupManifest] = session.rejected.map(\.backup) + session.memory.unreadable.compactMap(\.manifest)
+        if let lost = later.first(where: { base.isEarlier(than: $0) && $0.content.revision > end }) {
+            throw KeyReadingError(
+                .compacted,
+                "the latest state is in the backup \(place.name(of: lost)), which cannot be used; "
+                    + (try await ending(behind: base)))
+        }
         var state = try await state(from: base, at: end, time: try await covered(behind: base))
+        if let unread = session.memory.unreadable.last(where: { $0.manifest == nil && $0.id.name > base.name }) {
+            state.source.warn("the newer backup \(unread.id.name) cannot be read: \(unread.error.detail)")
+        }
         if session.present.map({ $0.revision > end }) ?? true {
             let now = session.present.map { "has revision \($0.revision)" } ?? "does not confirm its revision"
             let missing = "the stored changes end at revision \(end), and the cluster \(now)"
@@ -132,14 +155,12 @@ struct StateFinder {
         }
         if opensBackup { await session.prepare(base) }
         let isLast = catalog.reach(behind: base) == catalog.end
-        if isLast, try await covered(behind: base).map({ $0 < time }) ?? true { try await session.catchUp() }
+        // An earlier time does not need the last segment, which may be damaged.
+        if isLast, (try? await covered(behind: base)).map({ $0 < time }) ?? true { try await session.catchUp() }
         let end = catalog.reach(behind: base)
         let search = try await search(for: time, from: base.content.revision, through: end)
-        if let setback = search.setback {
-            throw KeyReadingError(
-                .compacted,
-                "the controller's clock was set back from \(setback.from) to \(setback.to), so \(time) can mean "
-                    + "revision \(search.first) or revision \(search.last); use one of these revisions")
+        if let doubt = search.doubt(besides: catalog.backups.filter { $0.replaced == base.replaced }) {
+            throw KeyReadingError(.compacted, "\(doubt); use one of these revisions")
         }
         // Changes after the end of the log are unknown, so an earlier state must not count as a success.
         if search.last == end, try await covered(behind: base).map({ $0 < time }) ?? true {
@@ -151,19 +172,29 @@ struct StateFinder {
     private func search(for time: Timestamp, from start: Int64, through end: Int64) async throws -> RevisionAtTime {
         let chain = catalog.chain(from: start, through: end) ?? []
         // A known segment that lies on one side of the time need not be read again.
-        let known = session.memory.times.filter { $0.value.latest <= time || $0.value.earliest > time }
+        let known = session.memory.times.filter { _, times in
+            times.latest <= time || times.earliest > time && !times.hasCaughtUp
+        }
         let queue = session.queue(chain.filter { known[$0] == nil }, selection)
         var search = RevisionAtTime(time, from: start)
+        var complete: Timestamp?
         for name in chain {
             if let times = known[name] {
                 search.add(min(name.through, end), at: times.latest <= time ? times.earliest : times.latest)
-            } else if let segment = try await queue.next() {
-                for entry in segment.entries where entry.change.revision <= end {
-                    search.add(entry.change.revision, at: entry.time)
+            } else {
+                let next: LogSegment?
+                do {
+                    next = try await queue.next()
+                } catch is ArchiveError where search.isPassed || complete.map({ $0 >= time }) ?? false {
+                    // The state does not need this segment.
+                    break
                 }
+                guard let segment = next else { continue }
+                for entry in segment.entries where entry.change.revision <= end { search.add(entry) }
                 session.memory.times[name] = SegmentTimes(segment)
                 observe(segment)
             }
+            complete = session.memory.times[name]?.covered
             if let times = session.memory.times[name], times.earliest > time + Self.lookahead { break }
         }
         return search
@@ -182,7 +213,7 @@ struct StateFinder {
             if session.memory.times[last] == nil {
                 session.memory.times[last] = try await session.queue([last]).next().map(SegmentTimes.init)
             }
-            times += session.memory.times[last].map { [$0.covered] } ?? []
+            times += session.memory.times[last]?.covered.map { [$0] } ?? []
         }
         return times.max()
     }

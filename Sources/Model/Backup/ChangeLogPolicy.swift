@@ -5,6 +5,9 @@ public struct ChangeLogPolicy: Structure {
     /// Changes of the last interval are lost if all members are lost.
     public var interval = Duration.seconds(5)
 
+    /// The age of the last stored changes from which the log is behind.
+    package var longestLag: Duration { interval * 3 + .seconds(90) }
+
     public init() {}
 
     public static let fields: [Field<ChangeLogPolicy>] = [

@@ -248,8 +248,9 @@ public struct BackupPolicy: Structure {
         ),
         Field(
             "drill", \.drill,
-            "When trial restores of the newest backup are made. The first one runs as soon as a good backup "
-                + "exists, and one runs at a time in the whole fleet. A passed one is valid for two intervals, or 30 "
+            "When trial restores are made. The first one restores the latest state as soon as a good backup exists; "
+                + "later ones draw a point from all that can be restored. One runs at a time in the whole fleet. "
+                + "A passed one is valid for two intervals, or 30 "
                 + "days without a schedule; then the report warns (DrillOverdue)."),
         Field(
             "nodeFiles", \.nodeFiles,
@@ -257,6 +258,15 @@ public struct BackupPolicy: Structure {
                 + "If given, each backup contains them. This needs encryption."),
         Field("suspend", \.suspend, "Whether scheduled backups are suspended."),
     ]
+
+    /// When two backups in a row are missed after the end of one, plus a minute to make one.
+    package func overdueTime(after end: Timestamp) -> Timestamp {
+        if let interval { return end + interval * 2 + jitter * 2 + .seconds(60) }
+        guard let line = schedule.flatMap({ try? CronLine($0) }), let first = line.next(after: end),
+            let second = line.next(after: first)
+        else { return Timestamp(secondsSinceEpoch: .max / 2_000_000_000) }
+        return second + jitter + .seconds(60)
+    }
 
     func validate(at path: FieldPath) -> [FieldProblem] {
         var problems: [FieldProblem] = []

@@ -9,6 +9,7 @@ public struct ClusterDrillStatus: Structure {
     public var staleTime: Timestamp?
     /// The results, newest first.
     public var history: [DrillResult] = []
+    public var subject: DrillSubject?
 
     public init() {}
 
@@ -18,13 +19,30 @@ public struct ClusterDrillStatus: Structure {
         Field("nextTime", \.nextTime, "When the next scheduled trial restore is due."),
         Field("staleTime", \.staleTime, "When the last successful trial restore becomes too old to rely on."),
         Field("history", \.history, "The last ten results, newest first."),
+        Field("subject", \.subject, "The present history, storages and key; a success with others does not count."),
     ]
 
-    /// The last trial restore that passed or failed.
-    public var proof: DrillResult? { history.first { $0.verdict != .unknown } }
+    /// The last trial restore that passed or failed; nil if it passed with a former history, storage or key.
+    public var proof: DrillResult? {
+        history.first { $0.verdict != .unknown }.flatMap { $0.verdict == .failed || counts($0) ? $0 : nil }
+    }
 
-    /// The last trial restore that passed.
-    public var lastSuccess: DrillResult? { history.first { $0.verdict == .passed } }
+    /// The last trial restore that passed with the present history, storages and key.
+    public var lastSuccess: DrillResult? { history.first { $0.verdict == .passed && counts($0) } }
+
+    /// Why the last success does not count; nil if it counts, or if there is none.
+    package var outdatedSuccess: String? {
+        guard proof == nil, let subject, let tested = history.first(where: { $0.verdict == .passed })?.subject else {
+            return nil
+        }
+        let part: String =
+            tested.incarnation != subject.incarnation ? "history" : tested.key != subject.key ? "key" : "storage"
+        return "the last successful trial restore tested another \(part) than the backups have now"
+    }
+
+    private func counts(_ result: DrillResult) -> Bool {
+        result.subject.flatMap { subject?.includes($0) } ?? true
+    }
 
     /// Inserts a result at the front and removes the oldest ones, but keeps `proof` and `lastSuccess`.
     public mutating func record(_ result: DrillResult) {

@@ -208,6 +208,7 @@ public struct ClusterBackupStatus: Structure {
     public var recoverableTo: Timestamp?
     public var log: ChangeLogStatus?
     public var copies: [BackupCopyStatus] = []
+    public var maps: [RestoreMapStatus] = []
     /// The controllers that do not have the directory with the newest good backup.
     public var notSharedWith: [String] = []
 
@@ -228,6 +229,7 @@ public struct ClusterBackupStatus: Structure {
         Field("recoverableTo", \.recoverableTo, "The latest point in time that can be restored."),
         Field("log", \.log, "The state of the change log."),
         Field("copies", \.copies, "The state of each copy in spec.backup.copies."),
+        Field("maps", \.maps, "What each storage restores, by its last check."),
         Field(
             "notSharedWith", \.notSharedWith,
             "The controllers that do not have the directory with the newest good backup."),

@@ -1,4 +1,4 @@
-/// When trial restores (`drill`) of a cluster's newest backup are made.
+/// When trial restores (`drill`) of a cluster's backups are made.
 public struct DrillPolicy: Structure {
     public var interval: Duration?
     /// The times of trial restores, as a cron line of five fields in UTC.

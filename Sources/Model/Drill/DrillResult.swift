@@ -29,6 +29,7 @@ public struct DrillResult: Structure {
     public var version = ""
     /// The newest request that this trial restore answers; empty if it was scheduled.
     public var request = ""
+    public var subject: DrillSubject?
 
     public init() {}
 
@@ -53,6 +54,7 @@ public struct DrillResult: Structure {
         Field("hashKV", \.hashKV, "The HashKV of the restored data."),
         Field("size", \.size, "The size of the restored database."),
         Field("version", \.version, "The etcd version that the backup was restored with."),
+        Field("subject", \.subject, "The history, the storage and the key that were tested."),
         Field("request", \.request, "The newest request that this trial restore answers; empty if it was scheduled."),
     ]
 }

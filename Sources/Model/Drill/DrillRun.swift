@@ -28,6 +28,7 @@ public struct DrillRun: Structure {
     /// When each phase of the restore was first observed, to the millisecond, by phase.
     public var phases: [String: Timestamp] = [:]
     public var troubleTime: Timestamp?
+    public var subject: DrillSubject?
 
     public init() {}
 
@@ -47,6 +48,7 @@ public struct DrillRun: Structure {
         Field("version", \.version, "The etcd version that the backup is restored with."),
         Field("recordTime", \.recordTime, "When the record of the temporary cluster was created, to the millisecond."),
         Field("phases", \.phases, "When each phase of the restore was first observed, to the millisecond, by phase."),
+        Field("subject", \.subject, "The history, the storage and the key that are tested."),
         Field("troubleTime", \.troubleTime, "Since when an error has blocked the trial restore."),
     ]
 }

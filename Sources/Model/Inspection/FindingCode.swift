@@ -169,11 +169,17 @@ public struct FindingCode: OpenName {
     public static let backupFailed: FindingCode = "BackupFailed"
     /// The change log does not hold the latest changes.
     public static let logBehind: FindingCode = "LogBehind"
+    /// Stored objects are missing, damaged or unreadable, or etcd was downgraded, so some points in time cannot be restored.
+    public static let restoreGap: FindingCode = "RestoreGap"
+    /// The last check of a storage failed or is more than an hour old, so it is unknown what can be restored.
+    public static let storageNotChecked: FindingCode = "StorageNotChecked"
+    /// Object lock ends while retention still keeps the backups.
+    public static let backupLockEndsEarly: FindingCode = "BackupLockEndsEarly"
     /// A trial restore failed.
     public static let drillFailed: FindingCode = "DrillFailed"
     /// A trial restore could not be made.
     public static let drillNotMade: FindingCode = "DrillNotMade"
-    /// The last successful trial restore is too old.
+    /// The last successful trial restore is too old, or tested a former history, storage or key.
     public static let drillOverdue: FindingCode = "DrillOverdue"
 
     // MARK: Rollouts over many clusters

@@ -117,15 +117,6 @@ package struct BackupSchedulePlan: Sendable {
         return status
     }
 
-    /// When two consecutive backups are missed, plus a minute to make one.
-    private static func overdue(after end: Timestamp, by policy: BackupPolicy) -> Timestamp {
-        if let interval = policy.interval { return end + interval * 2 + policy.jitter * 2 + .seconds(60) }
-        guard let line = policy.schedule, let schedule = try? CronLine(line), let first = schedule.next(after: end),
-            let second = schedule.next(after: first)
-        else { return Timestamp(secondsSinceEpoch: .max / 2_000_000_000) }
-        return second + policy.jitter + .seconds(60)
-    }
-
     /// Whether the newest good backup is as recent as the policy requires.
     package func condition(by policy: BackupPolicy, at now: Timestamp) -> Condition {
         let failure = failed.first.map { "; the last attempt failed: \($0.status.message)" } ?? ""
@@ -151,7 +142,7 @@ package struct BackupSchedulePlan: Sendable {
         if policy.suspend {
             return Condition(.backupReady, .unknown, reason: "Suspended", message: "backups are suspended; \(message)")
         }
-        if now > Self.overdue(after: end, by: policy) {
+        if now > policy.overdueTime(after: end) {
             let wanted =
                 policy.interval.map { "every \($0.goText)" } ?? "by schedule \"\(policy.schedule ?? "")\""
             return Condition(

@@ -229,7 +229,7 @@ package enum ChangeLogPlan {
 
     /// Whether the log has the latest changes.
     static func condition(_ log: ChangeLogStatus, _ wanted: ChangeLogPolicy, at now: Timestamp) -> Condition {
-        let limit = wanted.interval * 3 + .seconds(90)
+        let limit = wanted.longestLag
         guard let time = log.time, let revision = log.revision, log.gapTime == nil else {
             // A new backup closes a gap, and the recording continues, within a short time. Otherwise changes are lost.
             let isBehind = log.time.map { now - $0 > limit } ?? false

@@ -9,6 +9,13 @@ package struct CopyRoute: Sendable, Equatable {
     package let incarnation: String
 }
 
+extension CopyRoute {
+    /// The way on which another storage fills the holes of the one with this map.
+    package init(from donor: BackupStorageSpec, to map: RestoreMapStatus) {
+        self.init(name: map.copy, source: donor, target: map.storage, incarnation: map.incarnation)
+    }
+}
+
 /// What one ``CopyRound`` is to do.
 package struct CopyOrder: Sendable, Equatable {
     package let route: CopyRoute

@@ -159,6 +159,8 @@ package struct CopyRound: Sendable {
         case (.remove, .notFound): complete(action)
         case (.remove, .locked), (.pruneLog, .locked): break
         case (.remove, _), (.pruneLog, _): (refusal, surplus) = (refusal ?? "\(error)", [])
+        // Nothing is removed while it is unknown whether the newest backup stays, and what it restores.
+        case (.readLock, _), (.readReach, _): (failure, canCopy, mayRemove) = (failure ?? "\(error)", false, false)
         default: (failure, canCopy) = (failure ?? "\(error)", false)
         }
     }

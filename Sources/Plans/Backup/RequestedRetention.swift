@@ -16,9 +16,11 @@ package struct RequestedRetention: Sendable {
         let plan = BackupSchedulePlan(schedule.backups, incarnation: cluster.backupIncarnation, at: now)
         let storage = cluster.spec.backup?.storage ?? plan.good.first?.status.storage ?? BackupStorageSpec()
         self.cluster = cluster
+        let maps = (cluster.status.backup?.maps ?? []).filter { $0.role != .copy }
         facts = RetentionFacts(
             plan: plan, retention: retention ?? cluster.spec.backup?.retention ?? BackupRetention(),
-            place: storage.resolved(in: schedule.defaultDirectory), prunesLog: false)
+            place: storage.resolved(in: schedule.defaultDirectory), prunesLog: false,
+            unknown: Set(maps.flatMap { $0.faults.map(\.backup) }))
     }
 
     /// The listing that the verdict needs; nil if there are no scheduled backups.
@@ -47,6 +49,9 @@ package struct RequestedRetention: Sendable {
             }
             if cluster.spec.paused { return ["the cluster is paused"] }
             if inUse.contains(name, record: record.metadata.name) { return ["a restore reads it"] }
+            if RetentionStep.scheduled(facts).contains(where: { RetentionStep.isUnknown($0, facts) }) {
+                return ["a newer backup is not known to be restorable"]
+            }
             let end = listing.kept[name]?.description ?? record.metadata.annotations[EtcdBackup.keptUntilAnnotation]
             return ["locked or postponed until \(end ?? "later")"]
         }

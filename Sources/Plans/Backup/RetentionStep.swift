@@ -54,6 +54,8 @@ package struct RetentionFacts: Sendable {
     /// The storage of the policy, with all defaults.
     let place: BackupStorageSpec
     package let prunesLog: Bool
+    /// The backups that the maps of their storages show to be unusable, by their names there.
+    var unknown: Set<String> = []
     /// The job that lists the storages.
     package var listing: JobState<Never, RetentionListing> = .absent
     /// All clusters, whose restores may read backups; read only if ``RetentionStep/removes(_:now:)``.
@@ -93,14 +95,18 @@ package enum RetentionStep {
             step.warning("PruneFailed", failure(error))
         }
         if !actions.isEmpty { step.effects.append(.retain(actions)) }
-        if facts.prunesLog { ChangeLogPlan.prune(&step, facts, at: now) }
+        if facts.prunesLog, facts.plan.oldest(in: facts.place).map({ !isUnknown($0, facts) }) ?? true {
+            ChangeLogPlan.prune(&step, facts, at: now)
+        } else if case .succeeded(let revision) = facts.pruning {
+            step.record.status.backup?.log?.firstRevision = revision
+        }
         return step
     }
 
     /// Whether a listing has ended that shows backups beyond retention.
     package static func removes(_ facts: RetentionFacts, now: Timestamp) -> Bool {
         guard case .succeeded(let listing) = facts.listing else { return false }
-        return !removed(from: listing, byName(scheduled(facts)), RetentionPolicy(facts.retention), at: now).isEmpty
+        return !removed(from: listing, facts, at: now).isEmpty
     }
 
     /// The message of the warning that retention has failed.
@@ -109,10 +115,10 @@ package enum RetentionStep {
     private static func prune(
         _ cluster: EtcdCluster, _ facts: RetentionFacts, _ actions: inout [RetentionAction], at now: Timestamp
     ) throws {
-        let (scheduled, policy) = (scheduled(facts), RetentionPolicy(facts.retention))
+        let scheduled = scheduled(facts)
         // The storage is listed only if the records show that a backup is beyond retention. Backups from the future
         // are kept, and have no time in the plan.
-        let surplus = RetentionPlan(of: scheduled, policy: policy, at: now).removed.filter {
+        let surplus = beyondRetention(scheduled, facts, at: now, isUnknown: { isUnknown($0, facts) }).filter {
             $0.status.completionTime != nil && !isKept($0, at: now)
         }
         guard let found = try BackupFailure.result(of: facts.listing)?.get(), !found.isOutdated(at: now) else {
@@ -120,7 +126,7 @@ package enum RetentionStep {
             return actions.append(listing(facts))
         }
         let records = byName(scheduled)
-        let removed = removed(from: found, records, policy, at: now)
+        let removed = removed(from: found, facts, at: now)
         let suspects: [EtcdBackup] = found.damaged.compactMap { records[$0] }
         for record in suspects.compactMap({ BackupPresence.requestingVerification(of: $0, at: now) }) {
             actions.append(.keep(record, news: nil))
@@ -166,10 +172,33 @@ package enum RetentionStep {
     }
 
     /// The stored backups decide, not the records.
-    private static func removed(
-        from listing: RetentionListing, _ records: [String: EtcdBackup], _ policy: RetentionPolicy, at now: Timestamp
-    ) -> [StoredBackup] {
-        RetentionPlan(of: listing.stored.filter { records[$0.name] != nil }, policy: policy, at: now).removed
+    private static func removed(from listing: RetentionListing, _ facts: RetentionFacts, at now: Timestamp)
+        -> [StoredBackup]
+    {
+        let records = byName(scheduled(facts))
+        return beyondRetention(listing.stored.filter { records[$0.name] != nil }, facts, at: now) { stored in
+            records[stored.name].map { isUnknown($0, facts) } ?? true
+        }
+    }
+
+    /// The backups to remove, oldest first; one whose state is unknown takes the place of no other.
+    ///
+    /// Nothing is removed while the newest one is such a backup, because only its bytes are verified first.
+    private static func beyondRetention<Backup: Retainable>(
+        _ backups: [Backup], _ facts: RetentionFacts, at now: Timestamp, isUnknown: (Backup) -> Bool
+    ) -> [Backup] {
+        let all: RetentionPlan<Backup> = RetentionPlan(of: backups, policy: RetentionPolicy(facts.retention), at: now)
+        guard backups.contains(where: isUnknown) else { return all.removed }
+        guard let newest = all.kept.first?.backup, !isUnknown(newest) else { return [] }
+        let known: [Backup] = backups.filter { !isUnknown($0) }
+        let kept: [String] = RetentionPlan(of: known, policy: RetentionPolicy(facts.retention), at: now).kept.map(
+            \.backup.name)
+        return all.removed.filter { !kept.contains($0.name) }
+    }
+
+    /// Whether a backup is not known to be restorable, although it is not known to be lost.
+    static func isUnknown(_ backup: EtcdBackup, _ facts: RetentionFacts) -> Bool {
+        facts.unknown.contains(backup.storedName) || backup.status.conditions[.stored]?.reason == "KeyMissing"
     }
 
     /// Whether the storage locked a backup when it was last checked.

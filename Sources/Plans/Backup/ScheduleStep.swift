@@ -68,6 +68,7 @@ package struct ScheduleStep {
             // The stage of the copies still has to end their jobs.
             step.record.status.backup = facts.backups.isEmpty && copies.isEmpty ? nil : plan.status(nextTime: nil)
             step.record.status.backup?.copies = copies
+            step.record.status.backup?.maps = cluster.status.backup?.maps ?? []
             step.record.status.backup?.notSharedWith = facts.lacking
             step.record.status.conditions.removeAll { $0.type == .backupReady || $0.type == .logged }
             step.effects.append(.endLog)
@@ -82,6 +83,7 @@ package struct ScheduleStep {
         let wasDue = plan.hasNone ? cluster.status.backup?.nextTime : nil
         step.record.status.backup = plan.status(nextTime: due.map { min($0, wasDue ?? $0) })
         step.record.status.backup?.log = cluster.status.backup?.log
+        step.record.status.backup?.maps = cluster.status.backup?.maps ?? []
         step.record.status.backup?.copies = copies
         let place = policy.storage.resolved(in: facts.defaultDirectory)
         let need = ChangeLogPlan.advance(&step, plan, policy, facts.recording, in: place, at: now)

@@ -34,7 +34,8 @@ package enum ClusterMode: Int, CaseIterable, Sendable {
     >
     package typealias Restoring = Stages<Preparation, RestoreStage>
     package typealias Hibernated = Stages<
-        Preparation, ReservationStage, RestStage, OwnedInspectionStage, SealingStage, BackupCopyStage, StopStage
+        Preparation, ReservationStage, RestStage, OwnedInspectionStage, SealingStage, RestoreMapStage, BackupCopyStage,
+        StopStage
     >
     package typealias Serving = Stages<
         Preparation, AdoptionStage, RunStage, Observation, SearchStage, ConfirmationStage, PlacementStage,
@@ -46,8 +47,8 @@ package enum ClusterMode: Int, CaseIterable, Sendable {
     package typealias Preparation = Stages<Opening, SettingsStage, UndeletionStage, SuccessionStage, Certificates>
     package typealias Certificates = Stages<PeerURLStage, SecretRemovalStage, CertificateStage, LastCertificateStage>
     package typealias Observation = Stages<
-        SealingStage, DrillStage, OwnedInspectionStage, EvidenceStage, ScheduleStage, BackupCopyStage, RetentionStage,
-        StatusStage
+        SealingStage, DrillStage, OwnedInspectionStage, EvidenceStage, ScheduleStage, RestoreMapStage, BackupCopyStage,
+        RetentionStage, StatusStage
     >
     package typealias Changes = Stages<OperationStage, ActionStage, DecisionStage, BudgetStage, ChangeStage>
 

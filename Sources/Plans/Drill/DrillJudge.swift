@@ -122,7 +122,7 @@ package enum DrillJudge {
         result.startTime = run.startTime
         result.completionTime = now.wholeSeconds
         result.version = run.version
-        result.request = run.request
+        (result.request, result.subject) = (run.request, run.subject)
         guard verdict == .passed, let restore = copy?.status.restore else { return result }
         result.backupRevision = restore.backupRevision
         result.revision = restore.revision

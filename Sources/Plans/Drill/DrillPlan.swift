@@ -28,7 +28,7 @@ package struct DrillPlan {
             return now
         }
         switch last.verdict {
-        case .passed: return next(after: end, by: policy)
+        case .passed: return status.proof == nil ? now : next(after: end, by: policy)
         case .failed:
             // A newer backup may be good; it is tried at once, without waiting for the schedule.
             let isNewer = newest.metadata.name != last.backup && (newest.status.completionTime ?? end) > end
@@ -62,7 +62,7 @@ package struct DrillPlan {
             return Condition(
                 .drilled, .unknown, reason: unable?.reason ?? "NoneYet",
                 message: unable.map { "the trial restore was not possible: \($0.message)" }
-                    ?? "no trial restore was made yet")
+                    ?? status.outdatedSuccess ?? "no trial restore was made yet")
         }
         // A later attempt without a result does not clear a failure.
         if proof.verdict == .failed {

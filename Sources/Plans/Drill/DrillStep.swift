@@ -37,7 +37,7 @@ package struct DrillFacts: RoundFacts {
     package init() {}
 }
 
-/// Makes trial restores: restores the newest backup of a cluster into a new cluster of one member, and removes it
+/// Makes trial restores: restores a state of a cluster into a new cluster of one member, and removes it
 /// again.
 ///
 /// The new cluster is an ordinary record with `spec.restore`, whose restore verifies everything, and it serves no
@@ -104,7 +104,10 @@ package struct DrillStep {
             return nil
         }
         try facts.after(.readBackups)
-        let good = BackupSchedulePlan(facts.backups, incarnation: cluster.acceptedIncarnation, at: now).good
+        let all = BackupSchedulePlan(facts.backups, incarnation: cluster.acceptedIncarnation, at: now).good
+        // A request is about the newest backup. A scheduled trial restore waits for one with the present settings.
+        let subject: DrillSubject? = request == nil ? cluster.status.drill?.subject : nil
+        let good = Array(all.drop { !(subject?.includes(DrillSubject(of: $0)) ?? true) })
         // While the cluster is paused, only requested trial restores start.
         let due = cluster.spec.paused ? nil : DrillPlan(policy, cluster.status.drill).due(newest: good.first, at: now)
         var status = cluster.status.drill ?? ClusterDrillStatus()
@@ -116,7 +119,12 @@ package struct DrillStep {
         }
         cluster.status.drill = status
         guard request != nil || due.map({ $0 <= now }) ?? false else { return due }
-        return try begin(DrillSource.next(of: cluster, among: good), request)
+        let latest: DrillSource? = DrillSource.next(of: cluster, among: good)
+        // The latest state of each storage matters most, and comes first.
+        guard request == nil, status.proof?.verdict == .passed,
+            status.history.contains(where: { $0.verdict == .passed && $0.subject == latest?.subject })
+        else { return try begin(latest, request) }
+        return try begin(latest?.drawn(of: cluster, among: all, seed: "\(cluster.metadata.uid) \(now)"), request)
     }
 
     /// Chooses the backup and the etcd version, and stores the choice.
@@ -140,7 +148,7 @@ package struct DrillStep {
         let stamp = now.description.filter { $0.isNumber }
         run.cluster = "\(cluster.metadata.name.prefix(220))-drill-\(stamp)"
         let newest: EtcdBackup = source.backup
-        (run.backup, run.copy) = (newest.metadata.name, source.copy)
+        (run.backup, run.copy, run.subject) = (newest.metadata.name, source.copy, source.subject)
         try facts.after(.readVersions)
         guard
             let version = DrillVersion.choose(

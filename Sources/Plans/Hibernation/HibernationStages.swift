@@ -33,7 +33,7 @@ package enum StopStage: ClusterStage {
     > {
         var step: Step<EtcdCluster, MemberEffect> = Step(cluster)
         step.effects = [.stop()]
-        step.next = pass.nextBackup.map { .again(after: $0 - pass.now, because: "the next check of a copy is due") }
+        step.next = pass.nextBackup.map { .again(after: $0 - pass.now, because: "the next check of a storage is due") }
         // The event is true only after the effect.
         step.countsIfEffectFails = false
         if pass.formerPhase != .hibernated {

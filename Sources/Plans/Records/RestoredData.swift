@@ -23,13 +23,29 @@ extension EtcdCluster {
         return choice.isBackup || choice.loss != .exact || choice.lostRevisions ?? 0 > 0 || isOvertaken
     }
 
+    /// The highest revision that the records show to have been in a storage; 0 if they show none.
+    package func storedRevision(in storage: BackupStorageSpec, of incarnation: String, among backups: [EtcdBackup])
+        -> Int64
+    {
+        var revisions: [Int64] = backups.filter {
+            $0.metadata.deletionTimestamp == nil && $0.status.incarnation == incarnation
+                && $0.status.storage?.isSamePlace(as: storage) ?? false
+        }.map(\.heldRevision)
+        if let log = status.backup?.log, log.incarnation == incarnation, log.storage?.isSamePlace(as: storage) ?? false
+        {
+            revisions.append(log.revision ?? 0)
+        }
+        return revisions.max() ?? 0
+    }
+
     /// The last revision in the change log after a backup; nil if the log does not continue from this backup.
     package func loggedRevision(behind backup: EtcdBackup) -> Int64? {
         guard let log = status.backup?.log, log.gapTime == nil, log.storage == backup.status.storage,
             log.incarnation == backup.status.incarnation, let revision = log.revision, let own = backup.status.revision,
             revision > own
         else { return nil }
-        return revision
+        let limit: Int64? = restoreMap(of: log.storage, incarnation: log.incarnation)?.limit(behind: own)
+        return limit.map { $0 > own ? min($0, revision) : nil } ?? revision
     }
 }
 

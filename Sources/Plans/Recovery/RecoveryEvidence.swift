@@ -242,7 +242,13 @@ extension RecoveryEvidence {
             (isCurrent ? [cluster.acceptedIncarnation] : [])
             + served.flatMap { ClusterIdentity.histories(of: $0, among: backups) }
         let good = incarnations.lazy.compactMap { incarnation in
-            BackupSchedulePlan(backups, incarnation: incarnation, at: now).good.first
+            let all = BackupSchedulePlan(backups, incarnation: incarnation, at: now).good
+            // An archived or unreadable backup, and one from before a downgrade, have a good record.
+            return all.first { backup in
+                let map = cluster.restoreMap(of: backup.status.storage, incarnation: incarnation)
+                let cause: GapCause? = map?.fault(of: backup.storedName)?.cause
+                return cause == nil || cause != .newerVersion && copied.contains(backup.storedName)
+            } ?? all.first
         }.first
         guard let good, let revision = good.status.revision else { return }
         backup = StoredBackup(

@@ -57,4 +57,15 @@ public struct BackupCopyReport: Structure {
         }
         if state == .copied { lag = lag ?? .zero }
     }
+
+    /// The report without what the last check of the copy has found to be lost.
+    func limited(by map: RestoreMapStatus?) -> BackupCopyReport {
+        var report: BackupCopyReport = self
+        guard let map else { return report }
+        if map.failures > 0, state == .copied { (report.state, report.lag) = (.unknown, nil) }
+        guard let gap = map.openGap, gap.cause.isHarm else { return report }
+        (report.revision, report.recoverableTo) = (map.spans.last?.lastRevision, gap.from)
+        if state == .copied { (report.state, report.lag) = (.damaged, nil) }
+        return report
+    }
 }

@@ -149,6 +149,9 @@ public struct BackupReport: Structure {
     public var recoverableTo: Timestamp?
     public var isLogged = false
     public var loggedFrom: Timestamp?
+    public var isUnchecked: Bool = false
+    public var earlierSpans: [RestoreSpan] = []
+    public var gaps: [RestoreGap] = []
     public var copies: [BackupCopyReport] = []
 
     public init() {}
@@ -172,6 +175,10 @@ public struct BackupReport: Structure {
         Field(
             "loggedFrom", \.loggedFrom,
             "The start of the period in which the change log allows a restore to any point in time."),
+        Field("unchecked", \.isUnchecked, "Whether the storage cannot be checked, so that no time is promised."),
+        Field(
+            "earlierSpans", \.earlierSpans, "Other periods in which any point in time can be restored, oldest first."),
+        Field("gaps", \.gaps, "The periods that cannot be restored, with their causes, oldest first."),
         Field("copies", \.copies, "The copies in further storages."),
     ]
 }

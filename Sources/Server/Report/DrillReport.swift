@@ -72,6 +72,15 @@ extension ReportBuilder {
                     + last.message, remedy: "Fix the reported error, then run \(drill).")
             return (report, [finding])
         }
+        if let outdated = status.outdatedSuccess {
+            (report.verdict, report.message, report.isStale) = (.unknown, outdated, true)
+            // A scheduled one follows the next backup.
+            let severity: Severity = report.isScheduled ? .info : .warning
+            return (
+                report,
+                [Finding(.drillOverdue, severity, outdated, remedy: "Run \(drill) to make a trial restore now.")]
+            )
+        }
         report.verdict = result?.verdict
         report.message = result?.message ?? ""
         guard let stale = status.staleTime, now > stale else { return (report, []) }

@@ -26,7 +26,7 @@ extension ReportBuilder {
         report.age = report.time.map { .seconds(max(.zero, now - $0).components.seconds) }
         report.running = backups.first { $0.status.phase == .running }?.metadata.name ?? ""
         report.lock = LockReport(of: backups, at: now)
-        report.isOverdue = isOverdue(cluster, report)
+        report.isOverdue = isOverdue(cluster, report, backups)
         // The span begins at the end of a backup, but only the changes up to its start are certain to be in it.
         report.recoverableFrom = status?.recoverableFrom.map { min($0, status?.recoverableTo ?? $0) }
         report.recoverableTo = status?.recoverableTo
@@ -34,15 +34,23 @@ extension ReportBuilder {
         // No state before the oldest backup can be restored: the log needs a backup to start from.
         report.loggedFrom = status?.log?.sinceTime.map { max($0, status?.recoverableFrom ?? $0) }
         if let from = report.loggedFrom, let to = report.recoverableTo, from > to { report.loggedFrom = nil }
+        let ofMaps: RestoreFindings = RestoreFindings(cluster: cluster, backups: backups, now: now)
+        if ofMaps.unchecked != nil {
+            (report.isUnchecked, report.loggedFrom) = (true, nil)
+        } else if let map = cluster.restoreMap, UnsharedBackups(of: cluster) == nil {
+            report.show(map)
+        }
         let copies: [BackupCopyStatus] = cluster.backupCopies.sorted { $0.name < $1.name }
-        report.copies = copies.map { BackupCopyReport($0, at: now) }
+        report.copies = copies.map { copy in
+            BackupCopyReport(copy, at: now).limited(by: status?.maps.first { $0.role == .copy && $0.copy == copy.name })
+        }
         let ofCopies: [Finding] = CopyFindings.findings(about: copies, of: cluster.metadata, at: now)
         let unshared = UnsharedBackups(of: cluster).map { [$0.withdrawPromise(of: &report)] } ?? []
         return (
             report,
             findings(cluster, report, backups) + unshared + RefusedDeletions.findings(among: backups)
                 + HiddenBackups.findings(among: backups) + PlainBackups.findings(of: cluster)
-                + EndedBackups.findings(of: cluster, report, among: backups) + ofCopies
+                + EndedBackups.findings(of: cluster, report, among: backups) + ofCopies + ofMaps.all
         )
     }
 
@@ -54,16 +62,59 @@ extension ReportBuilder {
     ///
     /// The delay leaves time for a backup that is still running. A cluster that does not serve yet, such as the
     /// destination of a migration, misses no backup.
-    private func isOverdue(_ cluster: EtcdCluster, _ report: BackupReport) -> Bool {
+    private func isOverdue(_ cluster: EtcdCluster, _ report: BackupReport, _ backups: [EtcdBackup]) -> Bool {
         guard report.isScheduled, let policy = cluster.spec.backup, !cluster.status.isFollowing,
             ![.pending, .creating, .restoring].contains(cluster.status.phase)
         else { return false }
         let grace = max((policy.interval ?? .seconds(600)) / 2, .seconds(60))
+        if policy.log == nil, excessLoss(of: cluster, backups) != nil { return true }
         if let next = report.nextTime { return now > next + grace }
         guard let interval = policy.interval, let start = report.time ?? cluster.metadata.creationTimestamp else {
             return false
         }
         return now > start + interval + grace
+    }
+
+    /// The age of the latest state that can be restored, if it is above what the policy allows.
+    ///
+    /// It needs no condition, because a controller with a full disk stores none.
+    private func excessLoss(of cluster: EtcdCluster, _ backups: [EtcdBackup]) -> Duration? {
+        guard let policy = cluster.spec.backup, !policy.suspend, let end = cluster.status.backup?.recoverableTo,
+            !cluster.status.isFollowing, cluster.metadata.deletionTimestamp == nil,
+            ![.pending, .creating, .restoring, .hibernated].contains(cluster.status.phase)
+        else { return nil }
+        guard let log = policy.log else {
+            // A backup has the changes up to its start, and the next one is counted from its end.
+            let longest: Duration =
+                backups.filter { $0.status.phase == .succeeded }.compactMap { backup in
+                    backup.status.startTime.map { backup.finishTime - $0 }
+                }.max() ?? .zero
+            return now > policy.overdueTime(after: end + longest) + longest ? now - end : nil
+        }
+        // A log that was just switched on has time to begin.
+        let begun: Timestamp? = cluster.status.conditions[.logged].flatMap {
+            $0.reason == "NotBegun" ? $0.lastTransitionTime : nil
+        }
+        return now - max(end, begun ?? end) > log.longestLag ? now - end : nil
+    }
+
+    private func logFinding(of cluster: EtcdCluster, _ backups: [EtcdBackup]) -> Finding? {
+        let logged: Condition? = cluster.status.conditions[.logged]
+        var cause: String? = logged?.status == .false ? logged?.message : nil
+        if cause == nil, let allowed = cluster.spec.backup?.log?.longestLag, let loss = excessLoss(of: cluster, backups)
+        {
+            let known: String? = cluster.restoreMap?.openGap?.message ?? cluster.status.backup?.log?.message
+            cause =
+                "the last \(loss.ageText) would be lost, and spec.backup.log allows \(allowed.ageText); "
+                + (known.flatMap { $0.isEmpty ? nil : $0 }
+                    ?? "the controller has stored no reason, so its own disk may be full")
+        }
+        return cause.map {
+            Finding(
+                .logBehind, .warning, "the change log is behind, so the latest changes cannot be restored: \($0)",
+                remedy: "Fix the reported error. The log then continues by itself; if it has a gap, the "
+                    + "controller makes a new backup.")
+        }
     }
 
     private func lostFinding(_ backups: [EtcdBackup], of cluster: EtcdCluster) -> Finding? {
@@ -133,14 +184,7 @@ extension ReportBuilder {
                     .backupOverdue, .warning, "the scheduled backup is overdue; \(last)",
                     remedy: "Run \(makeBackup) to make a backup now. If it fails, the command shows the error."))
         }
-        if let logged = cluster.status.conditions[.logged], logged.status == .false {
-            findings.append(
-                Finding(
-                    .logBehind, .warning,
-                    "the change log is behind, so the latest changes cannot be restored: \(logged.message)",
-                    remedy: "Fix the reported error. The log then continues by itself; if it has a gap, the "
-                        + "controller makes a new backup."))
-        }
+        if let behind = logFinding(of: cluster, backups) { findings.append(behind) }
         if let lost = lostFinding(backups, of: cluster) { findings.append(lost) }
         if let missing = keyFinding(backups, of: cluster) { findings.append(missing) }
         if let files = NodeFileFinding.finding(of: cluster, newest: report.name, among: backups) {
@@ -166,5 +210,20 @@ extension ReportBuilder {
                     remedy: "Fix the reported error, then run \(makeBackup)."))
         }
         return findings
+    }
+}
+
+extension BackupReport {
+    /// Adds the spans before the present one, and the gaps; without a change log, those between backups are no news.
+    fileprivate mutating func show(_ map: RestoreMapStatus) {
+        earlierSpans = map.spans.dropLast(loggedFrom == nil ? 0 : 1).compactMap { span in
+            var span: RestoreSpan = span
+            // Retention may have removed a backup since the check.
+            span.from = max(span.from, recoverableFrom ?? span.from)
+            return span.from < span.to ? span : nil
+        }
+        gaps = map.gaps.filter { gap in
+            gap.cause.isHarm || gap.cause == .newerVersion || earlierSpans.contains { $0.to <= gap.from ?? $0.from }
+        }
     }
 }

@@ -35,6 +35,14 @@ struct RecoverableSpanTests {
         var moved = Self.report(from: 9, to: 3, observed: 1)
         moved.backup.loggedFrom = F.ago(5)
         #expect(
-            text(moved).hasSuffix("before that the stored backups, and the times that an earlier change log covers"))
+            text(moved).hasSuffix("before that the stored backups"))
+    }
+
+    @Test("A log that is older than its policy allows is a finding, also while its condition is true")
+    func loss() {
+        func codes(_ age: Int64) -> [FindingCode] {
+            Self.report(from: 500, to: age, observed: 1).findings.map(\.finding.code)
+        }
+        #expect(!codes(105).contains(.logBehind) && codes(106).contains(.logBehind))
     }
 }

@@ -130,18 +130,14 @@ struct RestoreSourceTests {
     @Test("Changes that were stored before a backup are not added to it", arguments: [(0, true), (2, false)])
     func formerLog(index: Int, isContinued: Bool) async throws {
         let directory = try TemporaryDirectory("log")
-        let manifest = Self.replaced[index]
-        let log = ChangeLog(of: manifest.id.cluster, in: try DirectoryStorage(path: directory.path))
+        let (manifest, storage) = (Self.replaced[index], try DirectoryStorage(path: directory.path))
+        let log = ChangeLog(of: manifest.id.cluster, in: storage)
         try await log.store(LogSegmentName(after: 50, through: 120), [1])
-        let source = RestoreSource(storage: BackupStorageSpec(), id: manifest.id)
-        try await source.requireLog(log, .revision(manifest.content.revision), behind: manifest)
-        var failure: RestoreFailure?
-        do {
-            try await source.requireLog(log, .revision(60), behind: manifest)
-        } catch let error as RestoreFailure {
-            failure = error
-        }
-        #expect(failure?.reason == (isContinued ? nil : "NotRecoverable"))
+        var listing = try await BackupArchive(storage: storage).backups(of: manifest.id.cluster)
+        listing.backups = [manifest]
+        let search = StateSearch(in: listing, log, subject: "there")
+        #expect(try await search.find(.revision(manifest.content.revision)).backup == manifest)
+        #expect((try? await search.find(.revision(60)))?.revision == (isContinued ? 60 : nil))
     }
 
     @Test(

@@ -65,6 +65,11 @@ final class BackupCopyModel: Activity {
             logs[cluster].start(CopyJob.log(copy: order.route.name).name, taking: .seconds(30)) { [unowned self] in
                 try self[order.route.name].requireAnswer()
                 logEnds[order.route.name] = order.through
+                self[order.route.name].copyLog(
+                    of: order.route.incarnation, from: controller.world.storage(order.route.source)
+                ) {
+                    $0.through > order.after
+                }
                 return .log(order, segments: [(order.after + 1)...order.through], isComplete: true)
             }
         case .end(let job):
@@ -102,8 +107,9 @@ final class BackupCopyModel: Activity {
             if target.file(name)?.isRestorable == false { _ = try target.remove(name) }
             if target.file(name) == nil { _ = try target.write(original.figures, original.keys, of: original.owner) }
         case .verify(let name): _ = try target.read(name, isWhole: true)
-        case .copyLog:
+        case .copyLog(let after, _, _):
             try source.requireAnswer()
+            target.copyLog(of: route.incarnation, from: source) { $0.through > after }
             return .copiedLog(isComplete: true)
         case .readReach(let name):
             return .reach(max(try target.read(name).figures.heldRevision, logEnds[route.name] ?? 0))

@@ -48,7 +48,7 @@ extension ScheduleEffect {
         let backups = controller.backups
         switch self {
         case .create(let backup): controller.store.backups.create(backup)
-        case .record(let storage, _): backups.logs.record(cluster, in: storage)
+        case .record(let storage, let known): backups.logs.record(cluster, in: storage, after: known)
         case .stopRecording: backups.logs.stopRecording(of: cluster)
         case .endLog: backups.logs.end(of: cluster)
         case .pruneLog(let storage, let incarnation, let revision, let delay):

@@ -4,7 +4,7 @@ import Model
 
 /// The jobs that record and prune the change logs of clusters.
 ///
-/// A log has only the time up to which it is complete; no restore replays it.
+/// A segment has only its revisions and their time; no restore replays it.
 final class ChangeLogModel: Activity {
     private final class Recording {
         let cluster: String
@@ -13,6 +13,11 @@ final class ChangeLogModel: Activity {
         /// When it next reports or ends by itself; nil once it only follows the changes.
         var nextTime: Timestamp?
         var isCancelled = false
+        /// The last received revision; nil after a gap, until the first one.
+        var received: Int64?
+        /// The time of the last complete log before this recording; nil once the recording has caught up.
+        var notBefore: Timestamp?
+        var unstored: [ModelStorage.Segment] = []
 
         init(of cluster: String, in storage: ModelStorage, reportingAt time: Timestamp) {
             (self.cluster, self.storage, nextTime) = (cluster, storage, time)
@@ -24,6 +29,8 @@ final class ChangeLogModel: Activity {
     private unowned let controller: ControllerModel
     private let prunings: Board<ChangeLogPlan.Progress, Int64>
     private var recordings: [Recording] = []
+    /// Whether etcd still has the revisions of a hole.
+    var hasHistory = true
 
     init(_ controller: ControllerModel) {
         self.controller = controller
@@ -42,12 +49,30 @@ final class ChangeLogModel: Activity {
         self[cluster]?.state ?? .absent
     }
 
-    func record(_ cluster: EtcdCluster, in storage: BackupStorageSpec) {
+    func record(_ cluster: EtcdCluster, in spec: BackupStorageSpec, after known: Int64?) {
         guard self[cluster] == nil else { return }
-        life.count("recording", "the recording starts in \(storage.place)")
-        recordings.append(
-            Recording(
-                of: cluster.metadata.name, in: controller.world.storage(storage), reportingAt: life.now + .seconds(5)))
+        life.count("recording", "the recording starts in \(spec.place)")
+        let storage = controller.world.storage(spec)
+        let recording = Recording(of: cluster.metadata.name, in: storage, reportingAt: life.now + .seconds(5))
+        let (log, status) = (storage.log(of: cluster.acceptedIncarnation), cluster.status.backup?.log)
+        recording.received = known.map { start in
+            StorageContents.Segment.runs(of: log.map(\.revisions)).first { $0.after <= start && start < $0.through }?
+                .through ?? start
+        }
+        let last = log.first { $0.revisions.through == recording.received && $0.notBefore == nil }
+        let time = status?.revision ?? .max <= recording.received ?? 0 ? status?.time : nil
+        recording.notBefore = max(time ?? Life.start, last?.time ?? Life.start)
+        recordings.append(recording)
+    }
+
+    private func receive(_ revision: Int64, of cluster: EtcdCluster, by recording: Recording) {
+        defer { (recording.received, recording.notBefore) = (max(revision, recording.received ?? 0), nil) }
+        guard let after = recording.received, revision > after else { return }
+        recording.unstored.append(
+            ModelStorage.Segment(
+                incarnation: cluster.acceptedIncarnation,
+                revisions: StorageContents.Segment(after: after, through: revision),
+                time: life.now, notBefore: recording.notBefore))
     }
 
     /// A cancelled job takes a moment to end.
@@ -87,12 +112,15 @@ final class ChangeLogModel: Activity {
             }
             if recording.nextTime != nil { controller.clusters.loop.wake(recording.cluster) }
             recording.nextTime = nil
+            let cluster = recording.isCancelled ? nil : controller.store.clusters[recording.cluster]
+            let raft = cluster.flatMap { try? controller.connections.hold($0) }
+            if let cluster, let raft { receive(raft.state.keys.revision, of: cluster, by: recording) }
             if recording.isCancelled {
                 recording.state = .cancelled
-            } else if recording.storage.trouble == nil, let cluster = controller.store.clusters[recording.cluster],
-                let raft = try? controller.connections.hold(cluster)
-            {
+            } else if recording.storage.trouble == nil, let raft {
                 recording.state = .running(ChangeLogPlan.Progress(revision: raft.state.keys.revision, time: life.now))
+                recording.storage.segments += recording.unstored
+                recording.unstored = []
                 recording.storage.loggedUntil[recording.cluster] = life.now
             } else if progress == nil {
                 recording.state = .failed(ModelError("the recording cannot start"))
@@ -111,6 +139,9 @@ final class ChangeLogModel: Activity {
     func prune(of cluster: EtcdCluster, in spec: BackupStorageSpec, through revision: Int64, after delay: Duration) {
         prunings[cluster].start(Self.job, taking: delay + .seconds(1)) { [storage = controller.world.storage(spec)] in
             try storage.requireAnswer()
+            storage.segments.removeAll {
+                $0.incarnation == cluster.acceptedIncarnation && $0.revisions.through <= revision
+            }
             return revision
         }
     }

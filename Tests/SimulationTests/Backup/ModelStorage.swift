@@ -20,6 +20,7 @@ final class ModelStorage {
         let keys: Keyspace
         let owner: BackedUpCluster
         let lockedUntil: Timestamp
+        let writeTime: Timestamp
         var loss: (kind: Loss, time: Timestamp)?
         /// Whether its bytes are wrong, which only a complete verification shows.
         var isDamaged: Bool {
@@ -32,7 +33,7 @@ final class ModelStorage {
         init(
             _ figures: StoredBackup, _ keys: Keyspace, of owner: BackedUpCluster, lockedUntil: Timestamp, in life: Life
         ) {
-            self.life = life
+            (self.life, writeTime) = (life, life.now)
             (self.figures, self.keys, self.owner, self.lockedUntil) = (figures, keys, owner, lockedUntil)
         }
 
@@ -43,11 +44,27 @@ final class ModelStorage {
         func wasWhole(at time: Timestamp) -> Bool { min(loss?.time ?? time, damageTime ?? time) >= time }
     }
 
+    /// A segment of a change log, whose changes were all received at one time.
+    struct Segment {
+        let incarnation: String
+        let revisions: StorageContents.Segment
+        let time: Timestamp
+        /// The time after which its changes happened, if they were caught up.
+        var notBefore: Timestamp?
+        /// Why it cannot be read.
+        var harm: GapCause?
+
+        func overlaps(_ other: StorageContents.Segment) -> Bool {
+            revisions.after < other.through && other.after < revisions.through
+        }
+    }
+
     /// The path of backups whose settings name none.
     static let defaultDirectory = "/default"
 
     let spec: BackupStorageSpec
     private(set) var files: [File] = []
+    var segments: [Segment] = []
     var trouble: Trouble?
     /// How long a new backup cannot be deleted.
     var lock = Duration.zero
@@ -63,6 +80,26 @@ final class ModelStorage {
 
     /// The backup of this name if it has a manifest, whether the storage answers or not.
     func file(_ name: String) -> File? { files.first { $0.name == name && $0.hasManifest } }
+
+    func log(of incarnation: String) -> [Segment] { segments.filter { $0.incarnation == incarnation } }
+
+    /// The last revision that intact segments give from a revision.
+    func reach(of incarnation: String, from start: Int64, using isWanted: (Segment) -> Bool = { _ in true }) -> Int64 {
+        log(of: incarnation).filter { $0.harm == nil && isWanted($0) }.map(\.revisions).sorted { $0.after < $1.after }
+            .reduce(start) { $1.after <= $0 ? max($0, $1.through) : $0 }
+    }
+
+    /// Takes the intact segments of another storage in place of missing or damaged ones.
+    func copyLog(of incarnation: String, from other: ModelStorage, where isWanted: (StorageContents.Segment) -> Bool) {
+        segments.removeAll {
+            $0.harm == .damaged && isWanted($0.revisions)
+                && other.reach(of: incarnation, from: $0.revisions.after) >= $0.revisions.through
+        }
+        let held = Set(log(of: incarnation).map(\.revisions))
+        segments += other.log(of: incarnation).filter {
+            $0.harm == nil && isWanted($0.revisions) && !held.contains($0.revisions)
+        }
+    }
 
     func requireAnswer() throws {
         if trouble == .unavailable { throw BackupFailure(.other, "the storage does not answer", isRetryable: true) }

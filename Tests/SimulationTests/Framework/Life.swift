@@ -92,6 +92,8 @@ enum Invariant: String, Sendable {
     case freshEvidence = "nothing is green or 0 without fresh evidence"
     case backupKept = "the newest good backup is never removed"
     case restorableBackup = "a restorable backup remains"
+    case promisesRestore =
+        "after any harm to a storage and one check, every promised point restores what was written then"
     case withinBudget = "planned work has a stored turn, and the budget of disruption is never exceeded"
     case stopsForHarm = "a rollout passes no wave with a harmed cluster, and stops for nothing else"
     case writtenOnce = "a rollout writes a cluster once, after it has stored that"

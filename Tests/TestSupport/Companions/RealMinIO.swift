@@ -70,17 +70,23 @@ public final class RealMinIO: Sendable {
 
     /// Sends a plain DELETE for every object.
     public func deleteEverything(in bucket: String) async throws {
-        for name in try await names(in: bucket) { try await client(bucket).send(S3Request("DELETE", name)) }
+        for name in try await names(in: bucket) { try await delete(name, in: bucket) }
+    }
+
+    public func delete(_ name: String, in bucket: String) async throws {
+        try await client(bucket).send(S3Request("DELETE", name))
     }
 
     /// Writes other bytes over every object.
     public func overwriteEverything(in bucket: String) async throws {
-        for name in try await names(in: bucket) {
-            var request = S3Request("PUT", name)
-            request.setBody(Array("overwritten".utf8))
-            _ = request.addMD5()
-            try await client(bucket).send(request)
-        }
+        for name in try await names(in: bucket) { try await overwrite(name, in: bucket) }
+    }
+
+    public func overwrite(_ name: String, in bucket: String) async throws {
+        var request = S3Request("PUT", name)
+        request.setBody(Array("overwritten".utf8))
+        _ = request.addMD5()
+        try await client(bucket).send(request)
     }
 
     private func client(_ bucket: String) throws -> S3Client {

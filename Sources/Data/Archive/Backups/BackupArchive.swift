@@ -128,13 +128,21 @@ public struct BackupArchive: Sendable {
         }
     }
 
-    /// The last revision that a backup and the change log after it restore.
-    package func lastRevision(of id: BackupID) async throws -> Int64 {
+    /// Reads the first bytes of a backup's data, which shows whether the storage delivers it.
+    package func probe(_ manifest: BackupManifest) async throws {
+        let storage: any BackupStorage = storage
+        try await BlockingTask.run {
+            for try await _ in try await storage.read(try manifest.id.key(of: manifest.stored.name)) { return }
+        }
+    }
+
+    /// The last revision that a backup and the change log after it restore; `faults` are those that a check has found.
+    package func lastRevision(of id: BackupID, besides faults: [RestoreGap] = []) async throws -> Int64 {
         let manifest: BackupManifest = try await manifest(of: id)
-        let own: Int64 = manifest.content.revision
-        let last: Int64 = try await ChangeLog(of: id.cluster, in: storage).reach(behind: own)
-        // Changes that were stored before the backup was made belong to data that was replaced.
-        return last <= manifest.replaced?.log ?? own ? own : last
+        var contents: StorageContents = StorageContents(
+            [manifest], segments: try await ChangeLog(of: id.cluster, in: storage).segments())
+        contents.faults = faults.filter { $0.cause == .damaged }
+        return RestoreMap(contents).reach(behind: id.name) ?? manifest.content.revision
     }
 
     /// Writes the plain database file of a backup to a path on this machine and verifies it.
@@ -290,17 +298,23 @@ public struct BackupArchive: Sendable {
             let objects = try await storage.list(below: prefix)
             let sizes = Dictionary(objects.map { ($0.key, $0.byteCount) }) { first, _ in first }
             var listing = BackupListing()
+            listing.objects = objects
             for object in objects where object.key.components.last == BackupID.manifestName {
                 guard let id = BackupID(objectKey: object.key) else { continue }
+                var found: BackupManifest?
                 do throws(ArchiveError) {
                     let manifest = try await Self.manifest(of: id, in: storage)
+                    found = manifest
                     try Self.requireData(of: manifest, id, sizes)
                     listing.backups.append(manifest)
                 } catch {
                     // The backup was deleted after the listing started. All other errors are reported.
-                    if error.code != .notFound { listing.unreadable.append(error) }
+                    guard error.code != .notFound else { continue }
+                    listing.unusable.append(
+                        BackupListing.Unusable(id: id, error: error, manifest: found, modified: object.modified))
                 }
             }
+            try Task.checkCancellation()
             listing.backups.sort { $1.isOlder(than: $0) }
             return listing
         }

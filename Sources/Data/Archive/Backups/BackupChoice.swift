@@ -6,6 +6,12 @@ package enum BackupChoice {
     ///
     /// A backup from an accused member is the last choice, because replaying changes does not correct its data.
     package static func base(revision: Int64?, time: Timestamp?, among backups: [BackupManifest]) -> BackupManifest? {
+        let earlier = earlier(revision: revision, time: time, among: backups)
+        return earlier.last { $0.doubt.isEmpty } ?? earlier.last ?? time.flatMap { shown(at: $0, among: backups) }
+    }
+
+    /// The backups of one incarnation that are not later than a revision or a time, oldest first.
+    static func earlier(revision: Int64?, time: Timestamp?, among backups: [BackupManifest]) -> [BackupManifest] {
         // If the data was replaced by an older state, revisions were used twice, and the log behind the first backups
         // after that has the former ones.
         let ordered =
@@ -16,23 +22,47 @@ package enum BackupChoice {
                     .sorted { ($0.content.revision, $0.finished) < ($1.content.revision, $1.finished) }
             }
         // The member took the snapshot at an unknown time between the start and the end of the backup.
-        let earlier = ordered.prefix { $0.content.revision <= revision ?? .max && $0.finished <= time ?? $0.finished }
-        return earlier.last { $0.doubt.isEmpty } ?? earlier.last
+        return Array(
+            ordered.prefix { $0.content.revision <= revision ?? .max && $0.finished <= time ?? $0.finished })
     }
 
-    /// The newest backup without doubt that is older than a doubtful one; nil if that one is not doubtful.
-    package static func soundBackup(before backup: BackupManifest, in backups: [BackupManifest]) -> BackupManifest? {
-        guard !backup.doubt.isEmpty else { return nil }
-        return backups.filter {
-            $0.doubt.isEmpty && $0.id.cluster == backup.id.cluster && $0.content.revision <= backup.content.revision
-        }.max { $0.content.revision < $1.content.revision }
+    /// The backup whose start or end a report shows as this time, in whole seconds; the newest one of several.
+    package static func shown(at time: Timestamp, among backups: [BackupManifest]) -> BackupManifest? {
+        backups.filter {
+            [$0.started.wholeSeconds, $0.finished.wholeSeconds, $0.finished.nextWholeSecond].contains(time)
+        }
+        .max { $0.isEarlier(than: $1) }
+    }
+
+    /// What a user must know who gets a backup for a time that only ``shown(at:among:)`` places.
+    package static func note(onTaking backup: BackupManifest, for time: Timestamp) -> String {
+        "no change log places \(time) exactly, so the backup of that second is used, with revision "
+            + "\(backup.content.revision)"
     }
 
     /// The backup with a name, which is that in the storage or that of its record; the newest one of several.
     static func named(_ name: String, among backups: [BackupManifest]) -> BackupManifest? {
+        backups.filter { isNamed($0.name, name) }.max { $0.finished < $1.finished }
+    }
+
+    /// Whether a name in the storage belongs to the name that a user gives.
+    static func isNamed(_ stored: String, _ name: String) -> Bool {
         // The stored name is the time in 14 digits, the name of the record, and 8 characters of its uid.
-        backups.filter { $0.name == name || $0.name.dropFirst(15).dropLast(9) == name }.max {
-            $0.finished < $1.finished
+        stored == name || stored.dropFirst(15).dropLast(9) == name
+    }
+
+    /// When the record of a backup was created, by its name in the storage; nil if the name has another form.
+    static func time(in stored: String) -> Timestamp? {
+        let digits: [Character] = Array(stored.prefix(14))
+        guard digits.count == 14 else { return nil }
+        func part(_ start: Int, _ count: Int = 2) -> String { String(digits[start..<(start + count)]) }
+        return Timestamp("\(part(0, 4))-\(part(4))-\(part(6))T\(part(8)):\(part(10)):\(part(12))Z")
+    }
+
+    /// An unusable backup of another accepted incarnation than the chosen one.
+    package static func rival(of chosen: String, among unusable: [BackupListing.Unusable]) -> BackupListing.Unusable? {
+        unusable.last {
+            $0.id.cluster.incarnation != chosen && !$0.id.cluster.incarnation.hasSuffix(EtcdCluster.unacceptedSuffix)
         }
     }
 

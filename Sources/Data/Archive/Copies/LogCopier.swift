@@ -81,6 +81,19 @@ package struct LogCopier: Sendable {
 
     private func needsSealing(_ key: ObjectKey) -> Bool { sealer != nil && !ObjectSealer.isSealed(key) }
 
+    /// Copies the segments that have some revisions, in place of missing or damaged ones.
+    ///
+    /// - Returns: Whether they contain all these revisions.
+    package func fill(after: Int64, through: Int64) async throws -> Bool {
+        try await BlockingTask.run {
+            let wanted: [Segment] = try await segments(in: objects.source, after: after).filter {
+                $0.name.after < through
+            }
+            let batch: Batch = try await copy(wanted.map { ($0.name, $0.object.key) })
+            return LogSegmentName.reach(batch.copied, from: after) >= through || !batch.isComplete
+        }
+    }
+
     private var place: ObjectKey {
         get throws { try log.cluster.key().appending(ChangeLog.place) }
     }

@@ -114,5 +114,40 @@ public struct ChangeLog: Sendable {
         return old.count
     }
 
+    /// Reads and verifies the revisions and times of a segment, also if it has got another form since a listing.
+    ///
+    /// - Throws: The errors of `read`, with the code `notFound` if the log does not have it.
+    package func times(in name: LogSegmentName, listedAs key: ObjectKey?) async throws -> LogSegment {
+        do {
+            if let key { return try await read(name, at: key, selecting: .times) }
+        } catch let error as ArchiveError where error.code == .notFound {}
+        guard let present = try await objects()[name] else {
+            throw ArchiveError(.notFound, "segment \(name) of the change log", "it does not exist")
+        }
+        return try await read(name, at: present, selecting: .times)
+    }
+
+    /// Moves the damaged segments among some revisions out of the log, so that new ones can take their names.
+    ///
+    /// Their bytes stay in the directory `damaged` beside the log until the leftovers are removed, after a day.
+    package func setAsideDamaged(after: Int64, through: Int64) async throws {
+        for (name, key) in try await objects() where name.through > after && name.after < through {
+            do {
+                _ = try await read(name, at: key, selecting: .times)
+            } catch let error as ArchiveError where error.code == .contradiction {
+                let aside: ObjectKey = try cluster.key().appending("damaged").appending(key.components.last ?? "")
+                try await BlockingTask.run {
+                    do {
+                        let file: StagingFile = try await storage.stage(aside)
+                        defer { file.discard() }
+                        try await ObjectCopier.digest(of: key, in: storage, into: file)
+                        _ = try await storage.publish(file, as: aside)
+                    } catch let error as ArchiveError where error.code == .exists {}
+                    try await storage.clear(key)
+                }
+            }
+        }
+    }
+
     private func place() throws(ArchiveError) -> ObjectKey { try cluster.key().appending(Self.place) }
 }

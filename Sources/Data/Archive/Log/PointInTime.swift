@@ -84,9 +84,11 @@ extension ChangeLog {
     }
 
     /// The revision of a point in time, from the segments after the revision of a backup.
+    ///
+    /// The `backups` of the same history show up to when the cluster had their revisions.
     func revision(
         at point: PointInTime, _ base: Int64, _ objects: [LogSegmentName: ObjectKey],
-        knownThrough known: ChangeLogRecorder.Progress?
+        knownThrough known: ChangeLogRecorder.Progress?, besides backups: [BackupManifest] = []
     ) async throws -> Int64 {
         let names = objects.keys.sorted()
         switch point {
@@ -98,29 +100,43 @@ extension ChangeLog {
         case .time(let time):
             let end = LogSegmentName.reach(names, from: base)
             // After a gap the log may continue. The known progress then belongs to the later part and is ignored.
-            var covered = known.flatMap { $0.revision == end ? $0.time : nil }
+            var times: [Timestamp] = backups.filter { $0.content.revision == end }.map(\.started)
+            if let known, known.revision == end { times.append(known.time) }
             var search = RevisionAtTime(time, from: base)
+            var complete: Timestamp?
             // All segments are read, because changes after a setback of the clock may be earlier by their times.
             for name in LogSegmentName.chain(names, from: base, through: end) ?? [] {
                 guard let key = objects[name] else { continue }
-                let segment = try await read(name, at: key)
-                for entry in segment.entries { search.add(entry.change.revision, at: entry.time) }
-                if name.through == end { covered = max(covered ?? segment.time, segment.time) }
+                let segment: LogSegment
+                do {
+                    segment = try await read(name, at: key, selecting: .times)
+                } catch let error as ArchiveError {
+                    // The state does not need this segment.
+                    let starts: [Timestamp] = backups.filter { $0.content.revision == search.last }.map(\.started)
+                    guard search.isPassed || (starts + [complete].compactMap(\.self)).contains(where: { $0 >= time })
+                    else { throw error }
+                    times.append(time)
+                    break
+                }
+                for entry in segment.entries { search.add(entry) }
+                complete = segment.completeTime
             }
-            if let setback = search.setback {
+            if let doubt = search.doubt(besides: backups) {
                 throw ArchiveError(
-                    .incomplete, "the change log of \(cluster)",
-                    "the controller's clock was set back from \(setback.from) to \(setback.to), so \(time) can mean "
-                        + "revision \(search.first) or revision \(search.last)",
-                    remedy: "restore one of these two revisions instead of a time")
+                    .incomplete, "the change log of \(cluster)", doubt,
+                    remedy: "restore one of these revisions instead of a time")
             }
+            let covered: Timestamp? = (times + [complete].compactMap(\.self)).max()
             // Changes after the end of the log are unknown, so an earlier state must not count as a success.
-            guard search.last < end || covered.map({ $0 >= time }) ?? false else {
+            guard search.isPassed || covered.map({ $0 >= time }) ?? false else {
                 let at = covered.map { " at \($0)" } ?? ""
+                let next: String? = backups.map(\.content.revision).filter { $0 > end }.min().map {
+                    "restore revision \(end) or revision \($0) instead of a time"
+                }
                 throw ArchiveError(
                     .incomplete, "the change log of \(cluster)",
                     "it ends with revision \(end)\(at), so the changes from then to \(time) are missing",
-                    remedy: "use an earlier time, or restore the latest state")
+                    remedy: next ?? "use an earlier time, or restore the latest state")
             }
             return search.last
         }
@@ -131,6 +147,14 @@ extension ChangeLog {
             .incomplete, "the change log of \(cluster)",
             "it has a gap: revision \(segment.after + 1) follows revision \(end)",
             remedy: "start from a newer backup, or restore revision \(end)")
+    }
+}
+
+extension LogSegment {
+    /// The time up to which no later change had happened; nil if the segment may end in the middle of a catch-up.
+    package var completeTime: Timestamp? {
+        guard let last = entries.last, last.isCaughtUp, time <= last.time else { return time }
+        return nil
     }
 }
 

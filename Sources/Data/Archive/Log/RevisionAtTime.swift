@@ -1,3 +1,4 @@
+import Etcd
 package import Model
 
 /// Finds the revision of a cluster at a time.
@@ -6,7 +7,7 @@ package import Model
 /// one time can belong to two states, and only a person can decide between them.
 package struct RevisionAtTime {
     /// Smaller setbacks are normal corrections of a clock.
-    private static let tolerance = Duration.seconds(1)
+    private static let tolerance: Duration = RestoreMap.tolerance
 
     private let time: Timestamp
     /// The last revision before the first change that was received after the time.
@@ -17,6 +18,8 @@ package struct RevisionAtTime {
     package private(set) var setback: (from: Timestamp, to: Timestamp)?
     private var reached: Int64
     private var latest: Timestamp?
+    /// The changes right after `last`, if they were caught up: they happened at an unknown time before they were received.
+    private var caughtUp: (notBefore: Timestamp?, received: Timestamp, through: Int64)?
 
     /// Starts at a revision that existed at the time.
     package init(_ time: Timestamp, from base: Int64) {
@@ -24,6 +27,36 @@ package struct RevisionAtTime {
         first = base
         last = base
         reached = base
+    }
+
+    /// Whether a change after the time was seen.
+    package var isPassed: Bool { reached > last }
+
+    /// Why the time cannot be placed, with the revisions around it; nil if `last` is its revision.
+    ///
+    /// The start of one of the `backups` is a time before all changes that it lacks.
+    package func doubt(besides backups: [BackupManifest]) -> String? {
+        if let setback {
+            return "the controller's clock was set back from \(setback.from) to \(setback.to), so \(time) can mean "
+                + "revision \(first) or revision \(last)"
+        }
+        guard let caughtUp else { return nil }
+        let starts: [Timestamp] = backups.filter { $0.content.revision <= last }.map(\.started)
+        let since: Timestamp = starts.reduce(caughtUp.notBefore ?? Timestamp(secondsSinceEpoch: 0), max)
+        guard since < time, caughtUp.received - since > Self.tolerance else { return nil }
+        return "the changes from \(since) to \(caughtUp.received.nextWholeSecond) were recorded later, without their "
+            + "times, so \(time) can mean any state from revision \(last) to revision \(caughtUp.through)"
+    }
+
+    /// Adds a change of the log.
+    package mutating func add(_ entry: LogSegment.Entry) {
+        let (revision, isNext): (Int64, Bool) = (entry.change.revision, reached == last)
+        guard revision > reached else { return }
+        if entry.isCaughtUp, entry.time > time {
+            if isNext { caughtUp = (entry.notBefore, entry.time, revision) }
+            if caughtUp?.received == entry.time { caughtUp?.through = revision }
+        }
+        add(revision, at: entry.time)
     }
 
     /// Adds a change; changes come in the order of their revisions, and repeated ones are ignored.
@@ -34,7 +67,7 @@ package struct RevisionAtTime {
             latest = max(latest ?? received, received)
             return
         }
-        last = revision
+        (last, caughtUp) = (revision, nil)
         if let latest, latest - received > Self.tolerance {
             setback = setback ?? (latest, received)
         } else if setback == nil {

@@ -28,21 +28,17 @@ package struct BackupLocation: Sendable {
         // One readable manifest for each cluster shows the names that the path may have lost.
         let depth = keys.map(\.directory.count).min() ?? 0
         var found: [BackupID] = []
-        var failure: (any Error)?
+        var failure: ArchiveError?
         let groups = Dictionary(grouping: keys.filter { $0.directory.count == depth }) { $0.directory.dropLast(2) }
         for group in groups.values {
-            for key in group {
-                do {
-                    let subject = place.address(of: key)
-                    let bytes = try await place.read(key).collect(upTo: 1 << 20, of: subject)
-                    found.append(try BackupManifest(bytes: bytes, subject: subject).id)
-                    break
-                } catch let error as ArchiveError where error.code == .invalidManifest {
-                    failure = error
-                }
+            do {
+                found.append(try await Self.anyBackup(among: group, in: place))
+            } catch let error as ArchiveError {
+                failure = error
             }
         }
-        if found.isEmpty, let failure { throw failure }
+        // A cluster that cannot be read may be the wanted one.
+        if let failure, !found.contains(where: { $0.cluster.name == cluster }) { throw failure }
         if found.isEmpty, let remedy = await place.remedyForDeleted() {
             throw ArchiveError(.notFound, place.location, "it shows no backup", remedy: remedy)
         }
@@ -53,6 +49,21 @@ package struct BackupLocation: Sendable {
             ? try open(names.dropLast(above.count)) : CopiedPart(place: place, above: above)
         (self.namespace, self.cluster) = (id.cluster.namespace, id.cluster.name)
         point = PastPoint(backup: depth == 0 ? id.name : nil, incarnation: depth <= 1 ? id.cluster.incarnation : nil)
+    }
+
+    /// Reads one of the manifests of a cluster; old ones may be archived, or encrypted with a retired key of the storage.
+    private static func anyBackup(among keys: [ObjectKey], in place: any BackupStorage) async throws -> BackupID {
+        var failure: ArchiveError?
+        for key in keys.sorted(by: { $0.directory.last ?? "" > $1.directory.last ?? "" }) {
+            do {
+                let subject = place.address(of: key)
+                let bytes = try await place.read(key).collect(upTo: 1 << 20, of: subject)
+                return try BackupManifest(bytes: bytes, subject: subject).id
+            } catch let error as ArchiveError {
+                failure = failure ?? error
+            }
+        }
+        throw failure ?? ArchiveError(.notFound, place.location, "it contains no backup")
     }
 
     private static func choose(

@@ -15,6 +15,8 @@ package struct StateFile: Sendable {
 
     /// Writes a new file, which only this user can read; it is not flushed to disk.
     ///
+    /// If the stored bytes are bad, the feed is read once more, so that it can choose another backup.
+    ///
     /// - Parameters:
     ///   - feed: The parts of the state.
     ///   - path: The path, in an existing directory. After an error there is no file.
@@ -25,6 +27,17 @@ package struct StateFile: Sendable {
     package static func write(
         _ feed: @escaping StatePart.Feed, to path: String, isSnapshot: Bool,
         progress: @escaping @Sendable (Int, Int) -> Void = { _, _ in }
+    ) async throws -> StateFile {
+        do {
+            return try await writeOnce(feed, to: path, isSnapshot: isSnapshot, progress: progress)
+        } catch let error as ArchiveError where error.mayBeOfOneObject {
+            return try await writeOnce(feed, to: path, isSnapshot: isSnapshot, progress: progress)
+        }
+    }
+
+    private static func writeOnce(
+        _ feed: @escaping StatePart.Feed, to path: String, isSnapshot: Bool,
+        progress: @escaping @Sendable (Int, Int) -> Void
     ) async throws -> StateFile {
         try await BlockingTask.run {
             let writer = try Writer(path: path, isSnapshot: isSnapshot, progress: progress)

@@ -15,6 +15,16 @@ package struct StoredStates: Sendable {
     package var seenRevision: Int64 = 0
     /// Whether the node files of the backup follow the plan.
     package var sendsNodeFiles: Bool = false
+    /// Whether the plan may have a note.
+    package var sendsNotes: Bool = true
+    /// What the note says about the storage; nil if it is the expected one.
+    package var origin: String?
+    /// Whether a named backup is followed by all its changes.
+    package var continuesBackup: Bool = false
+    /// Whether all bytes are read before the plan is made, so that a damaged backup is passed by.
+    package var verifiesFirst: Bool = false
+    /// The highest revision that the records show to be stored here, by incarnation.
+    package var storedRevisions: [String: Int64] = [:]
 
     /// Opens the states of a cluster; encrypted objects need `keys`.
     package init(of cluster: String, namespace: String, in storage: any BackupStorage, keys: BackupKeyring?) {
@@ -23,8 +33,17 @@ package struct StoredStates: Sendable {
 
     /// Passes on the plan for a point and, unless only the plan is wanted, its data.
     package func feed(at point: PastPoint, isPlanOnly: Bool = false) -> StatePart.Feed {
+        { take in try await feed(of: try await plan(at: point), isPlanOnly: isPlanOnly)(take) }
+    }
+
+    /// Chooses the backup and the revision of a point.
+    package func plan(at point: PastPoint) async throws -> StatePlan {
+        try await BlockingTask.run { try await choose(point) }
+    }
+
+    /// Passes on a plan and, unless only the plan is wanted, its data.
+    package func feed(of plan: StatePlan, isPlanOnly: Bool) -> StatePart.Feed {
         { take in
-            let plan = try await BlockingTask.run { try await self.plan(at: point) }
             try await take(.plan(plan))
             if sendsNodeFiles {
                 try await take(.nodeFiles(try await NodeFileObject(of: plan.backup, in: storage).sets(keys: keys)))
@@ -34,44 +53,35 @@ package struct StoredStates: Sendable {
         }
     }
 
-    /// Reads all stored bytes of a state without passing them on, so that another storage can still be chosen.
-    package func verify(_ plan: StatePlan) async throws {
-        try await BackupArchive(storage: storage).verifyStoredBytes(of: plan.backup.id, withNodeFiles: sendsNodeFiles)
-        let log = log(of: plan.backup)
-        for (name, key) in try await log.objects()
-        where name.through > plan.backup.content.revision && name.after < plan.revision {
-            _ = try await log.read(name, at: key, selecting: .times)
-        }
-    }
-
     private var subject: String { "cluster \(namespace)/\(cluster) in \(storage.location)" }
 
     private func log(of backup: BackupManifest) -> ChangeLog {
         ChangeLog(of: backup.id.cluster, in: storage, keys: keys)
     }
 
-    private func plan(at point: PastPoint) async throws -> StatePlan {
+    private func choose(_ point: PastPoint) async throws -> StatePlan {
         let archive = BackupArchive(storage: storage, keys: keys)
         let listing = try await archive.backups(namespace: namespace, cluster: cluster)
-        let all = listing.backups.filter { $0.cluster.incarnation == point.incarnation ?? $0.cluster.incarnation }
-        let named = point.backup.flatMap { BackupChoice.named($0, among: all) }
-        guard !all.isEmpty, point.backup == nil || named != nil else {
-            let what = point.backup.map { " \"\($0)\"" } ?? point.incarnation.map { " of incarnation \($0)" } ?? ""
-            let unreadable = listing.unreadable.first.map { "; an unusable one was found (\($0.detail))" } ?? ""
-            throw ArchiveError(.notFound, subject, "it has no backup\(what)\(unreadable)")
-        }
-        let chosen = BackupChoice.incarnation(at: point, present: present, among: all)
-        guard let incarnation = named?.cluster.incarnation ?? point.incarnation ?? chosen else { throw unclear(all) }
+        let (incarnation, named) = try self.incarnation(of: point, in: listing)
+        let id = ClusterIncarnation(namespace: namespace, name: cluster, incarnation: incarnation)
+        var search = StateSearch(in: listing, ChangeLog(of: id, in: storage, keys: keys), subject: subject)
+        search.known = recorded.flatMap { $0.incarnation == incarnation ? $0.progress : nil }
+        search.storedRevision = storedRevisions[incarnation] ?? 0
+        let exact = point.revision.map(PointInTime.revision) ?? point.time.map(PointInTime.time)
+        let wanted: PointInTime? = exact ?? (named == nil || continuesBackup ? .latest : nil)
+        var choice = try await search.find(wanted, from: named)
+        while verifiesFirst, try await !verify(choice, &search) { choice = try await search.find(wanted, from: named) }
         var plan = StatePlan()
-        (plan.backup, plan.revision) = try await base(
-            at: point, named, among: all.filter { $0.cluster.incarnation == incarnation })
+        let notes: [String] = sendsNotes ? [origin, choice.note].compactMap(\.self) : []
+        (plan.backup, plan.revision) = (choice.backup, choice.revision)
+        plan.note = notes.isEmpty ? nil : notes.joined(separator: "; ")
         _ = try await archive.confirm(plan.backup.id)
         plan.location = try archive.location(of: plan.backup.id)
-        let segments: [LogSegmentName: ObjectKey] = try await log(of: plan.backup).objects()
+        let segments: [LogSegmentName: ObjectKey] = search.segments
         let logged: [Int64] = segments.keys.map(\.through)
         // A state can be read although its lock is unknown.
         plan.lockedUntil = try? await lock(of: plan, segments)
-        plan.highestRevision = (listing.backups.map(\.reached) + logged + [seenRevision]).max() ?? 0
+        plan.highestRevision = (listing.manifests.map(\.reached) + logged + [seenRevision]).max() ?? 0
         return plan
     }
 
@@ -85,57 +95,55 @@ package struct StoredStates: Sendable {
         return try await ObjectProtection.of(needed, in: storage).lockedUntil
     }
 
-    private func base(
-        at point: PastPoint, _ named: BackupManifest?, among backups: [BackupManifest]
-    ) async throws -> (BackupManifest, Int64) {
-        let wanted = point.revision.map(PointInTime.revision) ?? point.time.map(PointInTime.time)
-        if let named {
-            guard let wanted else { return (named, named.content.revision) }
-            // A backup that is too new, or that a gap follows, still names the incarnation.
-            if BackupChoice.base(revision: point.revision, time: point.time, among: [named]) != nil {
-                do {
-                    return (named, try await revision(at: wanted, behind: named))
-                } catch let error as ArchiveError where error.code == .incomplete {}
-            }
+    /// The incarnation in which a point lies, and the backup that it names.
+    private func incarnation(of point: PastPoint, in listing: BackupListing) throws -> (String, BackupManifest?) {
+        func isWanted(_ id: BackupID) -> Bool { id.cluster.incarnation == point.incarnation ?? id.cluster.incarnation }
+        let all: [BackupManifest] = listing.manifests.filter { isWanted($0.id) }
+        let unread: [BackupListing.Unusable] = listing.unusable.filter { $0.manifest == nil && isWanted($0.id) }
+        if let name = point.backup {
+            if let named = BackupChoice.named(name, among: all) { return (named.cluster.incarnation, named) }
+            throw unread.last { BackupChoice.isNamed($0.id.name, name) }?.error
+                ?? ArchiveError(.notFound, subject, "it has no backup \"\(name)\"")
         }
-        if let wanted {
-            guard let base = BackupChoice.base(revision: point.revision, time: point.time, among: backups) else {
-                let oldest = backups.min { $0.isEarlier(than: $1) }
-                throw ArchiveError(
-                    .incomplete, subject,
-                    "it has no backup from before \(wanted)"
-                        + (oldest.map { ": the oldest one has revision \($0.content.revision), from \($0.finished)" }
-                            ?? ""),
-                    remedy: "choose a later point in time")
-            }
-            return (base, try await revision(at: wanted, behind: base))
+        guard let chosen = point.incarnation ?? BackupChoice.incarnation(at: point, present: present, among: all),
+            !all.isEmpty
+        else {
+            if let own = unread.last(where: { all.isEmpty || $0.id.cluster.incarnation == present }) { throw own.error }
+            let what: String = point.incarnation.map { " of incarnation \($0)" } ?? ""
+            throw all.isEmpty ? ArchiveError(.notFound, subject, "it has no backup\(what)") : unclear(all)
         }
-        guard var newest = backups.max(by: { $0.isEarlier(than: $1) }) else { throw unclear(backups) }
-        // The changes since an older backup give the same state without the doubtful data.
-        if let sound = BackupChoice.soundBackup(before: newest, in: backups),
-            try await log(of: sound).reach(behind: sound.content.revision) >= newest.content.revision
-        {
-            newest = sound
+        // Only a change log shows that a time belongs to an incarnation; for other points, the choice would be a guess.
+        if point.time == nil, chosen != present, let other = BackupChoice.rival(of: chosen, among: unread) {
+            throw ArchiveError(
+                other.error.code, subject,
+                "it also has the incarnation \(other.id.cluster.incarnation), whose backup \(other.id.name) cannot "
+                    + "be read (\(other.error.detail))",
+                remedy: "make that backup readable, or choose \(chosen) with --incarnation")
         }
-        return (newest, try await revision(at: .latest, behind: newest))
+        return (chosen, nil)
     }
 
-    private func revision(at point: PointInTime, behind backup: BackupManifest) async throws -> Int64 {
-        let (log, own) = (log(of: backup), backup.content.revision)
-        // Changes that were stored before the backup was made belong to data that was replaced.
-        let objects = try await log.objects()
-        let isFormer = objects.keys.allSatisfy { $0.through <= backup.replaced?.log ?? own }
-        if point == .latest, isFormer { return own }
-        let known = recorded.flatMap { $0.incarnation == backup.cluster.incarnation ? $0.progress : nil }
-        let end = try await log.revision(at: point, own, objects, knownThrough: known)
-        let reach = isFormer ? own : LogSegmentName.reach(Array(objects.keys), from: own)
-        guard end <= reach else {
-            throw ArchiveError(
-                .incomplete, subject,
-                "from the backup \(backup.name), its change log reaches revision \(reach), not \(end)",
-                remedy: "restore revision \(reach) or an earlier one")
+    /// Reads all stored bytes of a state; false if some are bad, which the search knows then.
+    private func verify(_ choice: StateSearch.Choice, _ search: inout StateSearch) async throws -> Bool {
+        let (backup, log): (BackupManifest, ChangeLog) = (choice.backup, log(of: choice.backup))
+        do {
+            try await BackupArchive(storage: storage).verifyStoredBytes(of: backup.id, withNodeFiles: false)
+        } catch let error as ArchiveError {
+            try search.reject(backup, because: error)
+            return false
         }
-        return end
+        if sendsNodeFiles { try await NodeFileObject(of: backup, in: storage).verify() }
+        let names: [LogSegmentName] = Array(search.segments.keys)
+        for name in LogSegmentName.chain(names, from: backup.content.revision, through: choice.revision) ?? [] {
+            guard let key = search.segments[name] else { continue }
+            do {
+                _ = try await log.read(name, at: key, selecting: .times)
+            } catch let error as ArchiveError where error.code == .contradiction {
+                search.reject(name, because: error)
+                return false
+            }
+        }
+        return true
     }
 
     private func send(_ plan: StatePlan, to take: (StatePart) async throws -> Void) async throws {

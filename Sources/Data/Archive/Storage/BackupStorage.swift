@@ -88,6 +88,8 @@ public struct StoredObject: Sendable, Hashable {
     /// The size in bytes.
     public let byteCount: Int
     public let modified: Timestamp
+    /// Whether it is in a class of the storage from which a user may have to retrieve it before it can be read.
+    public var isArchived: Bool = false
 
     /// Creates an entry of a listing.
     public init(key: ObjectKey, byteCount: Int, modified: Timestamp) {

@@ -10,6 +10,7 @@ public struct DirectoryStorage: BackupStorage {
     /// The absolute path of the directory, without a slash at its end.
     public let path: String
     let owner: String
+    private let hasLog: SharedFlag = SharedFlag()
 
     /// The age after which an unchanged staging file of another writer is a leftover.
     static let foreignLeftoverAge: Duration = .seconds(3600)
@@ -40,6 +41,7 @@ public struct DirectoryStorage: BackupStorage {
     /// - Throws: `ArchiveError`.
     public func stage(_ key: ObjectKey) async throws -> StagingFile {
         guard access(file(of: key), F_OK) != 0 else { throw alreadyThere(key) }
+        try requirePlace(of: key)
         return try StagingFile.create(for: key, below: path, owner: owner)
     }
 
@@ -68,7 +70,21 @@ public struct DirectoryStorage: BackupStorage {
             unlink(target)
             throw error
         }
+        if key.directory.last == ChangeLog.place { hasLog.set() }
         return StoredObject(key: key, byteCount: file.byteCount, modified: .now)
+    }
+
+    /// Refuses a further segment of a change log if the directory with its backups has disappeared.
+    ///
+    /// A mount may be away. A segment in a new directory below the mount point would be hidden when the mount returns.
+    private func requirePlace(of key: ObjectKey) throws(ArchiveError) {
+        let place: String = File.parent(File.parent(file(of: key)))
+        guard hasLog.isSet, key.directory.last == ChangeLog.place, access(place, F_OK) != 0, errno == ENOENT else {
+            return
+        }
+        throw ArchiveError(
+            .storageUnavailable, place, "the directory has disappeared",
+            remedy: "mount it again; if it was deleted, the next backup creates it")
     }
 
     /// The bytes of a file.

@@ -19,6 +19,7 @@ export function isAtRisk(cluster) {
   const { recoverableTo, scheduled, overdue, standbyOf } = cluster.backup ?? {};
   if (standbyOf) return false;
   if (!recoverableTo || cluster.findings?.some((finding) => finding.code === "BackupStorageNotShared")) return true;
+  if (cluster.backup.unchecked) return true;
   return cluster.state !== "Hibernated" && (!scheduled || Boolean(overdue) || isLogBehind(cluster));
 }
 
@@ -48,6 +49,8 @@ export function lossRank(cluster) {
 export function recovery() {
   let cluster = null, record = null, obstacle = "", good = [], chosen = null, proved = "", refused = "";
   let first = 0, last = 0, any = Infinity, end = 0;
+  let earlier = [];
+  let gaps = [];
   const sentence = h("p"), answer = part("output", (lead, text) => [lead && h("b", lead), text]), how = part("div.acts", (text, isKnown, missing) => text && [command(text), isKnown && act("Restore into a new cluster…", missing, () => how.open())]);
   const field = h("input", { id: "moment", size: 20, spellcheck: "false", autocomplete: "off", "aria-label": "Point in time to restore, in UTC, such as 2026-12-18 14:49:29", onchange: read });
   const picture = drawing(70, "", draw);
@@ -66,7 +69,10 @@ export function recovery() {
     const band = (a, b, name) => b > a && s("rect", { class: name, x: x(a), y: 24, width: Math.max(1.5, x(b) - x(a)), height: 20 });
     const point = (event) => choose(first + ((event.clientX - picture.getBoundingClientRect().left - 1) / (across - 2)) * width);
     return s("svg.window", { width: across, height: 70, onpointerdown: point, onpointermove: (event) => event.buttons && point(event) },
-      band(first, Math.min(any, last), "some"), band(any, last, "any"), band(last, end, isAtRisk(cluster) ? "lost" : "rest"), ticks(first, end, x, across, 44),
+      band(first, Math.min(any, last), "some"), band(any, last, "any"),
+      earlier.map((span) => band(span.from, span.to, "any")),
+      gaps.map((gap) => band(Math.max(first, gap.from), Math.min(last, gap.to), "lost")),
+      band(last, end, isAtRisk(cluster) ? "lost" : "rest"), ticks(first, end, x, across, 44),
       good.map((backup) => s("path.backup", { class: isInDoubt(backup) ? "doubt" : "", d: `M${x(backup.time)} 18v26` }, s("title", `${backup.name}: revision ${num(backup.status.revision)}, ${bytes(size(backup.status.size))}, ${stamp(backup.time)}`))),
       good.filter((backup) => backup.name === proved).map((backup) => s("path.tested", { d: `M${x(backup.time) - 4} 10l3 3 6-7` }, s("title", "A trial restore of this backup passed."))),
       s("path.cursor", { d: `M${x(chosen ?? last)} 12v36` }));
@@ -106,19 +112,21 @@ export function recovery() {
     if (!refused && document.activeElement !== field) field.value = written(time);
     const say = (lead, text) => (refused ? answer.show("", refused) : answer.show(lead, text));
     const target = `lodestone restore ${cluster.name}-restored${scope(cluster)}`;
-    // The log begins within its first second.
-    const point = instant(time), isLogged = any < last && time > any;
+    const isEarlier = earlier.some((span) => span.from <= time && time <= span.to);
+    const gap = gaps.find((one) => one.from < time && time < one.to);
+    const point = instant(time), isLogged = isEarlier || (any < last && time >= any);
     some.show(isLogged ? { atTime: instant(Math.min(time, last)) } : before && { backup: before.name },
       missingRight(cluster.namespace, "get", "etcdclusters/keys", cluster.name), restoreObstacle(cluster.namespace, cluster.name));
     for (const [name, value] of Object.entries({ valuemin: first / 1000, valuemax: end / 1000, valuenow: time / 1000, valuetext: stamp(time) })) picture.setAttribute(`aria-${name}`, typeof value === "number" ? Math.round(value) : value);
     if (time > last) {
       say("Not stored yet.", ` The latest point in time is ${clock(last)}.`);
       any < last ? offer(`${target} --source-cluster ${cluster.name} --latest`, {}) : offer(before && `${target} --from-backup ${before.name}`, { backup: before });
-    } else if (time >= any) {
+    } else if (time >= any || isEarlier) {
       say("", "This point in time can be restored.");
       offer(`${target} --source-cluster ${cluster.name} --at-time ${point}`, { point });
     } else {
-      say("", before ? `The nearest earlier state is the backup of ${stamp(before.time)}.` : "No backup is that old.");
+      const cause = gap ? `This time cannot be restored: ${gap.message}. ` : "";
+      say(cause, before ? `The nearest earlier state is the backup of ${stamp(before.time)}.` : "No backup is that old.");
       offer(before && `${target} --from-backup ${before.name}`, { backup: before });
     }
   }
@@ -144,10 +152,15 @@ export function recovery() {
     last = Date.parse(recoverableTo);
     first = Math.min(Date.parse(recoverableFrom ?? recoverableTo), good[0]?.time ?? Infinity);
     any = logged && loggedFrom ? Date.parse(loggedFrom) : Infinity;
+    const withTimes = (part) => ({ ...part, from: Date.parse(part.from) || 0, to: Date.parse(part.to) || Infinity });
+    earlier = (cluster.backup.earlierSpans ?? []).map(withTimes);
+    gaps = (cluster.backup.gaps ?? []).map(withTimes);
     end = cluster.state === "Hibernated" ? last : Math.max(now(), last);
     proved = cluster.drill?.verdict === "Passed" ? cluster.drill.backup : "";
     fill(sentence, any < last ? ["Any point in time from ", h("b", stamp(any)), " to ", h("b", clock(last)), ", ", reach(cluster, " ago")]
       : ["The state of each backup. The newest is from ", h("b", stamp(last)), ", ", reach(cluster, " ago")], `. ${count(cluster.backup.kept ?? good.length, "backup")}. `, cluster.drill && tested(cluster.drill));
+    if (gaps.length) sentence.append(` ${count(gaps.length, "gap")} before that.`);
+    if (cluster.backup.unchecked) fill(sentence, mark("Unknown"), " The storage cannot be checked.");
     explain();
     picture.redraw();
   };

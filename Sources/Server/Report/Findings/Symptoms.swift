@@ -19,7 +19,7 @@ package enum Symptoms {
         .clusterDegraded: ofMissingMembers,
         .memberUnreachable: [.quorumAtRisk, .notCompared],
         .memberSilent: [.quorumAtRisk, .notCompared],
-        .statusStale: [.inspectionStale, .gatewayUnknown],
+        .statusStale: [.inspectionStale, .gatewayUnknown, .storageNotChecked],
         .alarmNoSpace: [.quotaNearlyUsed, "QuotaFillsUp"],
         .quotaNearlyUsed: ["QuotaFillsUp"],
         "LogDiskSlow": ["LeaderChanges", "ProposalsPending", "ProposalsFailed", .slowProbe],

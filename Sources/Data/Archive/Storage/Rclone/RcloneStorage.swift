@@ -63,14 +63,44 @@ struct RcloneStorage: BackupStorage {
     }
 
     func read(_ key: ObjectKey) async throws -> ByteStream {
-        let (call, first): (RcloneCall, [UInt8]?) = try await start(["cat"], key.components) { ($0, try $0.next()) }
-        // In a bucket, rclone takes a missing object for an empty directory.
-        if first == nil, try await !exists(key.components) { throw missing(key) }
+        // Without the option, rclone lists the whole directory.
+        var opened: (RcloneCall, [UInt8]?)?
+        do {
+            opened = try await start(["cat", "--no-traverse"], key.components) { ($0, try $0.next()) }
+        } catch let error as ArchiveError where error.code == .notFound {}
+        let (call, first): (RcloneCall, [UInt8]?) =
+            if let opened, opened.1 != nil { opened } else { try await openInDirectory(key) }
         let isBegun: SharedFlag = SharedFlag()
         return ByteStream {
             defer { isBegun.set() }
             return isBegun.isSet ? try call.next() : first
         }
+    }
+
+    /// Opens an object of which rclone has printed nothing.
+    ///
+    /// rclone takes a missing object in a bucket for an empty directory, and some backends do so after any error. Through
+    /// the directory, it reports errors.
+    private func openInDirectory(_ key: ObjectKey) async throws -> (RcloneCall, [UInt8]?) {
+        guard let size = try await listedSize(of: key) else { throw missing(key) }
+        let opened: (RcloneCall, [UInt8]?) = try await start(["cat"] + Self.only(key), Array(key.directory)) {
+            ($0, try $0.next())
+        }
+        guard opened.1 != nil || size == 0 else {
+            throw ArchiveError(.storageUnavailable, address(of: key), "rclone lists the object, but does not read it")
+        }
+        return opened
+    }
+
+    /// The size of an object in the listing of its directory; nil if it is not listed.
+    private func listedSize(of key: ObjectKey) async throws -> Int64? {
+        let command: [String] = ["lsjson", "--files-only", "--no-mimetype", "--no-modtime"] + Self.only(key)
+        return try await document(command, Array(key.directory))?.array?.first?["Size"]?.integer
+    }
+
+    /// The options that select one object in its directory; a key has no character of a pattern.
+    private static func only(_ key: ObjectKey) -> [String] {
+        ["--max-depth=1", "--include=/\(key.components.last ?? "")"]
     }
 
     func list(below prefix: ObjectKey) async throws -> [StoredObject] {
@@ -88,7 +118,7 @@ struct RcloneStorage: BackupStorage {
             try await run(["deletefile"], key.components)
         } catch let error as ArchiveError {
             // rclone 1.60 has no code for a missing file here.
-            throw try await exists(key.components) ? error : missing(key)
+            throw try await listedSize(of: key) == nil ? missing(key) : error
         }
         // The data is the last file of a backup. rclone removes only an empty directory.
         if key.components.count > 1, key.components.last?.hasPrefix(BackupID.snapshotName) ?? false {

@@ -158,6 +158,9 @@ struct S3Failure: Error {
             return ArchiveError(
                 .accessDenied, subject, detail,
                 remedy: "set sessionToken to the token that belongs to the access key, or remove it")
+        case (_, "InvalidObjectState"):
+            return ArchiveError(
+                .accessDenied, subject, detail, remedy: "the object is archived; retrieve it with S3's RestoreObject")
         case (401, _), (403, _):
             return ArchiveError(
                 .accessDenied, subject, detail,

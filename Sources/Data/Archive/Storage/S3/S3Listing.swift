@@ -7,6 +7,7 @@ package struct S3Listing: Sendable {
         package let name: String
         let byteCount: Int
         let modified: Timestamp
+        var isArchived: Bool = false
     }
 
     /// An upload in parts that is neither completed nor aborted.
@@ -147,7 +148,8 @@ package struct S3Listing: Sendable {
         guard let name = node["Key"].flatMap(Self.name), let size = node["Size"].flatMap({ Int($0) }),
             let modified = node["LastModified"].flatMap({ Timestamp($0) })
         else { throw malformed("an object without key, size or date") }
-        return Object(name: name, byteCount: size, modified: modified)
+        let isArchived: Bool = ["GLACIER", "DEEP_ARCHIVE"].contains(node["StorageClass"] ?? "")
+        return Object(name: name, byteCount: size, modified: modified, isArchived: isArchived)
     }
 
     private static func malformed(_ what: String) -> S3Failure {

@@ -94,7 +94,10 @@ public struct S3Storage: BackupStorage {
                 let names = object.name.dropFirst(root.count).split(separator: "/", omittingEmptySubsequences: false)
                 // Objects with names that are not valid keys belong to other programs and are ignored.
                 guard let key = try? ObjectKey(names.map(String.init)), key.isBelow(prefix) else { return nil }
-                return StoredObject(key: key, byteCount: object.byteCount, modified: object.modified)
+                var stored: StoredObject = StoredObject(
+                    key: key, byteCount: object.byteCount, modified: object.modified)
+                stored.isArchived = object.isArchived
+                return stored
             }.sorted { $0.key < $1.key }
         }
     }

@@ -1,0 +1,33 @@
+import Archive
+import Model
+import Plans
+import Store
+
+/// Reads the keys of all Secrets that the backups and the change log of a cluster may need.
+struct ClusterKeys {
+    let store: RecordStore
+
+    /// The keys of a cluster's backups, of its policy, and of `preferred`; of two keys with one name, the later wins.
+    ///
+    /// If a missing or invalid Secret has a needed key, reading the object reports that.
+    func all(of cluster: String, in namespace: String, and preferred: BackupEncryption? = nil) async throws
+        -> BackupKeyring?
+    {
+        let backups: [EtcdBackup] = try await store.list(
+            EtcdBackup.self, in: namespace, labels: [EtcdCluster.label: cluster]
+        ).filter { $0.spec.clusterRef.name == cluster }.sorted { $0.storedName < $1.storedName }
+        let policy: BackupPolicy? = try await store.find(EtcdCluster.self, named: cluster, in: namespace)?.spec.backup
+        var names: [String] = []
+        for name in (backups.map(\.status.encryption) + [policy?.encryption, preferred]).compactMap({
+            $0?.secretRef.name
+        }) {
+            names = names.filter { $0 != name } + [name]
+        }
+        var entries: [String: [UInt8]] = [:]
+        for name in names {
+            guard let secret = try await store.find(Secret.self, named: name, in: namespace) else { continue }
+            entries.merge((try? BackupKeyring(secret))?.entries ?? [:]) { $1 }
+        }
+        return try names.last.map { try BackupKeyring(entries: entries, source: "Secret \"\($0)\"") }
+    }
+}

@@ -1,0 +1,50 @@
+import ControllerRuntime
+import Model
+import Plans
+import Store
+
+/// Reads and performs for the maps of a cluster's storages.
+struct RestoreMapKeeper: Sendable {
+    let store: RecordStore
+    let access: ClusterAccess
+    let archives: BackupArchives
+    let origins: BackupOrigins
+    let jobs: JobBoard<Never, StorageCheck>
+    let logs: JobBoard<ChangeLogPlan.Progress, Int64>
+
+    func facts(of cluster: EtcdCluster, at now: Timestamp) async throws -> RestoreMapFacts? {
+        guard cluster.status.backup != nil else { return nil }
+        let backups: [EtcdBackup] = try await store.list(
+            EtcdBackup.self, in: cluster.metadata.namespace, labels: [EtcdCluster.label: cluster.metadata.name])
+        var facts: RestoreMapFacts = RestoreMapFacts(
+            backups, of: cluster, defaultDirectory: archives.defaultDirectory,
+            recording: await logs.peek(ChangeLogRecording.name, for: cluster), at: now)
+        for job in facts.maps.map(\.job) { facts.jobs[job] = await jobs.peek(job, for: cluster) }
+        return facts
+    }
+
+    func perform(_ effect: RestoreMapEffect, for cluster: EtcdCluster) async throws {
+        switch effect {
+        case .check(let order):
+            await jobs.start(StorageChecking(order: order, cluster: cluster, keeper: self), for: cluster)
+        case .end(let job):
+            await jobs.cancel(job, for: cluster)
+            _ = await jobs.collect(job, for: cluster)
+        // If the record has changed meanwhile, the next check asks again.
+        case .verify(let backup): _ = try? await store.update(backup)
+        case .create(let backup): try await store.request(backup)
+        }
+    }
+}
+
+extension RestoreMapStage: WorkedStage {
+    static func facts(of cluster: EtcdCluster, in pass: ClusterPass, from parts: ClusterParts) async throws -> Facts {
+        try await parts.maps.facts(of: cluster, at: pass.now)
+    }
+}
+
+extension RestoreMapEffect: SharedEffect {
+    func perform(for cluster: EtcdCluster, with parts: ClusterParts) async throws {
+        try await parts.maps.perform(self, for: cluster)
+    }
+}

@@ -1,0 +1,205 @@
+import Admission
+import Archive
+import ControllerRuntime
+import Etcd
+import Model
+import Plans
+import Store
+import Threads
+
+/// Performs the actions of a `StorageCheck`.
+struct StorageChecking: Job {
+    /// The storage that is checked, with its last listing.
+    private struct Place {
+        let storage: any BackupStorage
+        let keys: BackupKeyring?
+        var manifests: [BackupManifest] = []
+        var segments: [LogSegmentName: StoredObject] = [:]
+    }
+
+    let order: CheckOrder
+    let cluster: EtcdCluster
+    let keeper: RestoreMapKeeper
+
+    var name: String { order.former.job }
+    var resource: String { order.former.storage.place }
+
+    private var id: ClusterIncarnation {
+        ClusterIncarnation(
+            namespace: cluster.metadata.namespace, name: cluster.metadata.name, incarnation: order.former.incarnation)
+    }
+
+    @concurrent func run(_ handle: JobHandle<Never>) async throws -> StorageCheck {
+        var check: StorageCheck = StorageCheck(order)
+        var opened: Place?
+        while let action = check.next {
+            try Task.checkCancellation()
+            do {
+                var place: Place = if let opened { opened } else { try await open() }
+                let answer: StorageCheck.Answer = try await perform(action, of: check, in: &place)
+                opened = place
+                check.take(.success(answer))
+            } catch  where !Task.isCancelled {
+                check.take(.failure(error))
+            }
+        }
+        return check
+    }
+
+    private func open() async throws -> Place {
+        if let owner = order.owner {
+            try await keeper.access.reach.require(owner)
+        } else {
+            try await keeper.access.reach.require(cluster)
+        }
+        return Place(
+            storage: try await storage(order.former.storage),
+            keys: try await ClusterKeys(store: keeper.store).all(of: cluster.metadata.name, in: id.namespace))
+    }
+
+    private func storage(_ spec: BackupStorageSpec) async throws -> any BackupStorage {
+        try await keeper.archives.storage(spec, with: keeper.access.secrets(of: cluster))
+    }
+
+    private func perform(_ action: StorageCheck.Action, of check: StorageCheck, in place: inout Place) async throws
+        -> StorageCheck.Answer
+    {
+        let archive: BackupArchive = BackupArchive(storage: place.storage)
+        switch action {
+        case .fill(let hole, let index):
+            try await archive.requireOwnership(of: id, by: cluster.status.clusterID)
+            let ends: CopyEnds = CopyEnds(
+                route: CopyRoute(from: check.donor(index), to: order.former), cluster: cluster, store: keeper.store,
+                access: keeper.access, archives: keeper.archives)
+            let isFilled: Bool = try await ends.log().fill(after: hole.after, through: hole.through)
+            return isFilled ? .done : .bad(.missing, "the other storage lacks these revisions too")
+        case .refill(let hole):
+            try await archive.requireOwnership(of: id, by: cluster.status.clusterID)
+            try await refill(hole, in: place)
+            return .done
+        case .list:
+            let listing: BackupListing = try await archive.backups(of: id)
+            (place.manifests, place.segments) = (listing.backups, listing.segments(of: id))
+            return .listed(StorageCheck.Listing(listing, place.segments, keys: place.keys))
+        case .readBackup(let name, let isWhole):
+            guard let manifest = place.manifests.first(where: { $0.name == name }) else { return .done }
+            return try await judging("the backup \(name)") {
+                try await isWhole ? archive.verifyStoredBytes(of: manifest.id) : archive.probe(manifest)
+                return .done
+            }
+        case .readSegment(let segment):
+            let name: LogSegmentName = LogSegmentName(after: segment.after, through: segment.through)
+            let log: ChangeLog = ChangeLog(of: id, in: place.storage, keys: place.keys)
+            let listed: ObjectKey? = place.segments[name]?.key
+            return try await judging("the segment \(name)") {
+                .read(StorageCheck.Reading(try await log.times(in: name, listedAs: listed)))
+            }
+        }
+    }
+
+    /// The answer of a read, also if the object is bad.
+    private func judging(_ object: String, _ read: () async throws -> StorageCheck.Answer) async throws
+        -> StorageCheck.Answer
+    {
+        do {
+            return try await read()
+        } catch let error as ArchiveError where !Task.isCancelled {
+            return .bad(error.gapCause, "\(object) cannot be used (\(error.detail))", isTransient: error.isRetryable)
+        }
+    }
+
+    /// Records a hole again from etcd's history; its changes happened between those of the segments around it.
+    private func refill(_ hole: StorageCheck.Segment, in place: Place) async throws {
+        guard let policy = cluster.spec.backup else { throw CancellationError() }
+        let members = try await keeper.origins.members(of: cluster, incarnation: cluster.status.incarnation)
+        // A damaged segment stays where it is if etcd has compacted its revisions.
+        _ = try await members.endpoints.perform { (client) throws(EtcdError) in
+            try await client.get([0], revision: hole.after + 1, isSerializable: true, timeout: .seconds(5))
+        }
+        let current: BackupKeyring? = try await BackupKeys(store: keeper.store).keyring(
+            policy.encryption, in: id.namespace)
+        let log: ChangeLog = ChangeLog(
+            of: id, in: place.storage, form: StoredForm(compression: policy.compression, key: try current?.current()),
+            keys: place.keys)
+        try await log.setAsideDamaged(after: hole.after, through: hole.through)
+        let names: [LogSegmentName] = try await log.segments()
+        var (notBefore, notAfter): (Timestamp?, Timestamp?) = (nil, nil)
+        // Without a neighbour, more times stay unknown.
+        if let before = names.first(where: { $0.through == hole.after }) {
+            notBefore = try? await log.times(in: before, listedAs: nil).completeTime
+        }
+        if let next = names.first(where: { $0.after == hole.through }) {
+            notAfter = try? await log.times(in: next, listedAs: nil).entries.first?.time
+        }
+        var options: ChangeLogRecorder.Options = ChangeLogRecorder.Options()
+        options.care = MemberCare(of: cluster, in: keeper.store, scratch: keeper.archives.scratchDirectory)
+        options.care.turns = keeper.archives.catchUps
+        try await ChangeLogRecorder(log, of: members.endpoints, clusterID: members.clusterID, options: options).refill(
+            after: hole.after, through: hole.through, notBefore: notBefore, notAfter: notAfter ?? .now)
+    }
+}
+
+extension StorageCheck.Listing {
+    fileprivate init(_ listing: BackupListing, _ segments: [LogSegmentName: StoredObject], keys: BackupKeyring?) {
+        self.init()
+        let all: [BackupManifest] = listing.manifests.sorted { $0.isEarlier(than: $1) }
+        let start: Int = all.lastIndex { $0.replaced != nil } ?? 0
+        (contents, replaced) = (
+            StorageContents(Array(all[start...]), segments: segments.keys), Set(all[..<start].map(\.name))
+        )
+        // The changes up to there belong to the replaced data.
+        let former: Int64 = all.last?.replaced?.log ?? 0
+        contents.segments.removeAll { $0.through <= former }
+        self.keys = keys?.entries.keys.filter { $0 != BackupKeyring.currentEntry }.sorted() ?? []
+        for (name, object) in segments where object.isArchived {
+            archivedSegments.insert(StorageCheck.Segment(after: name.after, through: name.through))
+        }
+        func note(_ cause: GapCause, _ detail: String, _ name: String, _ manifest: BackupManifest?) {
+            guard !replaced.contains(name) else { return }
+            contents.faults.append(
+                RestoreGap(
+                    cause, "the backup \(name) cannot be used (\(detail))", ofBackup: name,
+                    revision: manifest?.content.revision ?? 0))
+        }
+        let objects: [String: [StoredObject]] = listing.objectsByBackup
+        for backup in listing.unusable {
+            let isListed: Bool =
+                objects[backup.id.name]?.contains { $0.key.components.last == backup.manifest?.stored.name } ?? false
+            let cause: GapCause = backup.manifest != nil && !isListed ? .missing : backup.error.gapCause
+            note(cause, backup.error.detail, backup.id.name, backup.manifest)
+        }
+        for manifest in listing.backups {
+            let own: [StoredObject] = objects[manifest.name] ?? []
+            modified[manifest.name] = own.map(\.modified).max()
+            if own.contains(where: \.isArchived) { archivedBackups.insert(manifest.name) }
+            if let key = manifest.stored.encryption?.keyID, !self.keys.contains(key) {
+                note(.keyMissing, "no Secret has its key \"\(key)\"", manifest.name, manifest)
+            } else if manifest.nodeFiles != nil,
+                !own.contains(where: { $0.key.components.last?.hasPrefix("node-files") ?? false })
+            {
+                note(.missing, "its node files are missing", manifest.name, manifest)
+            }
+        }
+    }
+}
+
+extension StorageCheck.Reading {
+    fileprivate init(_ segment: LogSegment) {
+        self.init()
+        completeTime = segment.completeTime
+        for entry in segment.entries {
+            let revision: Int64 = entry.change.revision
+            if changes.last?.time != entry.time { changes.append((revision, entry.time)) }
+            guard entry.isCaughtUp else { continue }
+            if caughtUp.last?.to == entry.time {
+                caughtUp[caughtUp.count - 1].throughRevision = revision
+                continue
+            }
+            var gap: RestoreGap = RestoreGap(
+                .timesUnknown, "these changes were recorded later, without their times", after: revision - 1,
+                through: revision)
+            (gap.from, gap.to) = (entry.notBefore, entry.time)
+            caughtUp.append(gap)
+        }
+    }
+}

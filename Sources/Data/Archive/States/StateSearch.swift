@@ -1,0 +1,242 @@
+package import Model
+
+extension StorageContents {
+    /// The contents by the manifests and the names of the segments of one incarnation.
+    package init(_ manifests: [BackupManifest], segments names: some Sequence<LogSegmentName>) {
+        self.init()
+        let replacing: [BackupManifest] = manifests.filter { $0.replaced?.log != nil }
+        backups = manifests.map { manifest in
+            var backup: Backup = Backup(
+                manifest.name, revision: manifest.content.revision, started: manifest.started,
+                finished: manifest.finished)
+            backup.etcdVersion = manifest.etcdVersion
+            // After a replacement of the data, the log has the former history up to some revision, and then the new one.
+            let former: Int64? = replacing.filter { manifest.isEarlier(than: $0) }.compactMap { $0.replaced?.log }.min()
+            backup.logLimit = manifest.replaced?.log == nil ? former ?? .max : manifest.content.revision
+            return backup
+        }
+        segments = names.map { Segment(after: $0.after, through: $0.through) }
+    }
+}
+
+/// Finds the backup and the revision of a point in one incarnation, by the `RestoreMap` of a listing.
+///
+/// It gives exactly the state that was asked for, or fails and names the revisions that can be restored.
+package struct StateSearch: Sendable {
+    package struct Choice: Sendable {
+        package let backup: BackupManifest
+        package let revision: Int64
+        /// What the user must know about the choice; nil if there is nothing.
+        package let note: String?
+    }
+
+    /// How many backups may fail without being damaged, before the whole storage counts as failing.
+    private static let mostUnreadable: Int = 3
+
+    package let segments: [LogSegmentName: ObjectKey]
+    /// The progress of the recorder, which shows up to when no change followed the end of the log.
+    package var known: ChangeLogRecorder.Progress?
+    /// The highest revision that the records show to be stored here.
+    package var storedRevision: Int64 = 0
+    /// The etcd that must read the data; nil if any version will do.
+    package var version: EtcdVersion?
+
+    private let log: ChangeLog
+    private let subject: String
+    /// The backups with a readable manifest, oldest first.
+    private var manifests: [BackupManifest]
+    /// The backups whose manifests cannot be read.
+    private let unread: [BackupListing.Unusable]
+    /// The directories that have data but no manifest.
+    private let orphans: [String]
+    private var rejected: [(fault: RestoreGap, error: ArchiveError)] = []
+
+    /// Searches the incarnation of a change log; `subject` names the place in errors.
+    package init(in listing: BackupListing, _ log: ChangeLog, subject: String) {
+        (self.log, self.subject, segments) = (log, subject, listing.segments(of: log.cluster).mapValues(\.key))
+        manifests = listing.manifests.filter { $0.id.cluster == log.cluster }.sorted { $0.isEarlier(than: $1) }
+        let unusable: [BackupListing.Unusable] = listing.unusable.filter { $0.id.cluster == log.cluster }
+        unread = unusable.filter { $0.manifest == nil }
+        orphans = listing.objectsByBackup.filter { _, objects in
+            let own: [String] = objects.filter { BackupID(objectKey: $0.key)?.cluster == log.cluster }.compactMap(
+                \.key.components.last)
+            return own.contains { $0.hasPrefix(BackupID.snapshotName) } && !own.contains(BackupID.manifestName)
+        }.keys.sorted()
+        for backup in unusable {
+            if let manifest = backup.manifest {
+                rejected.append((Self.fault(of: manifest, backup.error), backup.error))
+            }
+        }
+    }
+
+    /// Notes that the bytes of a backup are bad, so that the next search passes it by.
+    ///
+    /// - Throws: The error, if other backups would fail in the same way.
+    package mutating func reject(_ backup: BackupManifest, because error: ArchiveError) throws(ArchiveError) {
+        guard error.mayBeOfOneObject, rejected.count(where: { !$0.fault.cause.isLoss }) < Self.mostUnreadable else {
+            throw error
+        }
+        rejected.append((Self.fault(of: backup, error), error))
+    }
+
+    /// Notes that a segment is damaged, so that the log ends before it.
+    package mutating func reject(_ segment: LogSegmentName, because error: ArchiveError) {
+        let message: String = "\(error.subject): \(error.detail)"
+        rejected.append((RestoreGap(.damaged, message, after: segment.after, through: segment.through), error))
+    }
+
+    private static func fault(of backup: BackupManifest, _ error: ArchiveError) -> RestoreGap {
+        RestoreGap(
+            error.gapCause, "the backup \(backup.name) cannot be used (\(error.detail))", ofBackup: backup.name,
+            revision: backup.content.revision)
+    }
+
+    private var map: RestoreMap {
+        var contents: StorageContents = StorageContents(manifests, segments: segments.keys)
+        (contents.faults, contents.version) = (rejected.map(\.fault), version)
+        return RestoreMap(contents)
+    }
+
+    /// Finds a point; without one, the state of the named backup itself.
+    ///
+    /// A named backup is used if it gives the point. Otherwise it still names the incarnation, unless the caller `insists`.
+    ///
+    /// - Throws: `ArchiveError`: `incomplete` if the storage lacks the point, `unsupportedForm` if the version of etcd
+    ///   cannot read it, or the code of the object that cannot be read.
+    package func find(_ point: PointInTime?, from named: BackupManifest? = nil, insists: Bool = false) async throws
+        -> Choice
+    {
+        if insists, let named {
+            var alone: StateSearch = self
+            alone.manifests = [named]
+            return try await alone.find(point, from: named)
+        }
+        let map: RestoreMap = map
+        guard let point else {
+            guard let named else { throw ArchiveError(.notFound, subject, "it has no backup") }
+            if let fault = map.fault(of: named.name) { throw error(of: fault) }
+            return Choice(backup: named, revision: named.content.revision, note: nil)
+        }
+        switch point {
+        case .revision(let revision):
+            let earlier: [BackupManifest] = BackupChoice.earlier(revision: revision, time: nil, among: manifests)
+            guard let newest = earlier.last else { throw tooEarly(point) }
+            return try choose(revision, upTo: newest, preferring: named, map)
+        case .time(let time):
+            do {
+                return try await find(time, from: named, map)
+            } catch let error as ArchiveError where error.code == .incomplete {
+                guard let shown = BackupChoice.shown(at: time, among: manifests), map.fault(of: shown.name) == nil
+                else { throw error }
+                let note: String = BackupChoice.note(onTaking: shown, for: time)
+                return Choice(backup: shown, revision: shown.content.revision, note: note)
+            }
+        case .latest: return try await findLatest(from: named, map)
+        }
+    }
+
+    private func find(_ time: Timestamp, from named: BackupManifest?, _ map: RestoreMap) async throws -> Choice {
+        guard let newest = BackupChoice.earlier(revision: nil, time: time, among: manifests).last else {
+            throw tooEarly(.time(time))
+        }
+        let history: [BackupManifest] = manifests.filter { $0.replaced == newest.replaced }
+        let revision: Int64 = try await log.revision(
+            at: .time(time), newest.content.revision, segments, knownThrough: known, besides: history)
+        return try choose(revision, upTo: newest, preferring: named, map)
+    }
+
+    private func findLatest(from named: BackupManifest?, _ map: RestoreMap) async throws -> Choice {
+        guard let newest = manifests.last else {
+            throw unread.last?.error ?? ArchiveError(.notFound, subject, "it has no backup")
+        }
+        let (own, logged): (Int64, Int64) = (newest.content.revision, segments.keys.map(\.through).max() ?? 0)
+        // Changes that were stored before the backup was made belong to data that was replaced.
+        let end: Int64 = logged > newest.replaced?.log ?? own ? logged : own
+        let choice: Choice = try choose(end, upTo: newest, preferring: named, map)
+        let remedy: String = "to restore the older state, name revision \(end) or the backup \(choice.backup.name)"
+        if storedRevision > end, manifests.allSatisfy({ $0.replaced == nil }) {
+            throw ArchiveError(
+                .incomplete, subject, "it has held revision \(storedRevision), but now ends at revision \(end)",
+                remedy: remedy)
+        }
+        let created: Timestamp = BackupChoice.time(in: newest.name) ?? newest.finished
+        let later: [(backup: BackupListing.Unusable, time: Timestamp)] = unread.map {
+            ($0, BackupChoice.time(in: $0.id.name) ?? $0.modified)
+        }
+        guard let last = later.max(by: { $0.time < $1.time }), last.time >= created else {
+            guard end == own, let orphan = orphans.last, BackupChoice.time(in: orphan) ?? created > created else {
+                return choice
+            }
+            let note: String = "the newer backup \(orphan) has no manifest: it is not complete, or the manifest is lost"
+            return Choice(backup: choice.backup, revision: end, note: choice.note.map { "\($0); \(note)" } ?? note)
+        }
+        let problem: String = "the newer backup \(last.backup.id.name) cannot be read (\(last.backup.error.detail))"
+        // Its revision is unknown, so only a log that continues after its time replaces it.
+        guard try await completeTime(of: end) ?? created > last.time + .seconds(1) else {
+            throw ArchiveError(
+                last.backup.error.code, subject, "\(problem), and may have later changes than revision \(end)",
+                remedy: remedy)
+        }
+        return Choice(
+            backup: choice.backup, revision: end,
+            note: "\(problem), so \(choice.backup.name) and the change log after it are used")
+    }
+
+    private func completeTime(of revision: Int64) async throws -> Timestamp? {
+        if let known, known.revision == revision { return known.time }
+        guard let last = segments.first(where: { $0.key.through == revision }) else { return nil }
+        return try await log.read(last.key, at: last.value, selecting: .times).completeTime
+    }
+
+    /// The best backup from which the log reaches a revision: `newest`, or an older one of the same history.
+    ///
+    /// A backup from an accused member is the last choice, because replaying changes does not correct its data.
+    private func choose(
+        _ revision: Int64, upTo newest: BackupManifest, preferring named: BackupManifest?, _ map: RestoreMap
+    ) throws(ArchiveError) -> Choice {
+        let history: [BackupManifest] = manifests.prefix { !newest.isEarlier(than: $0) }.reversed()
+            .prefix { $0.replaced == newest.replaced }.map(\.self)
+        let usable: [BackupManifest] = history.filter { map.fault(of: $0.name) == nil }
+        let ordered: [BackupManifest] = [named].compactMap(\.self) + usable.filter(\.doubt.isEmpty) + usable
+        let found: BackupManifest? = ordered.first { backup in
+            map.fault(of: backup.name) == nil && backup.content.revision <= revision
+                && map.reach(behind: backup.name) ?? 0 >= revision
+        }
+        let passed: RestoreGap? = named.flatMap { map.fault(of: $0.name) } ?? map.fault(of: newest.name)
+        if let found {
+            let note: String? = passed.map { "\($0.message), so \(found.name) and the change log after it are used" }
+            return Choice(backup: found, revision: revision, note: found == named ? nil : note)
+        }
+        guard let base = usable.first, let reach = map.reach(behind: base.name) else {
+            throw passed.map(error(of:)) ?? tooEarly(.revision(revision))
+        }
+        let cause: RestoreGap? = passed ?? map.faults.first { $0.backup.isEmpty && $0.afterRevision <= reach }
+        var extent: String =
+            reach == base.content.revision ? "no change log follows it" : "its change log ends at revision \(reach)"
+        if let next = segments.keys.map(\.after).filter({ $0 > reach }).min() {
+            extent += ", and continues at revision \(next + 1) after a gap"
+        }
+        throw ArchiveError(
+            cause.map { error(of: $0).code } ?? .incomplete, subject,
+            "revision \(revision) cannot be restored: \(cause.map { "\($0.message); " } ?? "")\(base.name) has "
+                + "revision \(base.content.revision), and \(extent)",
+            remedy: "restore revision \(reach) or an earlier one")
+    }
+
+    private func error(of fault: RestoreGap) -> ArchiveError {
+        rejected.first { $0.fault == fault }?.error
+            ?? ArchiveError(.unsupportedForm, subject, fault.message, remedy: "restore it with that version of etcd")
+    }
+
+    private func tooEarly(_ point: PointInTime) -> ArchiveError {
+        let oldest: String? = manifests.first.map {
+            ": the oldest one has revision \($0.content.revision), from \($0.finished.nextWholeSecond)"
+        }
+        let unusable: String? = unread.first.map { "; the backup \($0.id.name) cannot be read (\($0.error.detail))" }
+        return ArchiveError(
+            .incomplete, subject,
+            "it has no \(unusable == nil ? "" : "readable ")backup from before \(point)"
+                + (oldest ?? "") + (unusable ?? ""),
+            remedy: "choose a later point in time")
+    }
+}

@@ -1,0 +1,50 @@
+package import Model
+
+/// What one ``StorageCheck`` is to do.
+package struct CheckOrder: Sendable, Equatable {
+    /// Within this time, less the interval of the checks, all bytes of the newest backup and its log are read.
+    static let day: Duration = .seconds(23 * 3600)
+    /// The same for older backups and their log.
+    static let week: Duration = .seconds(167 * 3600)
+
+    /// The storage, with the result of its last check.
+    package let former: RestoreMapStatus
+    package let time: Timestamp
+    /// The backup whose record names the storage; nil if the spec of the cluster does.
+    package var owner: EtcdBackup?
+    /// The digest of what the check is about.
+    var state: String = ""
+    /// The backups that the storage must have, by their names in it.
+    var expected: Set<String> = []
+    /// The backups that have passed a complete verification since the last check.
+    var verified: Set<String> = []
+    /// The parts of the log that are read now, whatever their turn is.
+    var suspects: [StorageContents.Segment] = []
+    /// The last revision that the storage has got, and the time up to which no later change followed.
+    var recordedRevision: Int64?
+    var recordedTime: Timestamp?
+    /// The other storages, from which holes are filled.
+    var donors: [BackupStorageSpec] = []
+    /// Whether holes are also filled from etcd's history.
+    var refills: Bool = false
+
+    /// Whether it is the turn of an object to be read completely.
+    ///
+    /// Each name has a fixed moment in the period, so the reads are spread evenly, and no time is stored for any object.
+    func isTurn(of name: String, every period: Duration) -> Bool {
+        guard let last = former.checkedTime else { return false }
+        let offset: Double = BackupSchedulePlan.share(of: name)
+        func round(at time: Timestamp) -> Double {
+            (Double(time.secondsSinceEpoch) / period.seconds + offset).rounded(.down)
+        }
+        return round(at: last) != round(at: time)
+    }
+}
+
+extension RestoreMapStatus {
+    /// The name of its check on the board.
+    package var job: String { "check of \(storage.location)" }
+
+    /// The lost parts of the log.
+    var holes: [RestoreGap] { faults.filter { $0.backup.isEmpty && $0.cause.isLoss } }
+}

@@ -1,0 +1,274 @@
+package import Model
+
+/// Finds out what one storage really holds: a state machine that a job follows, and the simulation with models.
+///
+/// It fills the holes that the last check has found, and lists the storage. Then it reads the segments that are new, the
+/// objects that were bad, and those whose turn it is.
+package struct StorageCheck: Sendable {
+    package typealias Segment = StorageContents.Segment
+
+    package enum Action: Sendable, Hashable {
+        /// Copies the segments with these revisions from another storage (`done` if it has them all).
+        case fill(Segment, donor: Int)
+        /// Records these revisions again from etcd's history.
+        case refill(Segment)
+        /// Lists the storage and reads its manifests (`listed`).
+        case list
+        /// Reads the data of a backup, or only its beginning (`done`, `bad`).
+        case readBackup(String, isWhole: Bool)
+        /// Reads and verifies a segment (`read`, `bad`).
+        case readSegment(Segment)
+    }
+
+    package enum Answer: Sendable {
+        case done
+        case listed(Listing)
+        case read(Reading)
+        /// The object cannot be used; `isTransient` says that the whole storage may be failing.
+        case bad(GapCause, String, isTransient: Bool = false)
+    }
+
+    /// What a listing and the manifests show.
+    package struct Listing: Sendable {
+        /// The backups, the segments, and the faults of backups.
+        package var contents: StorageContents = StorageContents()
+        /// The backups from before the data was replaced by an older state, which are not promised.
+        package var replaced: Set<String> = []
+        /// When the data of each backup was last written.
+        package var modified: [String: Timestamp] = [:]
+        package var archivedBackups: Set<String> = []
+        package var archivedSegments: Set<Segment> = []
+        /// The names of the available keys.
+        package var keys: [String] = []
+
+        package init() {}
+    }
+
+    /// The times in a segment.
+    package struct Reading: Sendable {
+        /// When its changes were received, in the order of their revisions, without those that repeat a time.
+        package var changes: [(revision: Int64, time: Timestamp)] = []
+        /// The time up to which no later change had happened; nil if that is unknown.
+        package var completeTime: Timestamp?
+        /// The changes that were caught up, with the times between which they happened.
+        package var caughtUp: [RestoreGap] = []
+
+        package init() {}
+    }
+
+    /// How many segments from before the first check are read in one check.
+    private static let backlog: Int = 500
+    /// After so many transient errors in a row, the check fails.
+    private static let mostFailures: Int = 5
+    /// How many faults of the log are kept apart, of each kind.
+    static let mostFaults: Int = 32
+
+    package let order: CheckOrder
+    private(set) var listing: Listing = Listing()
+    /// The parts of the log that were filled, with their origin.
+    private(set) var filled: [(revisions: Segment, origin: String)] = []
+    private(set) var failure: String?
+    /// The part of the log in which each segment was read at least once.
+    private(set) var covered: Segment?
+    private var queue: ArraySlice<Action>
+    private var faults: [RestoreGap] = []
+    private var completeTimes: [Int64: Timestamp] = [:]
+    /// The first change of the segment that was read last; segments are read from the newest to the oldest.
+    private var following: (revision: Int64, time: Timestamp)?
+    private var failures: Int = 0
+
+    package init(_ order: CheckOrder) {
+        self.order = order
+        let repairs: [Action] = order.former.holes.flatMap { fault -> [Action] in
+            let hole: Segment = Segment(after: fault.afterRevision, through: fault.throughRevision)
+            return order.donors.indices.map { .fill(hole, donor: $0) } + (order.refills ? [.refill(hole)] : [])
+        }
+        queue = (repairs + [.list])[...]
+    }
+
+    /// The next action; nil at the end.
+    package var next: Action? { queue.first }
+
+    /// The storage from which an action copies.
+    package func donor(_ index: Int) -> BackupStorageSpec { order.donors[index] }
+
+    /// Takes the result of the next action.
+    package mutating func take(_ result: Result<Answer, any Error>) {
+        guard let action = queue.popFirst() else { return }
+        switch (action, result) {
+        case (.fill(let hole, let index), .success(.done)):
+            filled.append((hole, order.donors[index].location))
+            queue = queue.drop { $0 == .refill(hole) || $0.isFill(of: hole) }
+        case (.refill(let hole), .success(.done)): filled.append((hole, "the history of etcd"))
+        // A hole that stays is followed by a new backup.
+        case (.fill, _), (.refill, _): break
+        case (_, .failure(let error)): (failure, queue) = ("\(error)", [])
+        case (_, .success(.listed(let found))): plan(found)
+        case (_, .success(.bad(let cause, let message, let isTransient))):
+            failures = isTransient ? failures + 1 : 0
+            guard failures < Self.mostFailures else {
+                (failure, queue) = (message, [])
+                return
+            }
+            note(cause, message, of: action)
+        case (.readSegment(let segment), .success(.read(let reading))): note(reading, of: segment)
+        case (_, .success): failures = 0
+        }
+    }
+
+    /// What the storage holds.
+    var contents: StorageContents {
+        var contents: StorageContents = listing.contents
+        let first: Int64 = contents.segments.map(\.after).min() ?? .max
+        let known: [RestoreGap] = order.former.faults.filter { $0.cause == .timesUnknown && $0.throughRevision > first }
+        let all: [RestoreGap] = faults + known
+        contents.faults +=
+            all.filter { !$0.backup.isEmpty } + Self.joining(all.filter { $0.cause == .timesUnknown })
+            + Self.joining(all.filter { $0.backup.isEmpty && $0.cause != .timesUnknown })
+        contents.completeTimes = completeTimes
+        if let revision = order.recordedRevision, let time = order.recordedTime {
+            contents.storedRevision = revision
+            contents.completeTimes[revision] = max(time, completeTimes[revision] ?? time)
+        }
+        return contents
+    }
+
+    // MARK: What is read
+
+    private mutating func plan(_ found: Listing) {
+        listing = found
+        let bad: Set<String> = Set(found.contents.faults.map(\.backup))
+        let backups: [StorageContents.Backup] = found.contents.backups.filter {
+            !bad.contains($0.name) && (order.former.role == .copy || order.expected.contains($0.name))
+        }.sorted { ($0.revision, $0.finished) > ($1.revision, $1.finished) }
+        var actions: [Action] = segmentsToRead(newest: backups.first?.revision ?? 0).map(Action.readSegment)
+        for backup in backups {
+            let former: RestoreGap? = order.verified.contains(backup.name) ? nil : order.former.fault(of: backup.name)
+            let isWatched: Bool = backup == backups.first || former?.cause == .damaged
+            let isRewritten: Bool = former?.foundTime.map { found.modified[backup.name] ?? $0 >= $0 } ?? false
+            if order.isTurn(of: backup.name, every: isWatched ? CheckOrder.day : CheckOrder.week)
+                || former?.cause == .unreadable || former?.cause == .damaged && isRewritten
+            {
+                actions.append(.readBackup(backup.name, isWhole: true))
+            } else if let former, former.cause == .damaged {
+                faults.append(former)
+            } else if found.archivedBackups.contains(backup.name) || former?.cause == .archived {
+                actions.append(.readBackup(backup.name, isWhole: false))
+            }
+        }
+        queue = actions[...]
+    }
+
+    /// The segments to read, newest first; `newest` is the revision of the newest backup.
+    private mutating func segmentsToRead(newest: Int64) -> [Segment] {
+        let all: [Segment] = listing.contents.segments.sorted { ($0.through, $0.after) > ($1.through, $1.after) }
+        guard let end = all.first?.through else { return [] }
+        let memory: StorageCheckStatus = order.former.checks
+        let read: Segment = Segment(after: memory.readAfter ?? end, through: memory.readThrough ?? end)
+        let backlog: [Segment] = Array(all.lazy.filter { $0.after < read.after }.prefix(Self.backlog))
+        let start: Int64 = backlog.last?.after ?? read.after
+        covered = Segment(after: start, through: end)
+        let faulty: [RestoreGap] = order.former.faults.filter { $0.backup.isEmpty && $0.cause != .timesUnknown }
+        // The last segment before a hole says up to which time the log is complete.
+        let ends: Set<Int64> = Set(Segment.runs(of: all).map(\.through) + faulty.map(\.afterRevision))
+        let archived: Segment? = all.first(where: listing.archivedSegments.contains)
+        let hasLostKey: Bool = !memory.keys.allSatisfy(listing.keys.contains)
+        let suspects: [Segment] = order.suspects + [Segment(after: start, through: read.after)]
+        return all.filter { segment in
+            hasLostKey || segment.through > read.through || ends.contains(segment.through) || segment == archived
+                || suspects.contains { max($0.after, segment.after) < min($0.through, segment.through) }
+                || faulty.contains { $0.overlaps(after: segment.after, through: segment.through) }
+                || order.isTurn(
+                    of: "\(segment.through)", every: segment.through > newest ? CheckOrder.day : CheckOrder.week)
+        }
+    }
+
+    // MARK: What is found
+
+    private mutating func note(_ cause: GapCause, _ message: String, of action: Action) {
+        if case .readBackup(let name, _) = action {
+            let revision: Int64 = listing.contents.backups.first { $0.name == name }?.revision ?? 0
+            return faults.append(RestoreGap(cause, message, ofBackup: name, revision: revision))
+        }
+        guard case .readSegment(let segment) = action else { return }
+        // Retention may have removed it after the listing. Otherwise it is a hole like any other.
+        guard cause != .missing else { return listing.contents.segments.removeAll { $0 == segment } }
+        var fault: RestoreGap = RestoreGap(cause, message, after: segment.after, through: segment.through)
+        if cause == .archived, listing.archivedSegments.contains(segment) {
+            fault.afterRevision = listing.archivedSegments.map(\.after).min() ?? segment.after
+        }
+        // The rest of a part that still fails in the same way is not read again.
+        for former in order.former.faults
+        where !cause.isLoss && former.cause == cause && former.backup.isEmpty
+            && former.overlaps(after: segment.after, through: segment.through)
+        {
+            fault.afterRevision = min(fault.afterRevision, former.afterRevision)
+        }
+        faults.append(fault)
+        queue = queue.drop { $0.segment.map { $0.after >= fault.afterRevision } ?? false }
+        if let before = listing.contents.segments.first(where: { $0.through == fault.afterRevision }),
+            queue.first != .readSegment(before), cause.isLoss || fault.afterRevision < segment.after
+        {
+            queue.insert(.readSegment(before), at: queue.startIndex)
+        }
+    }
+
+    private mutating func note(_ reading: Reading, of segment: Segment) {
+        failures = 0
+        completeTimes[segment.through] = reading.completeTime
+        faults += reading.caughtUp.filter { gap in
+            gap.from.flatMap { from in gap.to.map { $0 - from > RestoreMap.tolerance } } ?? true
+        }
+        let changes: [(revision: Int64, time: Timestamp)] =
+            reading.changes + [following].compactMap(\.self).filter { $0.revision == segment.through + 1 }
+        for (earlier, later) in zip(changes, changes.dropFirst()) where earlier.time - later.time > RestoreMap.tolerance
+        {
+            var setback: RestoreGap = RestoreGap(
+                .timesUnknown, "the controller's clock was set back", after: later.revision - 1, through: later.revision
+            )
+            (setback.from, setback.to) = (later.time - .seconds(1), earlier.time)
+            faults.append(setback)
+        }
+        following = reading.changes.first
+    }
+
+    /// Joins the faults of the log that touch each other, and the oldest ones if there are too many.
+    static func joining(_ faults: [RestoreGap]) -> [RestoreGap] {
+        var joined: [RestoreGap] = []
+        for fault in faults.sorted(by: { $0.afterRevision < $1.afterRevision }) {
+            if let last = joined.last, last.cause == fault.cause, fault.afterRevision <= last.throughRevision,
+                last.to ?? .epoch >= fault.from ?? .epoch
+            {
+                joined[joined.count - 1].include(fault)
+            } else {
+                joined.append(fault)
+            }
+        }
+        while joined.count > mostFaults {
+            let second: RestoreGap = joined.remove(at: 1)
+            joined[0].include(second)
+        }
+        return joined
+    }
+}
+
+extension StorageCheck.Action {
+    fileprivate var segment: StorageCheck.Segment? { if case .readSegment(let segment) = self { segment } else { nil } }
+
+    fileprivate func isFill(of hole: StorageCheck.Segment) -> Bool {
+        if case .fill(hole, _) = self { true } else { false }
+    }
+}
+
+extension RestoreGap {
+    /// Extends it over a later one.
+    fileprivate mutating func include(_ other: RestoreGap) {
+        throughRevision = max(throughRevision, other.throughRevision)
+        from = from.flatMap { own in other.from.map { min(own, $0) } }
+        to = to.map { max($0, other.to ?? $0) }
+    }
+}
+
+extension Timestamp {
+    fileprivate static let epoch: Timestamp = Timestamp(secondsSinceEpoch: 0)
+}

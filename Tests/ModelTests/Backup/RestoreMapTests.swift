@@ -1,0 +1,79 @@
+import Model
+import Testing
+
+/// Revision N is written at second N, and a backup of it ends half a second later.
+struct RestoreMapTests {
+    private static func time(_ second: Int64) -> Timestamp { Timestamp(secondsSinceEpoch: second) }
+
+    /// Backups of the revisions 10, 30 and 50, and segments of ten revisions up to 60.
+    private static func contents(without lost: [Int64] = []) -> StorageContents {
+        var contents = StorageContents()
+        contents.backups = [10, 30, 50].map {
+            StorageContents.Backup("b\($0)", revision: $0, started: time($0), finished: time($0) + .milliseconds(500))
+        }
+        for after in stride(from: Int64(10), to: 60, by: 10) where !lost.contains(after) {
+            contents.segments.append(StorageContents.Segment(after: after, through: after + 10))
+            contents.completeTimes[after + 10] = time(after + 10)
+        }
+        contents.storedRevision = 60
+        return contents
+    }
+
+    private static func text(_ contents: StorageContents) -> String {
+        let (spans, gaps) = RestoreMap(contents).parts
+        let parts =
+            spans.map { "\($0.from.secondsSinceEpoch)-\($0.to.secondsSinceEpoch)" }
+            + gaps.map { "\($0.cause.rawValue) \($0.afterRevision)-\($0.to == nil ? "" : "\($0.throughRevision)")" }
+        return parts.joined(separator: ", ")
+    }
+
+    @Test(
+        "A span begins after its backup has ended, and a hole ends it until the next backup",
+        arguments: [
+            ([], "11-60"), ([20], "11-20, 31-60, NotRecorded 20-30"), ([30], "11-30, 51-60, NotRecorded 30-50"),
+            ([50], "11-50, NotRecorded 50-"),
+        ] as [([Int64], String)])
+    func holes(lost: [Int64], expected: String) { #expect(Self.text(Self.contents(without: lost)) == expected) }
+
+    @Test(
+        "An older backup and its log replace a bad backup, but nothing replaces the oldest",
+        arguments: [
+            (50, [], "11-60"), (10, [], "31-60, Archived 9-30"), (50, [40], "11-40, Archived 40-"),
+        ] as [(Int64, [Int64], String)])
+    func badBackup(revision: Int64, lost: [Int64], expected: String) {
+        var contents = Self.contents(without: lost)
+        contents.faults = [RestoreGap(.archived, "", ofBackup: "b\(revision)", revision: revision)]
+        #expect(Self.text(contents) == expected)
+    }
+
+    @Test("A damaged segment is a hole with its cause")
+    func damagedSegment() {
+        var contents = Self.contents()
+        contents.faults = [RestoreGap(.damaged, "", after: 20, through: 30)]
+        #expect(Self.text(contents) == "11-20, 31-60, Damaged 20-30")
+        #expect(RestoreMap(contents).reach(behind: "b10") == 20 && RestoreMap(contents).reach(behind: "b30") == 60)
+    }
+
+    @Test(
+        "Changes that were caught up have no times, but a backup before them bounds the gap",
+        arguments: [
+            (33, "11-33, 39-60, TimesUnknown 34-38"), (nil, "11-30, 39-60, TimesUnknown 34-38"), (38, "11-60"),
+        ] as [(Int64?, String)])
+    func caughtUp(since: Int64?, expected: String) {
+        var (contents, late) = (Self.contents(), RestoreGap(.timesUnknown, "", after: 34, through: 38))
+        (late.from, late.to) = (since.map(Self.time), Self.time(39))
+        contents.faults = [late]
+        #expect(Self.text(contents) == expected)
+        #expect(RestoreMap(contents).reach(behind: "b10") == 60)
+    }
+
+    @Test("After a downgrade, the backups of the newer version promise nothing")
+    func downgrade() {
+        var contents = Self.contents()
+        for index in contents.backups.indices { contents.backups[index].etcdVersion = "3.6.4" }
+        contents.version = EtcdVersion(3, 5, 30)
+        #expect(Self.text(contents) == "NewerVersion 9-")
+        contents.backups[2].etcdVersion = "3.5.30"
+        #expect(Self.text(contents) == "51-60, NewerVersion 9-50")
+    }
+}

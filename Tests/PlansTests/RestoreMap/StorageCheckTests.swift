@@ -1,0 +1,149 @@
+import Model
+import Testing
+
+@testable import Plans
+
+struct StorageCheckTests {
+    private typealias Segment = StorageContents.Segment
+    private static let start = BackupPlanTests.start
+
+    /// Two backups, of the revisions 0 and 40, and segments of one revision up to 50.
+    private static var listing: StorageCheck.Listing {
+        var listing = StorageCheck.Listing()
+        listing.contents.backups = [0, 40].map {
+            StorageContents.Backup("b\($0)", revision: $0, started: start, finished: start)
+        }
+        listing.contents.segments = (0..<50).map { Segment(after: $0, through: $0 + 1) }
+        return listing
+    }
+
+    private static func run(
+        after former: RestoreMapStatus, at time: Timestamp, _ listing: StorageCheck.Listing = listing,
+        answer: (StorageCheck.Action) -> StorageCheck.Answer? = { _ in nil }
+    ) -> (check: StorageCheck, actions: [StorageCheck.Action]) {
+        var check = StorageCheck(CheckOrder(former: former, time: time, expected: ["b0", "b40"]))
+        var actions: [StorageCheck.Action] = []
+        while let action = check.next {
+            actions.append(action)
+            check.take(.success(action == .list ? .listed(listing) : answer(action) ?? .done))
+        }
+        return (check, actions)
+    }
+
+    private static var checked: RestoreMapStatus {
+        var map = RestoreMapStatus()
+        (map.checkedTime, map.checks.readAfter, map.checks.readThrough) = (start, 0, 50)
+        return map
+    }
+
+    @Test("The newest backup and its log are read within a day, all others within a week, and none more often")
+    func turns() {
+        var (map, reads) = (Self.checked, [StorageCheck.Action: [Timestamp]]())
+        let end = Self.start + .seconds(21 * 86_400)
+        while let last = map.checkedTime, last < end {
+            let now = last + RestoreMapStatus.interval
+            for action in Self.run(after: map, at: now).actions { reads[action, default: []].append(now) }
+            map.checkedTime = now
+        }
+        let objects: [(StorageCheck.Action, Int64)] =
+            [(.readBackup("b40", isWhole: true), 1), (.readBackup("b0", isWhole: true), 7)]
+            + Self.listing.contents.segments.dropLast().map { (.readSegment($0), $0.after >= 40 ? 1 : 7) }
+        for (action, days) in objects {
+            let times = [Self.start] + reads[action, default: []] + [end]
+            #expect(zip(times, times.dropFirst()).allSatisfy { $1 - $0 <= .seconds(days * 86_400) }, "\(action)")
+            #expect(times.count - 2 <= 22 / days + 1, "\(action)")
+        }
+    }
+
+    @Test("Archived segments cost one request, and the log is read up to them")
+    func archived() {
+        var listing = Self.listing
+        listing.archivedSegments = Set(listing.contents.segments[10..<30])
+        let (check, actions) = Self.run(after: Self.checked, at: Self.start, listing) { action in
+            listing.archivedSegments.contains { action == .readSegment($0) } ? .bad(.archived, "archived") : nil
+        }
+        #expect(check.contents.faults == [RestoreGap(.archived, "archived", after: 10, through: 30)])
+        #expect(actions == [.list] + [49, 29, 9].map { .readSegment(Segment(after: $0, through: $0 + 1)) })
+    }
+
+    @Test("A storage that fails again and again gives no map")
+    func failing() {
+        let (check, actions) = Self.run(after: RestoreMapStatus(), at: Self.start) { _ in
+            .bad(.unreadable, "503", isTransient: true)
+        }
+        #expect(check.failure == "503" && actions.count == 6)
+    }
+
+    @Test("A key that has left its Secret makes the check read the whole log")
+    func lostKey() {
+        var map = Self.checked
+        map.checks.keys = ["old"]
+        #expect(Self.run(after: map, at: Self.start).actions.count == 51)
+    }
+
+    @Test(
+        "Retention keeps a good backup in place of one that may not be restorable",
+        arguments: [(nil, [0, 1]), (0, [0, 1]), (2, [0]), (3, [])] as [(Int?, [Int])])
+    func retention(unknown: Int?, removed: [Int]) {
+        let backups = (0..<4).map { BackupPlanTests.backup(.succeeded, minutes: Int64($0), revision: Int64($0 + 1)) }
+        let now = Self.start + .seconds(600)
+        var (retention, listing) = (BackupRetention(), RetentionListing())
+        retention.keepLast = 2
+        listing.stored = backups.map { record in
+            var stored = StoredBackup()
+            (stored.name, stored.finishTime, stored.heldRevision) = (
+                record.storedName, record.finishTime, record.heldRevision
+            )
+            return stored
+        }
+        var facts = RetentionFacts(
+            plan: BackupSchedulePlan(backups, incarnation: "a", at: now), retention: retention,
+            place: BackupStorageSpec(), prunesLog: false)
+        (facts.listing, facts.unknown) = (.succeeded(listing), unknown.map { [backups[$0].storedName] } ?? [])
+        var names: [String] = []
+        for case .retain(let actions) in RetentionStep.step(EtcdCluster(), facts, now: now).effects {
+            for case .remove(let record, _) in actions { names.append(record.name) }
+        }
+        #expect(names == removed.map { backups[$0].name })
+    }
+
+    @Test("Trial restores draw every promised revision, and none in a gap")
+    func drawnPoints() throws {
+        let backups = [3, 2, 1].map { (number: Int64) -> EtcdBackup in
+            var backup = BackupPlanTests.backup(.succeeded, minutes: number, revision: number * 10)
+            backup.status.storage = BackupStorageSpec()
+            return backup
+        }
+        var (cluster, map, span) = (EtcdCluster(), Self.checked, RestoreSpan())
+        span.lastRevision = 33
+        (map.spans, map.gaps) = ([span], [RestoreGap(.missing, "", after: 24, through: 30)])
+        cluster.status.backup = ClusterBackupStatus()
+        cluster.status.backup?.maps = [map]
+        let latest = try #require(DrillSource.next(of: cluster, among: backups))
+        let drawn = (0..<500).map { latest.drawn(of: cluster, among: backups, seed: "\($0)") }
+        let revisions: [Int64] = drawn.map { $0.revision ?? $0.backup.heldRevision }
+        let promised: [Int64] = (10...33).filter { !(25...29).contains($0) }
+        #expect(Set(revisions).sorted() == promised)
+    }
+
+    @Test("A trial restore of a former history, storage or key does not count, and the next one is due")
+    func formerSubject() {
+        var (status, result, subject, policy) = (ClusterDrillStatus(), DrillResult(), DrillSubject(), DrillPolicy())
+        (subject.incarnation, subject.storages, subject.key) = ("a", ["/first"], "keys/1")
+        (result.verdict, result.completionTime, result.subject) = (.passed, Self.start, subject)
+        policy.interval = .seconds(86_400)
+        status.history = [result]
+        let changes: [(inout DrillSubject) -> Void] = [
+            { $0.storages.append("/copy") }, { $0.incarnation = "b" }, { $0.storages = ["/other"] },
+            { $0.key = "keys/2" },
+        ]
+        for (index, change) in changes.enumerated() {
+            var present = subject
+            change(&present)
+            status.subject = present
+            let plan = DrillPlan(policy, status)
+            #expect(plan.condition(at: Self.start)?.status == (index == 0 ? .true : .unknown))
+            #expect((plan.due(newest: EtcdBackup(), at: Self.start) == Self.start) == (index > 0))
+        }
+    }
+}
