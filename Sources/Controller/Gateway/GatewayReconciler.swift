@@ -108,7 +108,7 @@ struct GatewayReconciler: StageReconciler {
         }
     }
 
-    private func configuration(
+    func configuration(
         of instance: GatewayInstanceStatus, of gateway: EtcdGateway, _ shared: GatewayConfiguration,
         _ limits: [Int: GatewayLimits]
     ) -> GatewayConfiguration {

@@ -1,3 +1,5 @@
+import ControllerRuntime
+import Etcd
 import Model
 import Store
 import Synchronization
@@ -73,6 +75,45 @@ struct JobRenewalsTests {
             await parts.services.renewals.review(RecordID(of: cluster))
             isDone.withLock { $0 = true }
             #expect(try await result == expected)
+        }
+    }
+
+    @Test("A new recorder stores the changes that etcd has compacted meanwhile, and each Secret gives it its key")
+    func handover() async throws {
+        try await withRealEtcd { etcd in
+            let backup: Value = ["interval": "1h", "log": ["interval": "1h"]]
+            try await RunningCluster.run([
+                "provider": "Imported", "endpoints": etcd.endpoints.encoded, "backup": backup,
+            ]) {
+                cluster in
+                func shows(_ metric: String) async throws -> Bool {
+                    try await LoopbackHTTP.get(port: etcd.members[0].clientPort, path: "/metrics").body
+                        .contains("\netcd_debugging_mvcc_\(metric)\n")
+                }
+                try await cluster.wait("the recorder watches") { _ in try await shows("watcher_total 1") }
+                for value in ["a", "b", "c"] { try await cluster.client.put("key", value) }
+                try await cluster.wait("it has the changes") { _ in try await shows("events_total 3") }
+                try await etcd.etcdctl("compact", "4")
+
+                // The Secret comes after the spec that names it.
+                try await cluster.change([
+                    "backup": ["log": ["interval": "1s"], "encryption": ["secretRef": ["name": "late"]]]
+                ])
+                try await cluster.wait("a backup has failed") { try await $0.status.backup?.failures ?? 0 > 0 }
+                #expect(cluster.segments().isEmpty)
+                var secret = try await cluster.parts.store.get(Secret.self, named: "keys", in: "default")
+                secret.metadata = ObjectMeta(name: "late")
+                secret = try await cluster.parts.store.create(secret)
+                try await cluster.wait("the log has the first key") { try await $0.logs(withKey: "keys-1") }
+                #expect(cluster.segments().first?.hasSuffix("01-0000000000000000004.log.zst.sealed") == true)
+
+                (secret.data["second"], secret.data["current"]) = (
+                    secret.data["keys-1"], Base64.encode(Array("second".utf8))
+                )
+                try await cluster.parts.store.update(secret)
+                try await cluster.wait("the log has the second key") { try await $0.logs(withKey: "second") }
+                #expect(try await cluster.status.backup?.log?.gapTime == nil)
+            }
         }
     }
 }
