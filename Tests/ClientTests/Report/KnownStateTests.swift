@@ -36,6 +36,27 @@ struct KnownStateTests {
         #expect(F.report([cluster], nil, [F.backup("first", finished: 60)]).clusters[0].findings.isEmpty)
     }
 
+    @Test(
+        "Backups that have ended are a warning at once; those that a person makes or has suspended, after a day",
+        arguments: [
+            // Whether the policy is suspended or removed, whether it made the backup, and how old that is.
+            (false, true, 60, .warning), (false, false, 60, nil), (false, false, 90_000, .warning),
+            (true, true, 60, .info), (true, true, 90_000, .warning),
+        ] as [(Bool, Bool, Int64, Severity?)])
+    func endedBackups(isSuspended: Bool, wasScheduled: Bool, age: Int64, expected: Severity?) {
+        var cluster = F.cluster { $0.status.backup = nil }
+        if isSuspended { cluster.spec.backup?.suspend = true } else { cluster.spec.backup = nil }
+        var backup = F.backup("last", finished: age)
+        if wasScheduled { backup.metadata.labels[EtcdBackup.scheduledLabel] = "true" }
+        func severity() -> Severity? {
+            F.report([cluster], nil, [backup]).clusters[0].findings.first { $0.finding.code == "BackupsEnded" }?
+                .severity
+        }
+        #expect(severity() == expected)
+        cluster.spec.inspections.checkup.checks["backup", default: CheckSettings()].enabled = false
+        #expect(severity() == nil)
+    }
+
     @Test("A version has all its defects and CVEs; a cluster has only those whose conditions can hold")
     func advisories() throws {
         let version = EtcdVersion(3, 4, 23)

@@ -1,3 +1,4 @@
+import Glibc
 import Model
 import TestSupport
 import Testing
@@ -16,16 +17,13 @@ struct KubeadmTests {
         ("/apis/rbac.authorization.k8s.io/v1/namespaces/shop/roles", ["metadata": ["name": "web"]]),
     ]
 
-    @Test("One command each imports the cluster, restores a deleted namespace, and restores the lost member")
+    @Test(
+        "An imported cluster is encrypted and copied, gets a deleted namespace back from the copy, and its lost member")
     func life() async throws {
         let node = try await KubeadmNode()
         let server = try await node.startAPIServer()
         defer { server.stop() }
         try await server.create("before")
-        try await server.request("POST", "/api/v1/namespaces", ["metadata": ["name": "shop"]], accepting: [201, 409])
-        for (collection, object) in Self.objects {
-            try await server.request("POST", collection, object, accepting: [201, 409])
-        }
         let etcd = ["--etcd-dir", RealEtcd.Version.v3_5_30.directory ?? ""]
         try await ControllerFixture.run(extraArguments: etcd) { controller, _ in
             let report = try await controller.succeed(all: ["import", "prod"] + node.options, timeout: .seconds(240))
@@ -33,15 +31,82 @@ struct KubeadmTests {
             let imported = try #require(try await controller.record(EtcdCluster.self, "prod"))
             #expect(imported.status.backup?.lastSuccessTime != nil)
 
-            try await restoreNamespace(controller, server)
             try await controller.wait(for: EtcdCluster.self, "prod", until: "has passed a trial restore") {
                 $0.status.drill?.lastSuccess != nil
             }
+            let storages = try await protect(controller, node, server)
+            try await restoreNamespace(controller, server, storages)
+            try await seal(controller, storages)
             try await restoreMember(controller, node, server)
         }
     }
 
-    private func restoreNamespace(_ controller: ControllerFixture, _ server: KubernetesServer) async throws {
+    /// The first storage and the copy.
+    private struct Storages {
+        let first: String
+        let copy: String
+        /// The objects in clear when encryption was turned on.
+        var earlier: Set<String> = []
+
+        /// The objects with data in both storages, with the name of their key; nil for those in clear.
+        var keys: [String: String?] {
+            func files(_ path: String) -> [String] {
+                let names = directoryEntries(path).filter { !$0.hasPrefix(".") }
+                return names.isEmpty ? [path] : names.flatMap { files("\(path)/\($0)") }
+            }
+            let objects = [first, copy].flatMap(files).filter { !$0.hasSuffix(".json") }
+            return objects.reduce(into: [:]) { keys, path in
+                guard let bytes = try? readFile(path) else { return }
+                let isSealed = bytes.starts(with: "LODESEA1".utf8)
+                keys.updateValue(isSealed ? String(decoding: bytes[78..<80], as: UTF8.self) : nil, forKey: path)
+            }
+        }
+
+        var plain: Set<String> { Set(keys.filter { $0.value == nil }.keys) }
+    }
+
+    /// Turns encryption on, changes the key and adds a copy, while kube-apiserver writes.
+    private func protect(_ controller: ControllerFixture, _ node: KubeadmNode, _ server: KubernetesServer) async throws
+        -> Storages
+    {
+        var storages = Storages(first: "\(controller.data)/backups", copy: controller.file("copy"))
+        let keys = try await controller.succeed("backup", "key", "new", "--id", "k1")
+        try await controller.apply(keys)
+        let encryption: Value = ["encryption": ["secretRef": ["name": "backup-keys"]], "log": ["interval": "1s"]]
+        try await controller.patch(EtcdCluster.self, "prod", ["spec": ["backup": encryption]])
+        storages.earlier = storages.plain
+        try await server.request("POST", "/api/v1/namespaces", ["metadata": ["name": "shop"]], accepting: [201, 409])
+        try await controller.succeed(
+            all: ["import", "prod", "--keep-node-files"] + node.options, timeout: .seconds(240))
+
+        try writeTextFile(controller.file("keys.yaml"), keys)
+        try await controller.apply(
+            controller.succeed("backup", "key", "new", "--id", "k2", "--add-to", controller.file("keys.yaml")))
+        let copy: Value = ["name": "far", "storage": ["path": .string(storages.copy)]]
+        try await controller.patch(EtcdCluster.self, "prod", ["spec": ["backup": ["copies": [copy]]]])
+        for (collection, object) in Self.objects {
+            try await server.request("POST", collection, object, accepting: [201, 409])
+        }
+        return storages
+    }
+
+    /// Encrypts what was stored before encryption was turned on, and then retires the first key.
+    private func seal(_ controller: ControllerFixture, _ storages: Storages) async throws {
+        #expect(!storages.plain.isEmpty && storages.plain.isSubset(of: storages.earlier))
+        #expect(Set(storages.keys.values) == [nil, "k1", "k2"])
+        #expect(try await controller.lodestone("report", "prod").output.contains("BackupsNotEncrypted"))
+        try await controller.succeed("backup", "seal", "prod", "--former-keys")
+        #expect(Set(storages.keys.values) == ["k2"])
+        #expect(try await !controller.lodestone("report", "prod").output.contains("BackupsNotEncrypted"))
+        for backup in try await controller.records(EtcdBackup.self) {
+            #expect(backup.status.keyID == "k2")
+            try await controller.succeed("backup", "verify", backup.metadata.name)
+        }
+    }
+
+    private func restoreNamespace(_ controller: ControllerFixture, _ server: KubernetesServer, _ storages: Storages)
+        async throws
+    {
         let paths = [Self.shop] + Self.objects.map { "\($0.collection)/web" }
         var originals: [Value] = []
         for path in paths { originals.append(try await server.request("GET", path)) }
@@ -54,12 +119,16 @@ struct KubeadmTests {
         for (collection, _) in Self.objects { try await server.request("DELETE", collection) }
         try await server.request("PUT", "\(Self.shop)/finalize", ["metadata": ["name": "shop"]], accepting: [200, 404])
         for path in paths { try await server.request("GET", path, accepting: [404]) }
-        try await controller.wait(for: EtcdCluster.self, "prod", until: "has a change log up to \(time)") {
-            $0.status.backup?.log?.time.map { $0 > time } ?? false
+        try await controller.wait(for: EtcdCluster.self, "prod", until: "has a copy up to \(time)") {
+            $0.status.backup?.copies.first?.recoverableTo.map { $0 > time } ?? false
         }
 
+        // The first storage loses its databases, so only the copy has the namespace.
+        let lost = storages.keys.keys.filter { $0.hasPrefix(storages.first) && $0.contains("/snapshot.db") }
+        for (index, path) in lost.enumerated() { #expect(rename(path, controller.file("lost-\(index)")) == 0) }
         try await controller.succeed(
             "restore", "keys", "prod", "--at-time", "\(time)", "--kubernetes-namespace", "shop", "--yes")
+        for (index, path) in lost.enumerated() { #expect(rename(controller.file("lost-\(index)"), path) == 0) }
         var received: [UInt8] = []
         for try await part in stream {
             received += part

@@ -46,6 +46,16 @@ struct BackupStartTests {
                 == "a")
     }
 
+    @Test("A backup that starts again takes the encryption that its cluster has got meanwhile, and stores it first")
+    func newEncryption() {
+        var cluster = EtcdCluster()
+        cluster.spec.backup = BackupPolicy()
+        cluster.spec.backup?.encryption = BackupEncryption()
+        let first = BackupStep.step(Self.running, .startable(cluster), now: .now)
+        #expect(first.record.status.encryption != nil && first.effects.isEmpty)
+        #expect(BackupStep.step(first.record, .startable(cluster), now: .now).effects == [.transfer(cluster)])
+    }
+
     @Test("The job is collected only after its end")
     func collection() {
         #expect(TimedPass<BackupStep>(Self.running, .transfer(.running(nil))).effects.isEmpty)

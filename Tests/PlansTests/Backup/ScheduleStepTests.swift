@@ -30,6 +30,18 @@ struct ScheduleStepTests {
         #expect(cluster.status.backup?.notSharedWith == lacking)
     }
 
+    @Test("Other credentials for the same place continue the log, and a backup proves them")
+    func samePlace() {
+        var (cluster, facts) = Self.cluster { $0.log = ChangeLogPolicy() }
+        facts.recording = .absent
+        cluster = ScheduleStep.step(cluster, facts, now: Self.now).step.record
+        facts.recording = .running(ChangeLogPlan.Progress(revision: 9, time: Self.now))
+        cluster.spec.backup?.storage.path = "/new/"
+        let step = ScheduleStep.step(cluster, facts, now: Self.now).step
+        #expect(step.record.status.backup?.log?.revision == 9 && step.record.status.backup?.log?.gapTime == nil)
+        #expect(step.effects.map { "\($0)".prefix { $0 != "(" } } == ["create"])
+    }
+
     @Test(
         "The progress of a recording counts only for its own storage and incarnation",
         arguments: [("/new", "a", true), ("/former", "a", false), ("/new", "former", false)])

@@ -139,6 +139,31 @@ struct StandbyStageTests {
     }
 
     @Test(
+        "A standby gets the user of its source while it follows, unless a user has chosen another one",
+        arguments: [(nil, nil, true), ("former", "former", true), ("own", "former", false), ("own", nil, false)]
+            as [(String?, String?, Bool)])
+    func user(own: String?, inherited: String?, follows: Bool) {
+        func auth(_ secret: String) -> ClusterAuth {
+            var auth = ClusterAuth()
+            auth.secretRef = LocalReference(name: secret)
+            return auth
+        }
+        var (cluster, settings) = (Self.standby(), SourceSettings())
+        (cluster.spec.auth, settings.spec.auth) = (own.map(auth), auth("root"))
+        cluster.metadata.annotations[StandbyUser.inheritedKey] = inherited
+        var facts = SuccessionFacts(toleratesFailure: true)
+        facts.source = CopySource(name: "orders", settings: settings)
+        facts.heritage = Heritage(stored: cluster, settings: settings)
+        while let effect = SuccessionStep.follow(cluster, facts, now: Self.now).effects.first {
+            if case .store(let copy, _, _) = effect { cluster = copy }
+            facts.done.append(effect)
+        }
+        #expect(cluster.spec.auth == (follows ? auth("root") : own.map(auth)))
+        let next = SuccessionStep.follow(cluster, facts, now: Self.now).record
+        #expect(next.metadata.annotations[StandbyUser.inheritedKey] == (follows ? "root" : inherited))
+    }
+
+    @Test(
         "A standby gets a newer minor version of its source, or shows that it cannot be refilled",
         arguments: [
             ("3.5.33", false, nil, nil, false), ("3.4.23", false, nil, nil, false),
