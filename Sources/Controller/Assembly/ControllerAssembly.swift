@@ -207,7 +207,8 @@ public struct ControllerAssembly: Sendable {
             restorer: restorer, recovery: recovery,
             drills: DrillExecutor(store: store, hosts: local.hosts, turns: drillTurns), backups: backupScheduler,
             maps: RestoreMapKeeper(
-                store: store, access: access, archives: archives, origins: origins, jobs: storageChecks, logs: logs),
+                store: store, access: access, renewals: renewals, archives: archives, origins: origins,
+                jobs: storageChecks, logs: logs),
             copies: CopyKeeper(
                 store: store, access: access, renewals: renewals, archives: archives, jobs: copies, logs: logs,
                 turns: copyTurns),

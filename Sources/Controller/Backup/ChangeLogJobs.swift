@@ -8,8 +8,8 @@ import Synchronization
 
 /// Records every revision between backups, in segments that are never overwritten.
 ///
-/// A change of `spec.backup`, of one of its Secrets or of the way to the members replaces the recorder. The new one first
-/// stores what the former one has received, so the log has no hole.
+/// A change of `spec.backup` or of one of its Secrets replaces the recorder, and only a new way to the members also the
+/// watch. The new recorder first stores what the former one has received, so the log has no hole.
 struct ChangeLogRecording: Job {
     static let name: String = "change log"
     /// How long a recording waits for a cluster that has not reached the end of the log, which can take days.
@@ -36,19 +36,8 @@ struct ChangeLogRecording: Job {
 
     var name: String { Self.name }
 
-    @concurrent func run(_ handle: JobHandle<ChangeLogPlan.Progress>) async throws -> Int64 {
-        let source: JobSource<EtcdCluster> = JobSource(
-            record: cluster, clusters: [id.name], keepsSecrets: true, settings: { $0.spec.backup?.encoded ?? .null })
-        let course: Course = Course(after: known)
-        return try await renewals.hold(source) { start in
-            // The step ends this log, or begins one in the other storage.
-            guard let policy = start.record.spec.backup, policy.log != nil,
-                archives.resolved(policy.storage).isSamePlace(as: place)
-            else { throw CancellationError() }
-            try await takeOver(course, policy, start, handle)
-            return try await record(course, policy, start, handle)
-        }
-    }
+    private typealias Handle = JobHandle<ChangeLogPlan.Progress>
+    private typealias Start = JobRenewals.Start<EtcdCluster>
 
     /// What a recorder leaves to the one that replaces it.
     private final class Course: Sendable {
@@ -60,28 +49,54 @@ struct ChangeLogRecording: Job {
         init(after revision: Int64?) { origin = Mutex(revision) }
     }
 
-    /// Stores what the former recorder has received, with the present settings, however long these fail.
-    private func takeOver(
-        _ course: Course, _ policy: BackupPolicy, _ start: JobRenewals.Start<EtcdCluster>,
-        _ handle: JobHandle<ChangeLogPlan.Progress>
-    ) async throws {
-        for failures in 1... {
+    /// The inputs of a recorder.
+    private var settings: JobSource<EtcdCluster> {
+        JobSource(record: cluster, keepsSecrets: true) { $0.spec.backup?.encoded ?? .null }
+    }
+
+    @concurrent func run(_ handle: JobHandle<ChangeLogPlan.Progress>) async throws -> Int64 {
+        let course: Course = Course(after: known)
+        return try await renewals.hold(JobSource(record: cluster, clusters: [id.name]) { _ in .null }) { start in
+            let log: ChangeLog = try await renewals.hold(settings) { try await takeOver(course, $0, handle) }
+            course.unstored.reset()
+            return try await follow(start.record, into: log, course, handle)
+        }
+    }
+
+    /// Opens the log with the present settings, and stores what the former recorder has received.
+    ///
+    /// Once there was a recorder, it tries until these settings work or change.
+    private func takeOver(_ course: Course, _ start: Start, _ handle: Handle) async throws -> ChangeLog {
+        let policy: BackupPolicy = try policy(of: start.record)
+        var failures: Int = 0
+        while true {
             try await start.confirm()
             do {
-                return try await course.unstored.store { try await open(policy) }
-            } catch  where !Task.isCancelled {
+                let log: ChangeLog = try await open(policy)
+                try await course.unstored.store(in: log)
+                return log
+            } catch  where !Task.isCancelled && course.unstored.through != nil {
                 if let last = course.progress.withLock({ $0 }) { handle.report(last.interrupted(by: "\(error)")) }
             }
+            failures += 1
             try await handle.clock.sleep(for: Self.handover.delay(afterFailures: failures))
         }
     }
 
-    private func record(
-        _ course: Course, _ policy: BackupPolicy, _ start: JobRenewals.Start<EtcdCluster>,
-        _ handle: JobHandle<ChangeLogPlan.Progress>
-    ) async throws -> Int64 {
-        let (cluster, incarnation): (EtcdCluster, String) = (start.record, self.cluster.status.incarnation)
-        let changes = try await open(policy)
+    /// - Throws: `CancellationError` if the step is about to end this log, or to begin one in another storage.
+    private func policy(of cluster: EtcdCluster) throws -> BackupPolicy {
+        guard let policy = cluster.spec.backup, policy.log != nil,
+            archives.resolved(policy.storage).isSamePlace(as: place)
+        else { throw CancellationError() }
+        return policy
+    }
+
+    /// Receives the changes after the end of the log, and gives them to one recorder after the other.
+    private func follow(_ cluster: EtcdCluster, into changes: ChangeLog, _ course: Course, _ handle: Handle)
+        async throws
+        -> Int64
+    {
+        let incarnation: String = self.cluster.status.incarnation
         let members = try await origins.members(of: cluster, incarnation: incarnation)
         // The log is read before the revision, so that the members have all of it unless their data was replaced.
         let segments = try await changes.segments()
@@ -95,26 +110,40 @@ struct ChangeLogRecording: Job {
             if known == nil { try await handle.clock.sleep(for: Self.conflictDelay) }
             throw Self.conflict(of: id, end)
         }
-        var options = ChangeLogRecorder.Options()
-        options.interval = policy.log?.interval ?? options.interval
-        // After a gap, the next backup waits for the first progress.
-        if known == nil { options.interval = min(options.interval, .seconds(5)) }
         let after: Int64 = course.origin.withLock { origin in
             defer { origin = origin ?? present }
             return origin.map { LogSegmentName.reach(segments, from: $0) } ?? present
         }
-        options.care = MemberCare(of: cluster, in: store, scratch: archives.scratchDirectory)
-        options.care.turns = archives.catchUps
-        // Changes that are caught up happened after the time in the status, unless the log has lost some since.
-        if let log = cluster.status.backup?.log, let revision = log.revision, revision <= after {
-            options.knownAt = log.time
+        var care: MemberCare = MemberCare(of: cluster, in: store, scratch: archives.scratchDirectory)
+        care.turns = archives.catchUps
+        try await ChangeFeed.with(members.endpoints, after: after, care: care) { [care] feed in
+            try await renewals.hold(settings) { start in
+                let policy: BackupPolicy = try policy(of: start.record)
+                let log: ChangeLog = try await takeOver(course, start, handle)
+                let revision: Int64 = course.unstored.through ?? after
+                var options: ChangeLogRecorder.Options = ChangeLogRecorder.Options()
+                (options.interval, options.care) = (policy.log?.interval ?? options.interval, care)
+                // After a gap, the next backup waits for the first progress.
+                if known == nil { options.interval = min(options.interval, .seconds(5)) }
+                // Changes that are caught up happened after the time in the status, unless the log has lost some since.
+                if let status = start.record.status.backup?.log, status.revision ?? .max <= revision {
+                    options.knownAt = status.time
+                }
+                let recorder: ChangeLogRecorder = ChangeLogRecorder(
+                    log, of: members.endpoints, clusterID: members.clusterID, options: options,
+                    unstored: course.unstored, willStore: start.confirm, reopen: { try await open(policy) })
+                try await record(feed, after: revision, with: recorder, course, handle)
+            }
         }
-        let recorder = ChangeLogRecorder(
-            changes, of: members.endpoints, clusterID: members.clusterID, options: options, unstored: course.unstored,
-            willStore: start.confirm, reopen: { try await open(policy) })
+        return after
+    }
+
+    private func record(
+        _ feed: ChangeFeed, after: Int64, with recorder: ChangeLogRecorder, _ course: Course, _ handle: Handle
+    ) async throws {
         let hasReported = Atomic(false)
         let segmentEnds: Mutex<[Int64]> = Mutex([after])
-        try await recorder.run(after: after) { stored in
+        try await recorder.run(feed, after: after) { stored in
             var progress = ChangeLogPlan.Progress(revision: stored.revision, time: stored.time, problem: stored.problem)
             progress.segmentEnds = segmentEnds.withLock { ends in
                 if stored.revision > ends.last ?? 0 { ends = ends.suffix(Self.recentSegments) + [stored.revision] }
@@ -125,7 +154,6 @@ struct ChangeLogRecording: Job {
             // Commands wait for the log to begin. Later progress can wait for the next pass.
             if !hasReported.exchange(true, ordering: .relaxed) { wakeups.wake(cluster) }
         }
-        return after
     }
 
     private func open(_ policy: BackupPolicy) async throws -> ChangeLog {

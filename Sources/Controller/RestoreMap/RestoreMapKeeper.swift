@@ -7,6 +7,7 @@ import Store
 struct RestoreMapKeeper: Sendable {
     let store: RecordStore
     let access: ClusterAccess
+    let renewals: JobRenewals
     let archives: BackupArchives
     let origins: BackupOrigins
     let jobs: JobBoard<Never, StorageCheck>
@@ -26,7 +27,8 @@ struct RestoreMapKeeper: Sendable {
     func perform(_ effect: RestoreMapEffect, for cluster: EtcdCluster) async throws {
         switch effect {
         case .check(let order):
-            await jobs.start(StorageChecking(order: order, cluster: cluster, keeper: self), for: cluster)
+            let check: StorageChecking = StorageChecking(order: order, cluster: cluster, keeper: self)
+            await jobs.start(try await renewals.bound(check, to: .upkeep(of: cluster)), for: cluster)
         case .end(let job):
             await jobs.cancel(job, for: cluster)
             _ = await jobs.collect(job, for: cluster)

@@ -35,6 +35,9 @@ enum ClusterFields {
             imported.with(["tls": ["secretRef": ["name": "user"]]]).decided(
                 ["endpoints": [url], "endpointMap": url, "tls": nil], except: ["tls.automatic"]
             ) { record, parts in JobInputs.Way(to: record, try await parts.services.access.target(for: record)) },
+            imported.decided(["holdLimit": "7s"]) { record, _ in
+                HoldRule(of: record).allows(.watch(revisionsBehind: 100_000))
+            },
             imported.decided(["metricsURLs": [url]]) { try await $1.services.access.target(for: $0) },
         ]
     }

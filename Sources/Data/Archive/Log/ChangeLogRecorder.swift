@@ -70,6 +70,15 @@ public struct ChangeLogRecorder: Sendable {
     ///   a new backup can start the log again; `ArchiveError` with the code `incomplete` if the watch skipped a
     ///   revision, or if the changes do not continue those in the log; `SnapshotFailure`.
     public func run(after revision: Int64, report: @escaping @Sendable (Progress) -> Void) async throws {
+        try await ChangeFeed.with(members, after: revision, care: options.care) {
+            try await run($0, after: revision, report: report)
+        }
+    }
+
+    /// Records a feed whose next change follows a revision; another recorder can continue it.
+    public func run(_ feed: ChangeFeed, after revision: Int64, report: @escaping @Sendable (Progress) -> Void)
+        async throws
+    {
         // A segment that cannot be read shows nothing about the members.
         let end: LogEnd? = try? await LogEnd(of: log, at: revision)
         let (last, knownAt): (KeyValue?, Timestamp?) = (
@@ -78,18 +87,16 @@ public struct ChangeLogRecorder: Sendable {
         let pending = PendingSegment(
             of: log.cluster, clusterID: clusterID, after: revision, knownAt: knownAt, limit: options.segmentSize)
         unstored.follow(pending)
-        try await ChangeFeed.with(members, after: revision, care: options.care) { feed in
-            try await withThrowingTaskGroup(of: Void.self) { group in
-                group.addTask {
-                    while true {
-                        try pending.add(try await next(of: feed))
-                        try await pending.waitForRoom()
-                    }
+        try await withThrowingTaskGroup(of: Void.self) { group in
+            group.addTask {
+                while true {
+                    try pending.add(try await next(of: feed))
+                    try await pending.waitForRoom()
                 }
-                group.addTask { try await store(pending, of: feed, behind: last, report) }
-                defer { group.cancelAll() }
-                try await group.next()
             }
+            group.addTask { try await store(pending, of: feed, behind: last, report) }
+            defer { group.cancelAll() }
+            try await group.next()
         }
     }
 

@@ -19,12 +19,18 @@ public final class UnstoredChanges: Sendable {
 
     func note(taken segment: PendingSegment.Ready?) { state.withLock { $0.taken = segment } }
 
-    /// Stores the changes of a recorder that has ended; `open` is called only if there are any.
+    /// The last revision that a recorder has received; nil before the first one has begun.
+    public var through: Int64? { state.withLock { $0.pending }?.through }
+
+    /// Forgets the recorder, whose changes must be stored.
+    public func reset() { state.withLock { $0 = State() } }
+
+    /// Stores the changes of a recorder that has ended.
     ///
-    /// - Throws: `ArchiveError`, and the errors of `open`. The call can then be repeated.
-    public func store(in open: () async throws -> ChangeLog) async throws {
+    /// - Throws: `ArchiveError`; the call can then be repeated.
+    public func store(in log: ChangeLog) async throws {
         while let segment = next() {
-            try await open().store(segment.name, segment.bytes)
+            try await log.store(segment.name, segment.bytes)
             note(taken: nil)
         }
     }

@@ -50,8 +50,9 @@ package struct ClusterObjects: Sendable {
     static func hasData(_ key: ObjectKey) -> Bool {
         guard let name = key.components.last else { return false }
         if key.components.count == 4 { return UndoArchive.id(of: key) != nil }
-        if key.directory.last == ChangeLog.place { return LogSegmentName(objectName: name) != nil }
-        return key.components.count == 5 && VersionChoice.manifest(of: name) != nil
+        // A damaged segment lies in a directory beside the log.
+        return key.components.count == 5
+            && (LogSegmentName(objectName: name) != nil || VersionChoice.manifest(of: name) != nil)
     }
 
     static func isPlain(_ key: ObjectKey) -> Bool { hasData(key) && !ObjectSealer.isSealed(key) }
