@@ -226,7 +226,7 @@ let package = Package(
         tests(of: "Traffic", ["Model", "Transport", "Etcd", "Telemetry", "Inspectors", "TestSupport"]),
         tests(of: "Gateway", ["Model", "Telemetry", "Crypto", "HTTP2", "Transport", "Etcd", "Traffic", "TestSupport"]),
         tests(of: "LogAnalysis", ["Model", "TestSupport"]),
-        tests(of: "Observers", ["TestSupport", "Model", "Inspectors", "Transport", "Etcd", "Crypto"]),
+        tests(of: "Observers", ["TestSupport", "Model", "Inspectors", "Transport", "Etcd", "Crypto", "Archive"]),
         tests(of: "Plans", ["Model", "Inspectors", "TestSupport"]),
         tests(
             of: "Controller",

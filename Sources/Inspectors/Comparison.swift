@@ -15,13 +15,14 @@ struct Comparison {
 
     private var isTooOld: Bool {
         guard let comparedAt = observation.comparedAt else { return false }
-        return observation.takenAt - comparedAt > ConsistencyObservation.comparisonLifetime
+        return observation.takenAt - comparedAt > observation.lifetime
     }
 
     var revision: Int64? { lastRound?.revision }
 
     /// The hash, if all compared members have the same.
     var hash: UInt32? {
+        guard lastRound?.source != .backups else { return nil }
         let hashes = Set(comparableHashes(in: lastRound).map(\.hash))
         return hashes.count == 1 ? hashes.first : nil
     }
@@ -32,12 +33,28 @@ struct Comparison {
         return counts.count == 1 ? counts.first : nil
     }
 
-    /// The number of members whose hash was compared.
-    var compared: Int { comparableHashes(in: lastRound).count }
+    /// The number of members whose hash was compared, or 1 for a voter without peers.
+    var compared: Int { isSingle ? 1 : comparableHashes(in: lastRound).count }
+
+    /// The kind of the evidence and its age; nil if no values were compared.
+    var evidence: String? {
+        guard let source = lastRound?.source, let time = observation.comparedAt else { return nil }
+        let age: Duration = .seconds(max(0, (observation.takenAt - time).components.seconds))
+        return switch source {
+        case .hashes: "hashes, \(age.goText) old"
+        case .keptHashes: "hashes of a compaction, \(age.goText) old"
+        case .snapshots: "snapshots, \(age.goText) old"
+        case .backups: "backups of all members, \(age.goText) old"
+        case .none: nil
+        }
+    }
+
+    private var isSingle: Bool { lastRound?.source == ComparisonSource.none }
 
     /// The members that hold the same data as all others, or as the majority.
     var agreeing: Set<String> {
         guard let round = lastRound else { return [] }
+        if isSingle { return Set(observation.members.filter { !$0.isLearner }.map(\.name)) }
         let voters = observation.members.count { !$0.isLearner }
         // A member that was compared with no other member does not count as agreeing.
         guard compared > 1 || voters == 1 else { return [] }
@@ -51,11 +68,13 @@ struct Comparison {
     /// count.
     var uncompared: [(name: String, reason: String)] {
         guard let round = lastRound else {
-            let reason =
-                isTooOld
-                ? "the last comparison, at \(observation.comparedAt?.description ?? "?"), is too old"
-                : bracketFailure ?? "no revision was found that all members hold"
-            return observation.members.map { ($0.name, reason) }
+            let old: String? = observation.comparedAt.map { "the last comparison, at \($0.wholeSeconds), is too old" }
+            let reason: String =
+                bracketFailure.flatMap { isTooOld ? nil : $0 }
+                ?? [isTooOld ? old : nil, waiting].compactMap(\.self).joined(separator: ", and ")
+            return observation.members.map {
+                ($0.name, reason.isEmpty ? "no revision was found that all members hold" : reason)
+            }
         }
         let compact = comparableCompactRevision(in: round)
         return observation.members.indices.compactMap { index in
@@ -63,7 +82,14 @@ struct Comparison {
             if member.isLearner {
                 return round.keys[index].answer == nil ? (member.name, reason(round.keys[index])) : nil
             }
-            guard let answer = round.hashes[index].answer else { return (member.name, reason(round.hashes[index])) }
+            if isSingle, round.keys[index].failure == nil || round.keys[index].failure?.failureClass == .compacted {
+                return nil
+            }
+            guard let answer = round.hashes[index].answer else {
+                let isServing: Bool = member.samples.last?.answer != nil
+                let own: String = isSingle ? reason(round.keys[index]) : reason(round.hashes[index])
+                return (member.name, own + (isServing ? waiting.map { "; \($0)" } ?? "" : ""))
+            }
             if answer.compactRevision != compact {
                 return (
                     member.name,
@@ -75,8 +101,25 @@ struct Comparison {
     }
 
     var findings: [Finding] {
-        differences(hashGroups, .hashesDiffer, "hash") + differences(keyGroups, .keyCountsDiffer, "number of keys")
+        let rounds: [ComparisonRound] = isTooOld ? [] : observation.rounds
+        let counted: [Finding] = differences(in: observation.counts, keyGroups, .keyCountsDiffer, "number of keys")
+        return differences(in: rounds, hashGroups, .hashesDiffer, "hash")
+            + (counted.isEmpty ? differences(in: rounds, keyGroups, .keyCountsDiffer, "number of keys") : counted)
     }
+
+    /// The finding for a sign of a difference that no comparison of the values has judged yet.
+    var hint: Finding? {
+        observation.hint.map { sign in
+            Finding(
+                .hashesDiffer, .warning, members: observation.members.filter { !$0.isLearner }.map(\.name),
+                "\(Majority.headline(nil, isConfirmed: false)): \(sign); not confirmed yet"
+                    + (waiting.map { ", and \($0)" } ?? ""),
+                remedy: "Wait for the next inspection. It compares all values as soon as every member serves.")
+        }
+    }
+
+    /// Why a comparison of the values that is due is not made.
+    var waiting: String? { observation.deferral.map { "a comparison of the values waits because \($0)" } }
 
     private var bracketFailure: String? {
         observation.brackets.last?.before.failure?.message ?? observation.membershipProblem?.message
@@ -104,8 +147,15 @@ struct Comparison {
         }
     }
 
+    /// The members by their hash; a member with a damaged database has a negative number of its own.
     private func hashGroups(in round: ComparisonRound) -> [Int64: [String]] {
-        Dictionary(grouping: comparableHashes(in: round)) { Int64($0.hash) }.mapValues { $0.map(\.name) }
+        let hashes: [(name: String, hash: UInt32)] = comparableHashes(in: round)
+        var groups: [Int64: [String]] = Dictionary(grouping: hashes) { Int64($0.hash) }.mapValues { $0.map(\.name) }
+        // If most snapshots cannot be read, the reader may be at fault.
+        let damaged: [Int] = round.hashes.indices.filter { round.isDamage(round.hashes[$0]) }
+        guard damaged.count < hashes.count else { return groups }
+        for index in damaged { groups[Int64(-1 - index)] = [observation.members[index].name] }
+        return groups
     }
 
     private func keyGroups(in round: ComparisonRound) -> [Int64: [String]] {
@@ -117,14 +167,17 @@ struct Comparison {
 
     /// The finding for a difference in the last round; it is critical if the same members differed in the round before.
     private func differences(
-        _ groups: (ComparisonRound) -> [Int64: [String]], _ code: FindingCode, _ figure: String
+        in all: [ComparisonRound], _ groups: (ComparisonRound) -> [Int64: [String]], _ code: FindingCode,
+        _ figure: String
     ) -> [Finding] {
-        let rounds = observation.rounds.suffix(2).map(groups)
-        guard let last = rounds.last, last.count > 1, let round = lastRound else { return [] }
+        let rounds = all.suffix(2).map(groups)
+        guard let last = rounds.last, last.count > 1, let round = all.last else { return [] }
         let majority = Majority(of: last)
         let minority = majority.minority
-        let shown = last.sorted { $0.key < $1.key }.map { value, names in "\(names.listed): \(value)" }
-            .joined(separator: "; ")
+        let shown = last.sorted { $0.key < $1.key }.map { value, names in
+            "\(names.listed): \(value < 0 ? "damaged database" : String(value))"
+        }
+        .joined(separator: "; ")
         let everyone = last.values.flatMap { $0 }.sorted()
         let difference = "the \(figure) differs at revision \(round.revision) (\(shown))"
         let isConfirmed =

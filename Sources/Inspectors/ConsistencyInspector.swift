@@ -38,6 +38,7 @@ public struct ConsistencyInspector: Inspector {
         let inventories = InventoryComparison(of: observation, remedies)
         findings += inventories.findings
         findings += lagFindings(observation)
+        if !findings.contains(where: { $0.severity == .critical }), let hint = comparison.hint { findings.append(hint) }
         let unhashed = comparison.uncompared
         let uncompared = unhashed + inventories.uncompared.filter { one in !unhashed.contains { $0.name == one.name } }
         let remedy = observation.isRefused ? remedies.correctAccess : remedies.restoreComparison
@@ -55,7 +56,7 @@ public struct ConsistencyInspector: Inspector {
         }
         let verdict = verdict(findings)
         // The verdict is about the voting members: it decides whether they may be changed.
-        findings += comparison.findings(onLearnersIn: observation.rounds.last, of: cluster)
+        findings += comparison.findings(onLearnersIn: observation.counts.last ?? observation.rounds.last, of: cluster)
         // Whatever explains a missing member, its data is unknown.
         let work = PlannedWork(on: cluster, at: observation.takenAt)
         return Judgement(
@@ -76,6 +77,9 @@ public struct ConsistencyInspector: Inspector {
             let hash = comparison.hash.map { ", hash \($0)" } ?? ""
             let members = comparison.compared == 1 ? "1 member" : "\(comparison.compared) members agree"
             return "\(members) at revision \(comparison.revision.map { String($0) } ?? "?")\(keys)\(hash)"
+                + [comparison.evidence.map { "evidence: \($0)" }, comparison.waiting].compactMap {
+                    $0.map { "; \($0)" }
+                }.joined()
         }
         return findings.max { $0.severity < $1.severity }?.message ?? "the members were not compared"
     }
@@ -135,6 +139,9 @@ public struct ConsistencyInspector: Inspector {
         }
     }
 
+    /// A time in whole milliseconds, rounded up.
+    private static func text(_ time: Duration) -> String { "\(Int64((time / .milliseconds(1)).rounded(.up)))ms" }
+
     private func evidence(
         of index: Int, in observation: ConsistencyObservation, _ comparison: Comparison, _ findings: [Finding]
     ) -> MemberEvidence {
@@ -147,9 +154,19 @@ public struct ConsistencyInspector: Inspector {
             figures["comparedRevision"] = String(round.revision)
             figures["comparedAt"] = observation.comparedAt?.wholeSeconds.description
             figures["keys"] = round.keys[index].answer.map { String($0) }
-            figures["hash"] = round.hashes[index].answer.map { String($0.hash) }
-            figures["compactRevision"] = round.hashes[index].answer.map { String($0.compactRevision) }
+            if round.source != .backups {
+                figures["hash"] = round.hashes[index].answer.map { String($0.hash) }
+                figures["compactRevision"] = round.hashes[index].answer.map { String($0.compactRevision) }
+            }
+            if round.keys[index].failure == nil, round.hashes[index].failure == nil {
+                figures[ComparisonSource.figure] = round.source.rawValue
+            }
         }
+        if figures["keys"] == nil || !observation.counts.isEmpty {
+            figures["keysNow"] = (observation.counts.last?.keys[index].answer ?? member.gauges?.keys).map { String($0) }
+        }
+        figures[HeldTime.totalFigure] = member.held.map { Self.text($0.total) }
+        figures[HeldTime.longestFigure] = member.held.map { Self.text($0.longest) }
         if let sample = member.samples.last?.answer {
             figures["raftAppliedIndex"] = String(sample.raftAppliedIndex)
         }
@@ -175,6 +192,7 @@ extension ConsistencyObservation {
     fileprivate var isRefused: Bool {
         var failures = members.compactMap { $0.samples.last?.failure }
         failures += rounds.last.map { $0.hashes.compactMap(\.failure) + $0.keys.compactMap(\.failure) } ?? []
+        failures += counts.last?.keys.compactMap(\.failure) ?? []
         failures += brackets.last.map { ([$0.before] + $0.members).compactMap(\.failure) } ?? []
         failures += inventories.flatMap { $0.members.compactMap(\.failure) }
         return failures.contains { $0.failureClass == .refused }

@@ -7,13 +7,18 @@ extension HealthObservation {
     /// connection.
     ///
     /// - Parameter earlier: The observation before this one.
-    /// - Returns: true if a member has left, joined or restarted, or if it lags or has another revision in both
+    /// - Returns: true if a member has left, joined or restarted, if an alarm CORRUPT is new, or if a member lags or has another revision in both
     ///   observations.
     public func castsDoubt(after earlier: HealthObservation) -> Bool {
         let isSame = members.elementsEqual(earlier.members) { now, before in
             now.id == before.id && now.isServing == before.isServing && now.lostConnections == before.lostConnections
         }
-        return !isSame || members.indices.contains { lags($0) && earlier.lags($0) || differs($0, as: earlier) }
+        return !isSame || isHalted && !earlier.isHalted
+            || members.indices.contains { lags($0) && earlier.lags($0) || differs($0, as: earlier) }
+    }
+
+    private var isHalted: Bool {
+        members.contains { $0.status.answer?.answer.alarms.contains { $0.kind == .corrupt && !$0.isFreeze } ?? false }
     }
 
     private func sample(_ index: Int) -> StatusSample? { members[index].status.answer?.answer }

@@ -124,7 +124,8 @@ extension Comparison {
     ///
     /// etcd answers no HashKV at a learner.
     func findings(onLearnersIn round: ComparisonRound?, of cluster: EtcdCluster?) -> [Finding] {
-        guard let round, let keys, let metadata = cluster?.metadata else { return [] }
+        let counts: Set<Int64> = Set(round?.keys.compactMap(\.answer) ?? [])
+        guard let round, counts.count == 1, let keys = counts.first, let metadata = cluster?.metadata else { return [] }
         return round.learnerKeys.filter { $0.value != keys }.sorted { $0.key < $1.key }.map { name, own in
             Finding(
                 .learnerDiffers, .warning, members: [name],

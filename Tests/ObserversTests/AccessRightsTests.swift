@@ -16,7 +16,7 @@ struct AccessRightsTests {
         let finder = MemberFinder(engine: engine)
         let health = await HealthObserver(finder: finder).observe(target, named: "test", timeout: .seconds(10))
         var budget = ComparisonBudget()
-        let comparison = await ConsistencyObserver(finder: finder, pause: .milliseconds(100)).observe(
+        let comparison = await ConsistencyObserver.forTests(finder, pause: .milliseconds(100)).observe(
             target, named: "test", timeout: .seconds(10), budget: &budget)
         let thresholds = InspectionThresholds()
         return (

@@ -11,7 +11,7 @@ import Testing
 struct InventoryFindingTests {
     private func judge(_ etcd: RealEtcd) async -> Judgement {
         var budget = ComparisonBudget()
-        let observer = ConsistencyObserver(finder: MemberFinder(engine: sharedEngine), pause: .milliseconds(50))
+        let observer = ConsistencyObserver.forTests(MemberFinder(engine: sharedEngine), pause: .milliseconds(50))
         let observation = await observer.observe(
             ClusterTarget(endpoints: etcd.endpoints), named: "test", timeout: .seconds(60), budget: &budget)
         return ConsistencyInspector(thresholds: InspectionThresholds()).inspect(observation)

@@ -22,7 +22,7 @@ struct MembersBenchmark {
         case probes = "health and checkup"
         case writes = "watch on all writes, once an hour"
         case keyspace = "snapshot, once a day"
-        case comparison = "comparison with new hashes"
+        case comparison = "comparison of all values"
     }
 
     /// What was measured in one window.
@@ -162,7 +162,7 @@ struct MembersBenchmark {
         let others = Activity.allCases.filter { $0 != .comparison }
         let rows =
             Activity.allCases.map { ($0.rawValue, [$0]) } + [
-                ("all but new hashes", others), ("all", Activity.allCases),
+                ("all but the comparison", others), ("all", Activity.allCases),
             ]
         for (name, activities) in rows {
             func cell(_ added: (_ before: [Window], _ after: [Window]) -> Double) -> String {

@@ -26,6 +26,7 @@ extension RecordDescription {
             ("Limits", status.conditions[.resourcesEnforced].map(text(of:))),
             ("Out of memory", status.memoryKills.map(text(of:))),
             ("Storage", status.conditions[.storageApplied].map(text(of:))),
+            ("Held", held(by: inspections.filter { own($0.metadata, $0.spec.clusterRef) }, of: cluster)),
             ("Observed", status.observedTime.map { moment($0) }),
         ]
         rows += optional.compactMap { name, value in value.flatMap { $0.isEmpty ? nil : (name, $0) } }
@@ -44,6 +45,18 @@ extension RecordDescription {
             + section("Trial restores", trialRestores(status.drill?.history ?? []))
             + section("Autopilot", AutopilotText(cluster: cluster, paint: paint).lines)
             + [""] + text.findings(report.findings) + operations(status)
+    }
+
+    /// How long the controller has held each member since its start, as the last comparison has recorded it.
+    private func held(by inspections: [EtcdInspection], of cluster: EtcdCluster) -> String? {
+        let status: EtcdInspectionStatus? = inspections.first { $0.spec.type == .consistency }?.status
+        let times: [String] = (status?.evidence ?? []).compactMap { member in
+            guard let total = member.figures[HeldTime.totalFigure], let longest = member.figures[HeldTime.longestFigure]
+            else { return nil }
+            return "\(member.member) \(total) (longest \(longest))"
+        }
+        guard !times.isEmpty, let time = status?.lastRunTime else { return nil }
+        return "\(times.joined(separator: ", ")) until \(age(time)) ago; limit \(HoldRule(of: cluster).limit.goText)"
     }
 
     private func connections(_ status: EtcdInspectionStatus) -> [String] {

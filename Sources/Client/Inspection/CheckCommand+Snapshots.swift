@@ -13,8 +13,10 @@ extension CheckCommand {
     func keyspace(
         _ observation: CheckupObservation, _ finder: MemberFinder, _ target: ClusterTarget, in session: Session
     ) async -> Evidence<KeyspaceReport> {
+        let down: CheckupMember? = observation.members.first { !$0.isLearner && $0.status.answer == nil }
+        let rule: HoldRule = HoldRule(trouble: down.map { "\($0.name) does not serve" })
         guard let member = observation.quietMember, let status = member.status.answer,
-            only?.check != nil || ByteCount(status.dbSize) <= Self.largest
+            only?.check != nil || ByteCount(status.dbSize) <= Self.largest && rule.allows(.snapshot)
         else { return .notAsked }
         let scratch = session.path(scratch)
         do {
@@ -22,10 +24,7 @@ extension CheckCommand {
             let report = try await withTimeLimit(
                 timeout, late: { CommandFailure("\(member.name) did not send its data in time") }
             ) {
-                let stream = try await client.snapshot()
-                defer { stream.cancel() }
-                let snapshot = try await MemberSnapshot.receive(
-                    stream, from: "the snapshot of \(member.name)", scratch: scratch)
+                let snapshot = try await MemberSnapshot.read(client, named: member.name, scratch: scratch)
                 let coldAge = KeyspaceCheck.ages(nil).cold
                 return try await KeyspaceReport.read(snapshot, from: member.name, coldAge: coldAge)
             }
@@ -38,10 +37,14 @@ extension CheckCommand {
 
     /// Adds the names of the keys in which members differ to the judgement.
     func nameKeys(
-        in judgement: inout Judgement, _ finder: MemberFinder, _ target: ClusterTarget, in session: Session
+        in judgement: inout Judgement, of observation: ConsistencyObservation, _ finder: MemberFinder,
+        _ target: ClusterTarget, in session: Session
     ) async {
         let pairs = MemberComparison.pairs(in: judgement.evidence)
-        guard judgement.verdict == .diverged, !pairs.isEmpty else { return }
+        guard judgement.verdict == .diverged, !pairs.isEmpty, HoldRule(trouble: observation.trouble).allows(.snapshot)
+        else { return }
+        let size: Int64 = observation.members.compactMap { $0.samples.last?.answer?.dbSize }.max() ?? 0
+        let timeout: Duration = timeout + SnapshotHashes.longestTransfer(of: size) * (pairs.count + 1)
         let comparison = MemberComparison(scratch: session.path(scratch)) { try finder.client(for: $0, of: target) }
         do {
             let differences = try await withTimeLimit(

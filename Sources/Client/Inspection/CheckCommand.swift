@@ -1,3 +1,4 @@
+import Archive
 import Inspectors
 import Model
 import Observers
@@ -11,6 +12,7 @@ struct CheckCommand: Command {
     var threshold = ReportCommand.Threshold.warning
     var output = OutputFormat.table
     var scratch = "/var/tmp"
+    var holdLimit: Duration = HoldRule.standardLimit
 
     static let name = "check"
     static let summary = "Run all inspections on any etcd cluster, without a controller"
@@ -20,9 +22,11 @@ struct CheckCommand: Command {
 
         \(MemberOptions.discussion)
 
-        The consistency check reads the number of keys and the hash of each member at one revision, one member after the
-        other. A member takes no writes while it computes its hash: about half a second per gigabyte. It also
-        compares their users, roles, auth revisions and leases.
+        No call holds up a member's clients for longer than --hold-limit. The consistency check compares the number of keys
+        and the hash of each member at one revision, one member after the other. Only small members compute the hash
+        themselves; for others, the command reads a snapshot, which stops no write and gets more time than --timeout. If
+        a member is down, lags or is slow, no values are compared. The check also compares users, roles, auth revisions
+        and leases.
 
         If the hashes differ, the command reads snapshots of the members and names the keys that differ. Values are
         never shown.
@@ -36,6 +40,7 @@ struct CheckCommand: Command {
         (MemberOptions.options + [MemberOptions.metricsOption]).map { $0.within(\.members) } + [
             CommandOption("only", \.only, "Run only this inspection, or one check of the checkup, such as latency"),
             CommandOption("timeout", \.timeout, "Maximum time for each check"),
+            CommandOption("hold-limit", \.holdLimit, "Longest time for which one call may hold up a member's clients"),
             CommandOption(
                 "scratch", \.scratch, placeholder: "DIRECTORY", "Directory for the temporary snapshots of members"),
             CommandOption(
@@ -62,6 +67,7 @@ struct CheckCommand: Command {
         let members = try members.resolved(in: session, command: Self.name)
         var target = try members.target(in: session, command: Self.name)
         target.metricsURLs = members.metricsURLs(of: target.endpoints, isOnNode: true)
+        target.holdLimit = holdLimit
         let engine = HTTPEngine()
         defer { engine.shutdown() }
         let finder = MemberFinder(engine: engine)
@@ -78,10 +84,13 @@ struct CheckCommand: Command {
         }
         if isWanted(.consistency) {
             var budget = ComparisonBudget()
-            let observation = await ConsistencyObserver(finder: finder).observe(
-                target, named: "check", timeout: timeout, budget: &budget)
+            let observer: ConsistencyObserver = ConsistencyObserver(finder: finder) {
+                [scratch = session.path(scratch)] in
+                try await MemberSnapshot.read($0, named: $1, scratch: scratch).hashes(at: $2)
+            }
+            let observation = await observer.observe(target, named: "check", timeout: timeout, budget: &budget)
             var judgement = ConsistencyInspector(thresholds: InspectionThresholds()).inspect(observation)
-            await nameKeys(in: &judgement, finder, target, in: session)
+            await nameKeys(in: &judgement, of: observation, finder, target, in: session)
             report.add(.consistency, judgement)
         }
         if isWanted(.checkup) {

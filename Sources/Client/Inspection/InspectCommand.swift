@@ -25,8 +25,9 @@ struct InspectCommand: Command {
     static let summary = "Run the inspections of a cluster now and show the result"
     static let discussion = """
         The command waits for a run that begins after it, and then shows the report of the cluster. The consistency
-        inspection compares the hashes of all members, even if it did so a short time ago. A member takes no writes while
-        it computes its hash: about half a second per gigabyte.
+        inspection compares the values of all members, even if it did so a short time ago, unless a member is down, lags
+        or is slow. It reads snapshots if a hash could hold a member for longer than spec.holdLimit of the cluster. For a
+        large database, raise --timeout.
 
         With the name of a check, such as latency or quota, the command shows the result of this check only. For the check
         "keyspace", the controller reads a new snapshot of a member; otherwise it does so once a day. For the check

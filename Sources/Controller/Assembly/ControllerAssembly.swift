@@ -25,6 +25,7 @@ public struct ControllerAssembly: Sendable {
     let members: MemberFinder
     let health: HealthObserver
     let consistency: ConsistencyObserver
+    let witness: BackupWitness
     let checkup: CheckupObserver
     let observations = ObservationBoard()
     let observer: BackgroundObserver
@@ -109,7 +110,10 @@ public struct ControllerAssembly: Sendable {
         stoppedWork = StoppedWorkWatch(in: store)
         members = MemberFinder(engine: engine)
         health = HealthObserver(finder: members)
-        consistency = ConsistencyObserver(finder: members)
+        consistency = ConsistencyObserver(finder: members) { [scratch = archives.scratchDirectory] in
+            try await MemberSnapshot.read($0, named: $1, scratch: scratch).hashes(at: $2)
+        }
+        witness = BackupWitness(scratch: archives.scratchDirectory)
         checkup = CheckupObserver(finder: members, selection: CheckCatalogue.selection)
         observer = BackgroundObserver(wakeups: wakeups)
         self.local = local
@@ -150,7 +154,7 @@ public struct ControllerAssembly: Sendable {
             board: observations, background: observer,
             // A comparison pauses for a second. A later pass for its result would wait behind all other comparisons.
             deferrable: BackgroundObserver(wakeups: wakeups, waitLimit: .seconds(2), alwaysWaits: true),
-            engine: engine, health: health, consistency: consistency, checkup: checkup,
+            engine: engine, health: health, consistency: consistency, witness: witness, checkup: checkup,
             connections: ConnectionCounter(hosts: local.hosts), trends: trends, store: store, wakeups: wakeups,
             noteFreeze: { [migrationBoard] in migrationBoard.noteFreeze($0) })
         probes = QuietProbes(observing, ages: .init(areShared: store.standing != nil)) {
@@ -186,7 +190,9 @@ public struct ControllerAssembly: Sendable {
 
     /// Metrics that do not come from records.
     public var metrics: MetricsRegistry.Collector {
-        { [orphans, local, trafficBoard] in orphans.metrics + local.hosts.metrics + trafficBoard.metrics }
+        { [orphans, local, trafficBoard, members] in
+            orphans.metrics + local.hosts.metrics + trafficBoard.metrics + members.metrics
+        }
     }
 
     // MARK: Clusters
@@ -329,7 +335,7 @@ public struct ControllerAssembly: Sendable {
     var origins: BackupOrigins {
         BackupOrigins(
             store: store, access: access, finder: members, observer: health, observations: observations,
-            wakeups: wakeups)
+            witness: witness, wakeups: wakeups)
     }
 
     var backupScheduler: BackupScheduler {
@@ -462,7 +468,10 @@ public struct ControllerAssembly: Sendable {
         } keyring: { [store] in
             try await BackupKeys(store: store).keyring($0, in: $1)
         }
-        return KeyBrowser(store: store, finder: members, archives: past, scratch: archives.scratchDirectory) {
+        return KeyBrowser(
+            store: store, finder: members, archives: past, scratch: archives.scratchDirectory,
+            landmarks: witness.landmarks
+        ) {
             [access] in try await access.target(for: $0)
         }
     }

@@ -55,6 +55,7 @@ struct BackupTransfer: Job {
         try origins.requireHistory(of: id.cluster.incarnation, at: origin, to.cluster)
         var description = origin.description
         description.stored = stored
+        description.witness = origins.comparer(of: to.cluster, origin.description)
         description.settings = try await settings(to.cluster, origin.client, description.endpoint)
         if let policy = to.cluster.spec.backup, let name = policy.nodeFiles?.secretRef.name {
             let secret: Secret? = try await origins.store.find(Secret.self, named: name, in: id.cluster.namespace)

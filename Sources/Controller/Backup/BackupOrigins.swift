@@ -24,6 +24,7 @@ struct BackupOrigins: Sendable {
     let finder: MemberFinder
     let observer: HealthObserver
     let observations: ObservationBoard
+    let witness: BackupWitness
     let wakeups: Wakeups
 
     /// Observes the members of a cluster and chooses the best one.
@@ -31,7 +32,7 @@ struct BackupOrigins: Sendable {
     /// Only members of the requested incarnation are considered. If another cluster answers at the same addresses, its
     /// data must not be stored among the backups of this one.
     ///
-    /// A learner can send a snapshot and nothing else, so it is considered only `forSnapshot`.
+    /// A learner can send a snapshot and nothing else, so it is considered only `forSnapshot`; voters then take turns.
     func find(for cluster: EtcdCluster, incarnation: String, forSnapshot: Bool = false) async throws -> BackupOrigin {
         let target = try await access.target(for: cluster)
         var health = await observer.observe(
@@ -53,9 +54,10 @@ struct BackupOrigins: Sendable {
                     + "of ClusterReplaced")
         }
         let suspicion = try await suspicion(of: cluster)
+        let turn: BackupSource.Turn? = forSnapshot ? try await turn(of: cluster) : nil
         let choice =
             try BackupSource.learner(of: cluster, in: health, against: suspicion)
-            ?? BackupSource.choose(from: health, against: suspicion).get()
+            ?? BackupSource.choose(from: health, against: suspicion, turn: turn).get()
         let member = choice.member
         guard let sample = member.status.answer?.answer else {
             throw EvidenceFailure(.other, "\(member.name) did not report its version")
@@ -68,6 +70,28 @@ struct BackupOrigins: Sendable {
                 doubt: choice.doubt.map { "taken from \(member.name) while the members held different data: \($0)" }
                     ?? ""),
             history: HistoryJudge(health, of: cluster).history)
+    }
+
+    /// Whose turn it was at the last good backup; nil without one.
+    private func turn(of cluster: EtcdCluster) async throws -> BackupSource.Turn? {
+        guard let status = cluster.status.backup, !status.lastBackup.isEmpty else { return nil }
+        return try await store.find(EtcdBackup.self, named: status.lastBackup, in: cluster.metadata.namespace).map {
+            BackupSource.Turn(after: $0.status.member, failures: Int(status.failures))
+        }
+    }
+
+    /// The reader of a backup's snapshot that compares it with the one before; a difference hastens the inspection.
+    func comparer(of cluster: EtcdCluster, _ origin: BackupPipeline.Origin)
+        -> @Sendable (DatabaseFile, DatabaseSummary) -> String?
+    {
+        let time: Timestamp = .now
+        return { file, summary in
+            guard let difference = witness.read(file, summary, from: origin, of: cluster, at: time) else { return nil }
+            observations.castDoubt(on: cluster.displayName)
+            let name: String = EtcdCluster.inspectionName(.consistency, of: cluster.metadata.name)
+            wakeups.wake(RecordID(EtcdInspection.kind, namespace: cluster.metadata.namespace, name: name))
+            return difference
+        }
     }
 
     /// Rejects a backup that would be stored with those of another history; the next attempt finds the right place.

@@ -91,9 +91,19 @@ struct InspectionObserver: Sendable {
             case .consistency:
                 await observer.compareMembers(
                     target, named: key, timeout: timeout, for: record,
-                    InspectionPace(inspection: inspection, doubt: observer.board.doubt(about: key)).effort)
+                    Self.order(for: inspection, of: cluster))
             }
         return hasEnded ? nil : .running
+    }
+
+    private static func order(for inspection: EtcdInspection, of cluster: EtcdCluster) -> ComparisonOrder {
+        var order: ComparisonOrder = ComparisonOrder(
+            isRequested: inspection.metadata.annotations[EtcdInspection.requestKey] != nil,
+            interval: InspectionPace(inspection: inspection, doubt: nil).interval)
+        order.recorded = inspection.status.evidence
+        let last: Timestamp? = cluster.status.backup?.lastSuccessTime
+        order.hasBackups = last.map { Timestamp.now - $0 < .seconds(7200) } ?? false
+        return order
     }
 
     /// The newest health observation; nil if none is ready yet.

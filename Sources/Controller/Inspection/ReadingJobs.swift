@@ -31,9 +31,7 @@ struct CheckupReading: Job {
         let origin = try await origins.find(for: cluster, incarnation: cluster.status.incarnation)
         let member = origin.description.memberName
         guard kind == .keyspace else { return .writes(try await .watch(origin.client, named: member)) }
-        let stream = try await origin.client.snapshot()
-        defer { stream.cancel() }
-        let snapshot = try await MemberSnapshot.receive(stream, from: "the snapshot of \(member)", scratch: scratch)
+        let snapshot = try await MemberSnapshot.read(origin.client, named: member, scratch: scratch)
         let own = backups.filter { $0.status.incarnation == cluster.acceptedIncarnation }
         return .keyspace(
             try await .read(

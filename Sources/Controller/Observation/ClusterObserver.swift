@@ -19,6 +19,7 @@ struct ClusterObserver: Sendable {
     let engine: HTTPEngine
     let health: HealthObserver
     let consistency: ConsistencyObserver
+    let witness: BackupWitness
     let checkup: CheckupObserver
     let connections: ConnectionCounter
     let trends: TrendRecorder
@@ -102,22 +103,27 @@ struct ClusterObserver: Sendable {
     ///   - key: The name under which the comparison is stored.
     ///   - timeout: How long the comparison may take.
     ///   - record: The record to wake if the comparison takes longer than a pass waits.
-    ///   - effort: What the comparison may cost the members.
+    ///   - order: Why the members are compared; what the board knows about them is added.
     /// - Returns: Whether the comparison has finished. If not, the record is woken at its end.
     func compareMembers(
-        _ target: ClusterTarget, named key: String, timeout: Duration, for record: RecordID, _ effort: ComparisonEffort
+        _ target: ClusterTarget, named key: String, timeout: Duration, for record: RecordID, _ order: ComparisonOrder
     ) async -> Bool {
         await deferrable.observe(Self.consistency(key), for: record) { [self] in
             let start = board.begin(key)
             var (earlier, budget) = board.consistency(of: key)
-            let seen = await consistency.observe(
-                target, named: key, timeout: timeout, effort: effort, earlier: earlier,
-                started: board.startedMembers(of: key), budget: &budget)
+            var order: ComparisonOrder = order
+            (order.earlier, order.started) = (earlier, board.startedMembers(of: key))
+            (order.isDoubted, order.backups) = (board.hasObservedDoubt(about: key), witness.takeEvidence(of: key))
+            order.turn = HoldRule.turn(of: key, afterStart: board.creationTime, within: order.interval)
+            let seen = await consistency.observe(target, named: key, timeout: timeout, order: order, budget: &budget)
             guard !Task.isCancelled else { return }
             board.put(seen, budget: budget, from: start, at: key)
             // Other inspections of the cluster show a new verdict at once, whatever their intervals are.
             let judge = ConsistencyInspector(thresholds: InspectionThresholds())
-            if judge.inspect(seen).verdict != earlier.map({ judge.inspect($0).verdict }) ?? .consistent {
+            let verdict: Verdict = judge.inspect(seen).verdict
+            // The last backup may be from the member that is wrong, and must not judge the next one.
+            if verdict == .diverged { witness.forget(key) }
+            if verdict != earlier.map({ judge.inspect($0).verdict }) ?? .consistent {
                 await wakeComparisons(of: key)
             }
         }
@@ -150,6 +156,7 @@ struct ClusterObserver: Sendable {
     /// Removes the observations of a cluster that no longer exists.
     func forget(_ key: String) {
         board.forget(key)
+        witness.forget(key)
         background.forget([Self.health(key)])
         deferrable.forget([Self.consistency(key), Self.checkup(key)])
     }

@@ -145,6 +145,19 @@ final class ObservationBoard: Sendable {
         state.withLock { $0.entries[cluster].map { $0.doubt?.since } ?? creationTime }
     }
 
+    /// Whether the doubt about a cluster comes from its health probes, and not only from the start of the controller.
+    func hasObservedDoubt(about cluster: String) -> Bool {
+        state.withLock { $0.entries[cluster]?.doubt?.number ?? 0 > 0 }
+    }
+
+    /// Puts the last comparison of a cluster in doubt.
+    func castDoubt(on cluster: String) {
+        state.withLock { state in
+            guard let entry = state.entries[cluster] else { return }
+            entry.doubt = (entry.doubt?.since ?? .now, state.count)
+        }
+    }
+
     /// Notes the cluster's current spec: observations that started under another one may have used other endpoints.
     func expect(_ generation: Int64?, of cluster: String) {
         state.withLock { state in
@@ -187,7 +200,7 @@ final class ObservationBoard: Sendable {
             guard let entry = state.entries[cluster], start.number >= entry.first else { return }
             state.entries[cluster]?.consistency = Seen(observation: consistency, start: start)
             state.entries[cluster]?.budget = budget
-            if let comparedAt = consistency.comparedAt, comparedAt >= start.time {
+            if consistency.isSettled || consistency.comparedAt.map({ $0 >= start.time }) ?? false {
                 state.entries[cluster]?.started = entry.started.filter { $0.value >= start.number }
                 state.entries[cluster]?.doubt = entry.doubt.flatMap { $0.number >= start.number ? $0 : nil }
             }

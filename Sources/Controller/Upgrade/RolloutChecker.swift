@@ -42,7 +42,9 @@ struct RolloutChecker: Job {
 
     private func compare(at start: Timestamp, _ clock: any JobClock) async throws -> RolloutCheck {
         let objection = try await objection()
-        let target = try await access.target(for: cluster)
+        var target = try await access.target(for: cluster)
+        // A version that has made the reads slow must be judged, so that it is taken back.
+        target.slowLimit = max(target.slowLimit, .seconds(5))
         var budget = ComparisonBudget()
         let observation = await consistency.observe(
             target, named: cluster.displayName, timeout: .seconds(60), budget: &budget)

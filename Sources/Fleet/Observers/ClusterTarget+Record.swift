@@ -45,6 +45,8 @@ extension ClusterTarget {
         }
         metricsURLs = cluster.spec.metricsURLs
         lagLimit = cluster.spec.inspections.consistency.thresholds.lag
+        slowLimit = cluster.spec.inspections.health.thresholds.slowProbe
+        (holdLimit, name) = (HoldRule(of: cluster).limit, cluster.isDrill ? "" : cluster.displayName)
         let accepted = cluster.metadata.annotations[EtcdCluster.acceptedClusterID]
         expectedClusterID = ClusterID(text: accepted ?? cluster.status.clusterID)
     }

@@ -41,6 +41,12 @@ public struct ClusterTarget: Sendable, Equatable {
     public var quota: ByteCount?
     /// The largest lag of a member in raft entries that the consistency inspection accepts.
     public var lagLimit: Int64 = InspectionThresholds().lag
+    /// The time of a linearizable read above which a member is slow.
+    public var slowLimit: Duration = InspectionThresholds().slowProbe
+    /// The longest time for which one call may hold a member.
+    public var holdLimit: Duration = HoldRule.standardLimit
+    /// The namespace and name of the record, under which held time is recorded; empty if it is not shown.
+    public var name: String = ""
     /// The ID of the cluster that the record is for; nil while it is unknown.
     public var expectedClusterID: ClusterID?
     /// The URLs that belong to clusters which the record may not reach.

@@ -66,6 +66,7 @@ public final class MemberFinder: Sendable {
     }
 
     let engine: HTTPEngine
+    let holds: HoldLedger = HoldLedger()
     private let state = Mutex(State())
     /// Member lists change rarely, and reading one costs a request.
     private let listLifetime: Duration
@@ -83,7 +84,15 @@ public final class MemberFinder: Sendable {
         }
         var client = try sharedClient(for: url, of: target)
         client.isBarred = target.barred.containsCluster
+        client.noteHold = { [holds, name = target.name] in holds.add($0, at: url, of: name) }
         return client
+    }
+
+    /// How long the clients of this finder have held the members of all clusters that have a record.
+    public var heldTimes: [(cluster: String, member: String, time: HeldTime)] {
+        state.withLock { $0.lists.filter { $0.key == $0.value.target.name } }.flatMap { name, known in
+            (known.dialled ?? membership(known)).members.map { (name, $0.name, holds.time(at: $0.endpoint, of: name)) }
+        }
     }
 
     private func sharedClient(for url: String, of target: ClusterTarget) throws(EndpointError) -> EtcdClient {
@@ -170,6 +179,7 @@ public final class MemberFinder: Sendable {
 
     /// Removes a cluster and closes its connections.
     public func forget(_ name: String) {
+        holds.forget(name)
         let used = state.withLock { state in
             (state.lists[name], state.abandoned[name]) = (nil, nil)
             return state.used.removeValue(forKey: name) ?? []

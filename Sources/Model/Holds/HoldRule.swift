@@ -36,6 +36,9 @@ public struct HoldRule: Sendable, Equatable {
 
     public func allows(_ call: CostlyCall) -> Bool { objection(to: call) == nil }
 
+    /// The rule that allows only negligible holds.
+    public var withoutCostlyCalls: HoldRule { HoldRule(limit: min(limit, Self.negligible), trouble: trouble) }
+
     /// The most missing revisions with which a watch may start.
     public var mostRevisionsBehind: Int64 { Int64(budget / CostlyCall.watch(revisionsBehind: 1).longestHold) }
 

@@ -117,10 +117,18 @@ public struct ComparisonRound: Sendable, Equatable {
         self.keys = keys
         self.hashes = hashes
     }
+
+    /// Whether a member's snapshot arrived whole and is no valid database.
+    public func isDamage(_ hash: Evidence<HashAnswer>) -> Bool {
+        source == .snapshots && hash.failure?.failureClass == .corrupt
+    }
 }
 
 /// A member's HashKV.
 public struct HashAnswer: Sendable, Equatable {
+    /// Stands for the hash of members whose backups agree record by record; it is never shown.
+    public static let agreed: HashAnswer = HashAnswer(hash: 0, compactRevision: -1)
+
     public var hash: UInt32
     /// The compact revision of the member; only hashes with equal compact revisions can be compared.
     public var compactRevision: Int64

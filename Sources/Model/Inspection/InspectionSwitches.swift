@@ -15,11 +15,10 @@ public struct InspectionSwitches: Structure {
         ),
         Field(
             "consistency", \.consistency,
-            "Whether the members agree in revision, key count and hash. With an interval of up to 10m, the "
-                + "default, members are also compared within a minute after one of them restarts, stops serving or "
-                + "lags. After a hash that took 2 s, the next one waits 100 times as long, but 30 minutes at most; "
-                + "runs in between compare only revisions. With 10m or more, members from etcd 3.5.5 on that compact "
-                + "are compared by the hashes of their compactions."),
+            "Whether the members agree in revision, key count and values. With an interval of up to 10m, the "
+                + "default, members are also compared within a minute after one of them restarts or returns. Members "
+                + "that are too large for a hash within spec.holdLimit are compared by the hashes of their "
+                + "compactions, by their backups, or by snapshots, which are at most 36 intervals apart."),
         Field(
             "checkup", \.checkup,
             "Whether trouble is ahead: a catalogue of checks, such as quota, latency and certificates. Most "

@@ -9,6 +9,22 @@ package enum BackupSource {
         package var doubt: String?
     }
 
+    /// Whose turn it was.
+    package struct Turn {
+        /// The member that sent the last good backup.
+        let last: String
+        /// The number of failed backups since; each one passes the turn on.
+        let failures: Int
+
+        package init(after last: String, failures: Int) { (self.last, self.failures) = (last, max(0, failures)) }
+
+        fileprivate func next(among members: [MemberHealth]) -> MemberHealth? {
+            let sorted: [MemberHealth] = members.sorted { $0.name < $1.name }
+            guard !sorted.isEmpty else { return nil }
+            return sorted[(sorted.count { $0.name <= last } + failures % sorted.count) % sorted.count]
+        }
+    }
+
     /// The member from which to take a snapshot, or the reason why there is none.
     ///
     /// A member qualifies if it just served a linearizable read: its snapshot then contains all writes confirmed
@@ -16,8 +32,11 @@ package enum BackupSource {
     /// that has applied most. A member that differs from a majority never qualifies, because another member will serve
     /// again. If members differ without a majority, one of them is used all the same, because a doubtful backup is
     /// better than none; the backup records the doubt.
+    ///
+    /// With a `turn`, the members that qualify follow each other by name, so that the backups compare them. The leader
+    /// takes its turn only while all voters serve.
     package static func choose(
-        from health: HealthObservation, against suspicion: Suspicion
+        from health: HealthObservation, against suspicion: Suspicion, turn: Turn? = nil
     ) -> Result<Choice, EvidenceFailure> {
         let serving = health.members.filter { !$0.isLearner && $0.linearizableRead.answer != nil }
         guard let anyone = best(of: serving) else {
@@ -25,7 +44,9 @@ package enum BackupSource {
                 EvidenceFailure(
                     .noLeader, "no member serves linearizable reads, so a snapshot could miss recent writes"))
         }
-        if let best = best(of: serving.filter { !suspicion.accuses($0) }) {
+        let trusted: [MemberHealth] = serving.filter { !suspicion.accuses($0) }
+        let isWhole: Bool = serving.count == health.members.count { !$0.isLearner }
+        if let best = turn?.next(among: trusted.filter { isWhole || isFollower($0) }) ?? best(of: trusted) {
             return .success(Choice(member: best, doubt: suspicion.doubt))
         }
         if let doubt = suspicion.doubt { return .success(Choice(member: anyone, doubt: doubt)) }
@@ -62,12 +83,15 @@ package enum BackupSource {
         members.max { left, right in rank(left) < rank(right) }
     }
 
+    private static func isFollower(_ member: MemberHealth) -> Bool {
+        member.status.answer.map { $0.answer.leader != $0.answer.memberID } ?? false
+    }
+
     /// Followers come before the leader, then members that have applied more, then by name in reverse order, so that
     /// equal members always have the same order.
     private static func rank(_ member: MemberHealth) -> (Int, UInt64, String) {
         let sample = member.status.answer?.answer
-        let isFollower = sample.map { $0.leader != $0.memberID } ?? false
         // A follower may lag by the writes in progress, which the linearizable read has just bounded.
-        return (isFollower ? 1 : 0, (sample?.raftAppliedIndex ?? 0) / 1000, member.name)
+        return (isFollower(member) ? 1 : 0, (sample?.raftAppliedIndex ?? 0) / 1000, member.name)
     }
 }

@@ -1,10 +1,10 @@
 import Inspectors
 package import Model
 
-/// Decides when an inspection runs next, and what a comparison of the members' data may cost them.
+/// Decides when an inspection runs next.
 ///
-/// HashKV and counting block a member's writes, so they are rare. A run comes sooner after a doubt from the health probes,
-/// and `ComparisonBudget` decides whether it may hash.
+/// A comparison comes sooner after a doubt from the health probes. Such a run is cheap: the observer's `ComparisonPlan`
+/// decides what it may cost the members.
 ///
 /// Doubts are: a member restarts, stops serving, joins or leaves; two probes in a row find that a member lags or has
 /// another revision at the same raft index; the last verdict was not Consistent. With an interval above 10 minutes,
@@ -18,8 +18,6 @@ package struct InspectionPace {
     /// the members are not known to agree.
     static let soon = Duration.seconds(60)
     /// The default interval of comparisons.
-    ///
-    /// kube-apiserver needs this long to compact the writes before the last one.
     private static let standard: Duration = InspectionSwitches()[.consistency].interval ?? .zero
 
     let inspection: EtcdInspection
@@ -28,7 +26,8 @@ package struct InspectionPace {
 
     package init(inspection: EtcdInspection, doubt: Timestamp?) { (self.inspection, self.doubt) = (inspection, doubt) }
 
-    private var interval: Duration { inspection.spec.interval ?? .seconds(60) }
+    /// The interval that the spec asks for.
+    package var interval: Duration { inspection.spec.interval ?? .seconds(60) }
 
     /// Whether the members are not known to agree.
     private var isOpen: Bool {
@@ -69,12 +68,12 @@ package struct InspectionPace {
     ///
     /// - Parameters:
     ///   - began: When the finished run began.
-    ///   - comparedAt: When the members computed the hashes of its result; the interval counts from there.
+    ///   - resumeAt: When a comparison that had to wait for its turn can follow; nil if none waits.
     ///   - isPaused: Whether most checks could not judge.
     /// - Returns: The time, which may have passed.
-    package func run(after began: Timestamp, comparedAt: Timestamp?, isPaused: Bool) -> Timestamp {
+    package func run(after began: Timestamp, resumeAt: Timestamp?, isPaused: Bool) -> Timestamp {
         let earliest = began + min(period, Self.soon)
-        return isPaused ? earliest : max(min(began, comparedAt ?? began) + period, earliest)
+        return isPaused ? earliest : max(min(began + period, resumeAt ?? began + period), earliest)
     }
 
     /// Whether members are asked for more after this health probe.
@@ -84,13 +83,5 @@ package struct InspectionPace {
         health.members.contains {
             $0.status.answer != nil || type == .checkup && $0.status.failure?.failureClass == .refused
         }
-    }
-
-    /// What a comparison of the members may cost them now.
-    ///
-    /// Hashes of a compaction only confirm an agreement: they may be from before the cause of a doubt.
-    package var effort: ComparisonEffort {
-        guard inspection.metadata.annotations[EtcdInspection.requestKey] == nil else { return .full }
-        return isOpen || interval < Self.standard ? .limited : .sparing(interval: interval)
     }
 }

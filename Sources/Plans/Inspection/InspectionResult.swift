@@ -5,8 +5,8 @@ import Model
 struct InspectionResult {
     var judgement: Judgement
     var ended: Timestamp
-    /// When the members computed the hashes that were compared; nil for other types of inspections.
-    var comparedAt: Timestamp?
+    /// When a comparison that had to wait for its turn can follow.
+    var resumeAt: Timestamp?
     /// Whether the next run should come soon, because most checks could not judge now.
     var isPaused: Bool = false
     /// Whether differing keys are being read, which a requested run waits for.
@@ -30,9 +30,11 @@ struct InspectionResult {
             (ended, excuseTime) = (seen.takenAt, seen.takenAt)
         case .comparison(let seen, let found, let comparable, let failure):
             judgement = found
-            (ended, excuseTime, comparedAt) = (seen.takenAt, seen.takenAt, seen.comparedAt)
+            (ended, excuseTime, resumeAt) = (seen.takenAt, seen.takenAt, seen.resumeAt)
             let members = Self.members(among: comparable, of: inspection, failure, at: now)
-            if found.verdict == .diverged, let cluster = run.cluster, !members.isEmpty {
+            if found.verdict == .diverged, let cluster = run.cluster, !members.isEmpty,
+                HoldRule(trouble: seen.trouble).allows(.snapshot)
+            {
                 effects.append(.compareKeys(of: members, found.evidence, cluster))
                 isReading = true
             }
@@ -44,6 +46,9 @@ struct InspectionResult {
                 status.writes, .writes, for: inspection, failure: failures[.writes], at: now)
             for kind in DataReading.Kind.allCases
             where ReadingPlan.isReadingDue(kind, for: inspection, lastFailure: failures[kind]?.time, at: now) {
+                guard kind != .keyspace || run.cluster.map({ HoldRule(of: $0).allows(.snapshot) }) ?? true else {
+                    continue
+                }
                 effects.append(.readIfFree(kind, evidence.backups))
             }
             judgement = CheckupInspector(settings: spec.checks).inspect(

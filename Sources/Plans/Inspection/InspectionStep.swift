@@ -167,7 +167,7 @@ package enum InspectionStep: TimedStage {
         after result: InspectionResult, _ run: InspectionRun, _ inspection: inout EtcdInspection, at now: Timestamp
     ) -> Outcome {
         let pace = InspectionPace(inspection: inspection, doubt: run.news.doubt)
-        let next = max(pace.run(after: run.began, comparedAt: result.comparedAt, isPaused: result.isPaused), now)
+        let next = max(pace.run(after: run.began, resumeAt: result.resumeAt, isPaused: result.isPaused), now)
         inspection.status.nextRunTime = next
         if let request = inspection.metadata.annotations[EtcdInspection.requestKey].flatMap({ Timestamp($0) }) {
             guard run.began >= request else {

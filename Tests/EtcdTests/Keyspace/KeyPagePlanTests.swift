@@ -6,7 +6,7 @@ import Testing
 struct KeyPagePlanTests {
     /// Reads all pages of a keyspace in memory, and counts like a member: every key of every range.
     private func read(
-        _ keys: [[UInt8]], _ range: KeyRange = .all, fences: [[UInt8]] = [], limit: Int = 100
+        _ keys: [[UInt8]], _ range: KeyRange = .all, fences: [[UInt8]] = [], walls: [[UInt8]] = [], limit: Int = 100
     ) -> (keys: [[UInt8]], requests: Int, largest: Int) {
         var found: [[UInt8]] = []
         var requests = 0
@@ -14,7 +14,7 @@ struct KeyPagePlanTests {
         var trail = KeyTrail()
         while true {
             let after = found.last
-            var plan = KeyPagePlan(range, limit: limit, after: after, trail: trail, fences: fences)
+            var plan = KeyPagePlan(range, limit: limit, after: after, trail: trail, fences: fences, walls: walls)
             var page: [[UInt8]] = []
             while page.count < limit, let part = plan.next {
                 let start = Self.position(of: part.start, in: keys)
@@ -22,7 +22,7 @@ struct KeyPagePlanTests {
                 let inside = keys[start..<max(start, end)]
                 requests += 1
                 // Without a known key, only fences can keep the first range short.
-                if after != nil || !fences.isEmpty { largest = max(largest, inside.count) }
+                if after != nil || !fences.isEmpty || !walls.isEmpty { largest = max(largest, inside.count) }
                 page += inside.prefix(limit - page.count)
                 plan.complete(Array(inside))
             }
@@ -49,6 +49,14 @@ struct KeyPagePlanTests {
         #expect(read(keys).keys == keys)
         let fences = stride(from: 0, to: keys.count, by: 700 / divisor).map { keys[$0] }
         #expect(read(keys, fences: fences).keys == keys)
+    }
+
+    @Test("No range passes a wall, whatever the keys and the fences are", arguments: SampleKeys.allCases)
+    func walls(_ shape: SampleKeys) {
+        let keys = shape.keys(dividedBy: 5)
+        let walls = stride(from: 150, to: keys.count, by: 150).map { keys[$0] }
+        let result = read(keys, fences: [bytes("/"), bytes("z")], walls: walls)
+        #expect(result.keys == keys && result.largest <= 150, "\(result.largest) keys in one range")
     }
 
     @Test("A page of a large keyspace needs few requests, and no range with a far end")

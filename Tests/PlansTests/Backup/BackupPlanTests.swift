@@ -277,6 +277,19 @@ struct BackupSourceTests {
                 == "c")
     }
 
+    @Test(
+        "Members take turns by name; a failure passes the turn on, and the leader is spared while a member is down",
+        arguments: [
+            ("a", 0, true, "b"), ("b", 0, true, "c"), ("c", 0, true, "a"), ("a", 1, true, "c"), ("gone", 0, true, "a"),
+            ("b", 0, false, "b"),
+        ])
+    func turns(last: String, failures: Int, allServe: Bool, expected: String) throws {
+        let health = HealthObservation(
+            takenAt: .now, members: [member("c", serves: allServe), member("a", leads: true), member("b")])
+        let turn = BackupSource.Turn(after: last, failures: failures)
+        #expect(try BackupSource.choose(from: health, against: Suspicion(), turn: turn).get().member.name == expected)
+    }
+
     @Test("The leader is chosen if no other member serves")
     func leader() {
         #expect(choice([member("a", leads: true), member("b", serves: false)])?.member.name == "a")

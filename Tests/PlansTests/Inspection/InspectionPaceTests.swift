@@ -23,20 +23,17 @@ struct InspectionPaceTests {
     }
 
     @Test(
-        "Members that are not known to agree are compared every minute by new hashes, unless the user wants fewer",
+        "Members that are not known to agree are compared every minute, unless the user wants fewer runs",
         arguments: [
-            (.consistent, 600, false, 600, .sparing(interval: .seconds(600))), (.consistent, 600, true, 60, .limited),
-            (.diverged, 600, false, 60, .limited), (.unknown, 600, false, 60, .limited),
-            (.lagging, 600, false, 60, .limited), (.consistent, 60, false, 60, .limited),
-            (.consistent, 599, false, 599, .limited), (.unknown, 10, true, 10, .limited),
-            (.unknown, 3600, true, 3600, .limited),
-            (.consistent, 3600, false, 3600, .sparing(interval: .seconds(3600))),
-        ] as [(Verdict, Int, Bool, Int, ComparisonEffort)])
-    func comparisons(verdict: Verdict, interval: Int, isDoubted: Bool, period: Int, effort: ComparisonEffort) {
+            (.consistent, 600, false, 600), (.consistent, 600, true, 60), (.diverged, 600, false, 60),
+            (.unknown, 600, false, 60), (.lagging, 600, false, 60), (.consistent, 60, false, 60),
+            (.consistent, 599, false, 599), (.unknown, 10, true, 10), (.unknown, 3600, true, 3600),
+            (.consistent, 3600, false, 3600),
+        ] as [(Verdict, Int, Bool, Int)])
+    func comparisons(verdict: Verdict, interval: Int, isDoubted: Bool, period: Int) {
         let pace = Self.pace(.consistency, verdict, interval: interval, isDoubted: isDoubted)
         #expect(pace.period == .seconds(period))
         #expect(pace.nextRunTime == Self.start + .seconds(period))
-        #expect(pace.effort == effort)
     }
 
     @Test(
@@ -51,23 +48,16 @@ struct InspectionPaceTests {
     func checkup() {
         let pace = Self.pace(.checkup, .unknown, interval: 300, isDoubted: true)
         #expect(pace.period == .seconds(300) && pace.nextRunTime == Self.start + .seconds(300))
-        #expect(pace.run(after: Self.start, comparedAt: nil, isPaused: true) == Self.start + .seconds(60))
-        #expect(pace.run(after: Self.start, comparedAt: nil, isPaused: false) == Self.start + .seconds(300))
-    }
-
-    @Test("A requested comparison gets new hashes")
-    func requested() {
-        var inspection = Self.pace().inspection
-        inspection.metadata.annotations[EtcdInspection.requestKey] = "now"
-        #expect(InspectionPace(inspection: inspection, doubt: nil).effort == .full)
+        #expect(pace.run(after: Self.start, resumeAt: nil, isPaused: true) == Self.start + .seconds(60))
+        #expect(pace.run(after: Self.start, resumeAt: nil, isPaused: false) == Self.start + .seconds(300))
     }
 
     @Test(
-        "The interval counts from the time of the hashes, and old hashes cause no more than a run a minute",
-        arguments: [(600, -2, 600), (600, 200, 400), (600, 590, 60), (600, 5000, 60), (10, 5000, 10)])
-    func hashAge(interval: Int, age: Int, expected: Int) {
+        "A comparison that waits for its turn runs then, but not more than once a minute",
+        arguments: [(600, 400, 400), (600, 900, 600), (600, 5, 60), (10, 5, 10)])
+    func turn(interval: Int, after: Int, expected: Int) {
         let next = Self.pace(interval: interval).run(
-            after: Self.start, comparedAt: Self.start - .seconds(age), isPaused: false)
+            after: Self.start, resumeAt: Self.start + .seconds(after), isPaused: false)
         #expect(next == Self.start + .seconds(expected))
     }
 }

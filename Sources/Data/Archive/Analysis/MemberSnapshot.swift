@@ -36,6 +36,20 @@ public struct MemberSnapshot: Sendable {
         }
     }
 
+    /// Reads the snapshot of a member with this name.
+    ///
+    /// - Throws: `ArchiveError`, `EtcdError`, `DatabaseError`.
+    public static func read(_ member: EtcdClient, named name: String, scratch: String) async throws -> MemberSnapshot {
+        try await receive(DeferredSnapshot(of: member), from: "the snapshot of \(name)", scratch: scratch)
+    }
+
+    /// The hashes at a revision, for a comparison with other members.
+    ///
+    /// - Throws: `DatabaseError`.
+    public func hashes(at revision: Int64) async throws -> SnapshotHashes {
+        try await BlockingTask.run { try SnapshotHashes(of: database, at: revision) }
+    }
+
     private init(_ file: ScratchFile, _ subject: String, _ time: Timestamp) throws(DatabaseError) {
         database = try DatabaseFile(path: file.path, isLockIgnored: true, name: subject)
         (self.file, self.time) = (file, time)

@@ -29,6 +29,8 @@ public struct BackupPipeline: Sendable {
         public var settings: Value?
         /// The files of the control-plane nodes; nil if the cluster does not ask for them.
         package var nodeFiles: NodeFileSupply?
+        /// Reads the verified snapshot, and returns how it differs from that of another member; nil if it does not.
+        package var witness: (@Sendable (DatabaseFile, DatabaseSummary) -> String?)?
 
         /// Creates the description of a source.
         public init(
@@ -138,6 +140,12 @@ public struct BackupPipeline: Sendable {
         manifest.stored.compression = form.compression
         manifest.stored.encryption = form.key.map { BackupManifest.Encryption(keyID: $0.id) }
         describe(&manifest, id, origin)
+        if let witness = origin.witness, manifest.doubt.isEmpty,
+            let difference = witness(try DatabaseFile(path: landing.path, isLockIgnored: true), summary),
+            manifest.replaced == nil
+        {
+            manifest.doubt = "taken from \(origin.memberName) while the members held different data: \(difference)"
+        }
 
         progress(BackupProgress(phase: .publishing, received: size, expected: size))
         try await origin.nodeFiles?.store(for: &manifest, database: landing.path, in: storage, key: form.key)

@@ -7,14 +7,14 @@ extension EtcdClient {
     /// - Throws: `EtcdError`, with `compacted` or `futureRevision` if the revision is not available.
     public func range(_ request: RangeRequest, timeout: Duration? = nil) async throws(EtcdError) -> RangeResponse {
         let start: ContinuousClock.Instant = .now
-        defer { if request.range != .key(request.range.start) { reportHold(since: start) } }
+        defer { if request.range != .key(request.range.start) { noteHold?(.now - start) } }
         return try await call(.range, timeout: timeout, request.encode(to:))
     }
 
     /// Reads the keys of a range without copying them from the answer.
     public func rangePage(_ request: RangeRequest, timeout: Duration? = nil) async throws(EtcdError) -> RangePage {
         let start: ContinuousClock.Instant = .now
-        defer { if request.range != .key(request.range.start) { reportHold(since: start) } }
+        defer { if request.range != .key(request.range.start) { noteHold?(.now - start) } }
         return try await call(.range, timeout: timeout, lane: .bulk, request.encode(to:), decode: RangePage.init(_:))
     }
 

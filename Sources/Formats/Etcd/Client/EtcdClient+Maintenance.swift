@@ -70,16 +70,15 @@ extension EtcdClient {
 
     /// The hash of the member's key-value store at `revision`; 0 for the latest.
     ///
-    /// The member takes no writes during this time, for 1 s per gigabyte or longer. Never request it from several
-    /// members at the same time, and request it from the leader last. From etcd 3.5.5 on, the hash at the last
-    /// compacted revision is cached.
+    /// The member answers nothing else during this time, so ask `HoldRule` first. Never request it from several
+    /// members at the same time, and request it from the leader last.
     ///
     /// - Throws: `EtcdError` with `compacted` or `futureRevision` if the revision is not available.
     public func hashKV(
         revision: Int64 = 0, timeout: Duration = .seconds(60)
     ) async throws(EtcdError) -> HashKV {
         let start: ContinuousClock.Instant = .now
-        defer { reportHold(since: start) }
+        defer { noteHold?(.now - start) }
         do throws(EtcdError) {
             return try await call(.hashKV, timeout: timeout) { $0.int64(1, revision) }
         } catch {
@@ -89,19 +88,6 @@ extension EtcdClient {
             guard newest.header.revision == revision else { throw error }
             return newest
         }
-    }
-
-    /// The hash that the member kept when it compacted at a revision, from etcd 3.5.5 on.
-    ///
-    /// If it has kept none, it refuses a revision before its last compaction at no cost. At the revision of its last
-    /// compaction it computes a new hash, whose compact revision is that revision.
-    ///
-    /// - Throws: `EtcdError` with `compacted` or `futureRevision` if the revision is not available.
-    public func keptHashKV(at revision: Int64, timeout: Duration) async throws(EtcdError) -> HashKV {
-        let start: ContinuousClock.Instant = .now
-        let hash: HashKV = try await call(.hashKV, timeout: timeout) { $0.int64(1, revision) }
-        if hash.compactRevision >= revision { reportHold(since: start) }
-        return hash
     }
 
     /// Streams the member's database file, followed by its SHA-256.

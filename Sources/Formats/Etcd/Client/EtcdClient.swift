@@ -29,9 +29,7 @@ public struct EtcdClient: Sendable {
     public var member: MemberKey?
     /// Whether the answers of the cluster with an ID must not be used; nil if all may.
     public var isBarred: (@Sendable (_ clusterID: ClusterID) -> Bool)?
-    /// Records the time of a call that has held the member; nil if nothing records it.
-    ///
-    /// The client reports hashes and ranges. A caller that watches from the past reports that time itself.
+    /// Records how long a hash or a range has held the member; callers report their watches from the past.
     public var noteHold: (@Sendable (Duration) -> Void)?
 
     /// Whether all small idempotent calls use one connection.
@@ -88,9 +86,6 @@ public struct EtcdClient: Sendable {
         channel.close()
         http.close()
     }
-
-    /// Reports the time since the start of a call that has held the member.
-    func reportHold(since start: ContinuousClock.Instant) { noteHold?(ContinuousClock.now - start) }
 
     /// Sends a call and decodes its answer.
     func call<Response>(

@@ -143,12 +143,12 @@ function memberTable(cluster, compared, quota, isSilent) {
   const check = cluster.inspections?.find((one) => one.type === "Consistency");
   const isCurrent = !isSilent && cluster.phase !== "Unknown";
   const row = (member) => {
-    const { hash, verdict, comparedAt, comparedRevision } = compared[member.name] ?? {};
+    const { hash, verdict, comparedAt, comparedRevision, evidence } = compared[member.name] ?? {};
     // The cluster serves without its learners.
     const isLearner = learners.includes(member), own = isCurrent ? memberState(member.phase, cluster.phase) : "Unknown";
     const state = isLearner && own === "Critical" ? "Attention" : own, [sign, kind] = sameData(verdict);
-    const data = isLearner ? "–" : !hash ? h("span.unknown", "not compared")
-      : h("span.hash", { class: kind, title: `HashKV ${hash} at revision ${num(comparedRevision)}, ${comparedAt ? stamp(comparedAt) : ""}` }, sign, " ", hash);
+    const data = isLearner || evidence === "none" ? "–" : !hash && evidence !== "backups" ? h("span.unknown", "not compared")
+      : h("span.hash", { class: kind, title: `${hash ? `HashKV ${hash}` : "Backups"} at revision ${num(comparedRevision)}, ${comparedAt ? stamp(comparedAt) : ""}` }, sign, " ", hash ?? "backups");
     return h("tr", { class: isLearner ? "learner" : "" }, h("th", { scope: "row" }, member.name, h("small", member.endpoint?.replace(/^https?:\/\//, ""))), h("td", member.role === "Leader" ? h("b", "Leader") : isLearner ? "Learner" : member.role),
       h("td", { title: member.message }, h("span.state", { class: state === "OK" ? "" : state.toLowerCase() }, mark(state), isCurrent ? words(member.phase) : "Unknown")),
       h("td", member.version), h("td", gauge(size(member.dbSize), !isLearner && quota)), h("td.n", bytes(size(member.dbSizeInUse))), h("td.n", num(member.revision)),

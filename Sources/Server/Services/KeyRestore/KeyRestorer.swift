@@ -125,7 +125,7 @@ package struct KeyRestorer: Sendable {
                 try await restore(request, at: token?.point ?? request.point, cluster)
             }
         let revision = try await revision(of: cluster, members)
-        var plan = try await subject.plan(Self.reader(members, at: revision))
+        var plan = try await subject.plan(reader(of: cluster, members, at: revision))
         var report = subject.report
         report.obstacle = try await obstacle(to: plan, cluster, members) ?? ""
         guard let token else {
@@ -135,7 +135,9 @@ package struct KeyRestorer: Sendable {
         }
         guard report.obstacle.isEmpty else { throw KeyRestoreError.conflict(report.obstacle) }
         let valid = Set(plan.writes.map(\.digest))
-        if plan.digest != token.digest { plan = try await shownPlan(token, subject, members) }
+        if plan.digest != token.digest {
+            plan = try await shownPlan(token, subject, reader(of: cluster, members, at: token.revision))
+        }
         // A client that leaves must not stop the writes half-way.
         let (done, title, registry) = (report, subject.title, subject.registry)
         return try await Task { [plan] in
@@ -211,11 +213,11 @@ package struct KeyRestorer: Sendable {
     }
 
     /// Makes the plan again at the revision at which the user saw it.
-    private func shownPlan(_ token: PlanToken, _ subject: Subject, _ members: EtcdEndpoints) async throws
+    private func shownPlan(_ token: PlanToken, _ subject: Subject, _ reader: PresentKeyReader) async throws
         -> KeyWritePlan
     {
         do {
-            let plan = try await subject.plan(Self.reader(members, at: token.revision))
+            let plan = try await subject.plan(reader)
             if plan.digest == token.digest { return plan }
         } catch let error as EtcdError where [.compacted, .futureRevision].contains(error.code) {
             // The plan cannot be proven any more.
@@ -227,8 +229,11 @@ package struct KeyRestorer: Sendable {
     // MARK: The cluster
 
     /// Its limit leaves room for the undo of the largest restore, which reads related objects too.
-    private static func reader(_ members: EtcdEndpoints, at revision: Int64) -> PresentKeyReader {
-        PresentKeyReader(members: members, revision: revision, limit: 2 * mostBytes)
+    private func reader(of cluster: EtcdCluster, _ members: EtcdEndpoints, at revision: Int64) -> PresentKeyReader {
+        PresentKeyReader(members: members, revision: revision, limit: 2 * Self.mostBytes) { [browser] in
+            // A person needs these keys back, also from a cluster that sends no snapshot.
+            (try? await browser.landmarks.walls(of: cluster, members)) ?? []
+        }
     }
 
     private func revision(of cluster: EtcdCluster, _ members: EtcdEndpoints) async throws -> Int64 {
@@ -288,7 +293,7 @@ package struct KeyRestorer: Sendable {
         var writer = RestoreWriter(writes, to: members)
         await writer.write()
         await writer.watch(registry: stamp?.registry) { keys in
-            try await Self.reader(members, at: try await revision(of: cluster, members)).values(of: keys)
+            try await reader(of: cluster, members, at: try await revision(of: cluster, members)).values(of: keys)
         }
         if case (var record, let archive)? = undo {
             record.finish(writer.results)

@@ -12,6 +12,8 @@ struct PresentKeyReader: Sendable {
     let revision: Int64
     /// The largest size of the present values, in bytes; the plan and its undo record hold them in memory.
     let limit: Int
+    /// The keys that no range passes, in order; asked only if a prefix is read.
+    var walls: @Sendable () async -> [[UInt8]] = { [] }
 
     /// Reads what the plan of a restore needs.
     func read(for planner: RestorePlanner) async throws -> PresentKeys {
@@ -41,7 +43,7 @@ struct PresentKeyReader: Sendable {
         var present = PresentKeys()
         for found in try await values(of: planner.neededKeys) { present.keys[found.key] = found }
         for prefix in planner.inhabitedPrefixes {
-            let reader = KeyPageReader(members, fences: KeyPlaces.kubernetes)
+            let reader = KeyPageReader(members, fences: KeyPlaces.kubernetes, walls: await walls())
             var position: KeyPageReader.Position?
             repeat {
                 let page = try await reader.page(of: .prefix(prefix), from: position, limit: 2000, revision: revision)
@@ -86,14 +88,19 @@ struct PresentKeyReader: Sendable {
     /// Shows the keys below a prefix to `visit`, until it returns false.
     private func scan(_ prefix: [UInt8], first: Int, _ visit: (KeyValue) -> Bool) async throws(EtcdError) {
         guard let end = KeyRange.prefix(prefix).upperBound else { return }
+        let inner: [[UInt8]] = await walls().filter { $0.starts(with: prefix) && $0 != prefix }
         var (start, limit) = (prefix, first)
-        while true {
-            let request = RangeRequest(.range(start, before: end), selection: .first(limit), revision: revision)
-            let found = try await members.perform(rounds: 2) { (client) throws(EtcdError) in
-                try await client.range(request).keyValues
+        for end in inner + [end] {
+            while true {
+                let request = RangeRequest(.range(start, before: end), selection: .first(limit), revision: revision)
+                let found = try await members.perform(rounds: 2) { (client) throws(EtcdError) in
+                    try await client.range(request).keyValues
+                }
+                guard found.allSatisfy(visit) else { return }
+                guard found.count == limit, let last = found.last else { break }
+                (start, limit) = (last.key + [0], max(limit, 2 * Self.step))
             }
-            guard found.allSatisfy(visit), found.count == limit, let last = found.last else { return }
-            (start, limit) = (last.key + [0], max(limit, 2 * Self.step))
+            start = end
         }
     }
 

@@ -18,6 +18,7 @@ public final class KeyBrowser: Sendable {
     /// The reader of backups and change logs.
     public let past: PastKeys
 
+    let landmarks: LandmarkBoard
     private let store: RecordStore
     private let finder: MemberFinder
     private let target: @Sendable (EtcdCluster) async throws -> ClusterTarget
@@ -26,9 +27,10 @@ public final class KeyBrowser: Sendable {
 
     package init(
         store: RecordStore, finder: MemberFinder, archives: PastKeys.Access, scratch: String,
+        landmarks: LandmarkBoard,
         target: @escaping @Sendable (EtcdCluster) async throws -> ClusterTarget
     ) {
-        (self.store, self.finder, self.target) = (store, finder, target)
+        (self.store, self.finder, self.target, self.landmarks) = (store, finder, target, landmarks)
         past = PastKeys(store: store, access: archives, scratch: scratch) { cluster in
             // The past is readable without the cluster.
             guard let target = try? await target(cluster) else { return nil }
@@ -59,11 +61,16 @@ public final class KeyBrowser: Sendable {
     /// Reads a page of keys, from the cluster or from its past.
     public func page(_ query: KeyQuery) async throws(KeyReadingError) -> KeyPage {
         if let point = query.past { return try await past.page(query, at: point) }
-        guard query.delimiter != nil else { return try await livePage(query) }
-        return try await KeyDirectories.page(query, read: livePage)
+        let walls: [[UInt8]] = try await reading(query, within: Self.deadline + LandmarkBoard.patience) {
+            try await self.landmarks.walls(of: $0, $1)
+        }
+        guard query.delimiter != nil else { return try await livePage(query, walls: walls) }
+        return try await KeyDirectories.page(query) { (part) throws(KeyReadingError) in
+            try await self.livePage(part, walls: walls)
+        }
     }
 
-    private func livePage(_ query: KeyQuery) async throws(KeyReadingError) -> KeyPage {
+    private func livePage(_ query: KeyQuery, walls: [[UInt8]]) async throws(KeyReadingError) -> KeyPage {
         try await reading(query) { cluster, members in
             let name = "\(query.namespace)/\(query.cluster)"
             let known = self.places.withLock { $0[name] } ?? KeyPlaces()
@@ -73,9 +80,9 @@ public final class KeyBrowser: Sendable {
                 } else if let end = known.ends[query.prefix] {
                     [end]
                 } else {
-                    try await self.fences(of: cluster, members, below: query.prefix)
+                    try await self.fences(of: cluster, members, below: query.prefix, walls: walls)
                 }
-            let reader = KeyPageReader(members, fences: fences)
+            let reader = KeyPageReader(members, fences: fences, walls: walls)
             let page = try await reader.page(
                 of: .prefix(query.prefix), from: query.after.map { known.position(after: $0) }, limit: query.limit,
                 revision: query.revision)
@@ -190,7 +197,8 @@ public final class KeyBrowser: Sendable {
     // MARK: Access
 
     private func reading<Answer: Sendable>(
-        _ query: KeyQuery, _ read: @escaping @Sendable (EtcdCluster, EtcdEndpoints) async throws -> Answer
+        _ query: KeyQuery, within deadline: Duration = deadline,
+        _ read: @escaping @Sendable (EtcdCluster, EtcdEndpoints) async throws -> Answer
     ) async throws(KeyReadingError) -> Answer {
         let name = "\(query.namespace)/\(query.cluster)"
         guard await turns.wait(name) else {
@@ -208,7 +216,7 @@ public final class KeyBrowser: Sendable {
             }
             group.addTask {
                 // An error means that the answer arrived first.
-                try? await Task.sleep(for: Self.deadline)
+                try? await Task.sleep(for: deadline)
                 return nil
             }
             defer { group.cancelAll() }
@@ -217,7 +225,7 @@ public final class KeyBrowser: Sendable {
         guard let result else {
             throw KeyReadingError(
                 .unavailable,
-                "EtcdCluster \"\(query.cluster)\" did not answer within \(Self.deadline.components.seconds) s; "
+                "EtcdCluster \"\(query.cluster)\" did not answer within \(deadline.components.seconds) s; "
                     + "see \"lodestone describe ec \(query.cluster)\"")
         }
         return try result.get()
@@ -250,16 +258,16 @@ public final class KeyBrowser: Sendable {
 
     /// Keys that keep the ranges of a first page short: those of the last checkup, and Kubernetes' namespaces.
     ///
-    /// Without any, the first range is the whole prefix, once.
+    /// Without any, the first range ends at the next wall, or is the whole prefix.
     private func fences(
-        of cluster: EtcdCluster, _ members: EtcdEndpoints, below prefix: [UInt8]
+        of cluster: EtcdCluster, _ members: EtcdEndpoints, below prefix: [UInt8], walls: [[UInt8]]
     ) async throws -> [[UInt8]] {
         let name = EtcdCluster.inspectionName(.checkup, of: cluster.metadata.name)
         let checkup = try await store.find(EtcdInspection.self, named: name, in: cluster.metadata.namespace)
         let reported = checkup?.status.keyspace.map { KeyPlaces.fences(from: $0, below: prefix) } ?? []
         guard prefix.starts(with: Array("/registry/".utf8)) else { return reported + KeyPlaces.kubernetes }
         let namespaces = Array("/registry/namespaces/".utf8)
-        let found = try await KeyPageReader(members).page(of: .prefix(namespaces), limit: 1_000)
+        let found = try await KeyPageReader(members, walls: walls).page(of: .prefix(namespaces), limit: 1_000)
         return reported + KeyPlaces.kubernetes
             + found.keys.map { prefix + $0.key.dropFirst(namespaces.count) + [UInt8(ascii: "/")] }
     }

@@ -11,6 +11,8 @@ struct KeyPagePlan {
     private let end: [UInt8]?
     /// Known places in the range, in order.
     private let fences: [[UInt8]]
+    /// The keys that no range passes, in order.
+    private let walls: [[UInt8]]
     /// The distance to the next cut; nil without a known key.
     private var scale: KeyScale?
     /// How many fences the next range passes.
@@ -28,9 +30,12 @@ struct KeyPagePlan {
     ///   - after: The last key of the previous page; nil for the first page.
     ///   - trail: The keys of the previous page, if they are known.
     ///   - fences: Keys at which ranges may end, in any order.
+    ///   - walls: Keys at which ranges must end, in order.
     init(
-        _ range: KeyRange, limit: Int, after: [UInt8]? = nil, trail: KeyTrail = KeyTrail(), fences: [[UInt8]] = []
+        _ range: KeyRange, limit: Int, after: [UInt8]? = nil, trail: KeyTrail = KeyTrail(), fences: [[UInt8]] = [],
+        walls: [[UInt8]] = []
     ) {
+        self.walls = walls
         self.limit = limit
         self.trail = trail
         self.fences = fences.sorted { $0.precedes($1) }
@@ -78,6 +83,15 @@ struct KeyPagePlan {
 
     /// Where the next range ends; nil for the end of the keys.
     private var cut: [UInt8]? {
+        let guess: [UInt8]? = guess
+        guard let wall = walls.first(where: position.precedes), (guess ?? end).map(wall.precedes) ?? true else {
+            return guess
+        }
+        return wall
+    }
+
+    /// Where the next range ends by fences and density; nil for the end of the keys.
+    private var guess: [UInt8]? {
         let ahead = fences.drop { !position.precedes($0) }.prefix { fence in end.map(fence.precedes) ?? true }
         guard let scale else { return ahead.prefix(stride).last }
         let cut = scale.cut(after: position, before: end)?.key

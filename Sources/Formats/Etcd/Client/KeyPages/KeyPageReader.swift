@@ -33,6 +33,7 @@ public struct KeyPageReader: Sendable {
 
     private let endpoints: EtcdEndpoints
     private let fences: [[UInt8]]
+    private let walls: [[UInt8]]
     private let timeout: Duration
 
     /// Creates a reader.
@@ -40,10 +41,14 @@ public struct KeyPageReader: Sendable {
     /// - Parameters:
     ///   - endpoints: The members; the first that answers serves all requests of a page.
     ///   - fences: Keys that probably exist, such as the starts of prefixes. They keep the ranges of a first page short.
+    ///   - walls: Keys that no range passes, in order; see `KeyLandmarks`.
     ///   - timeout: The time limit of one request.
-    public init(_ endpoints: EtcdEndpoints, fences: [[UInt8]] = [], timeout: Duration = .seconds(5)) {
+    public init(
+        _ endpoints: EtcdEndpoints, fences: [[UInt8]] = [], walls: [[UInt8]] = [], timeout: Duration = .seconds(5)
+    ) {
         self.endpoints = endpoints
         self.fences = fences
+        self.walls = walls
         self.timeout = timeout
     }
 
@@ -62,7 +67,8 @@ public struct KeyPageReader: Sendable {
         let pinned = if let revision { revision } else { try await latestRevision() }
         var page = Page(revision: pinned)
         var plan = KeyPagePlan(
-            range, limit: limit, after: position?.key, trail: position?.trail ?? KeyTrail(), fences: fences)
+            range, limit: limit, after: position?.key, trail: position?.trail ?? KeyTrail(), fences: fences,
+            walls: walls)
         while let part = plan.next {
             // One key more than the page has shows whether another page follows.
             let request = RangeRequest(

@@ -13,13 +13,15 @@ struct ConsistencyObserverTests {
         let engine = HTTPEngine(name: "test")
         defer { engine.shutdown() }
         try await body(
-            ConsistencyObserver(finder: MemberFinder(engine: engine), pause: .milliseconds(200)), engine)
+            ConsistencyObserver.forTests(MemberFinder(engine: engine), pause: .milliseconds(200)), engine)
     }
 
-    private func judge(_ observer: ConsistencyObserver, _ etcd: RealEtcd) async -> Judgement {
-        var budget = ComparisonBudget()
+    private func judge(_ observer: ConsistencyObserver, _ etcd: RealEtcd, bySnapshots: Bool = false) async -> Judgement
+    {
+        var (budget, target) = (ComparisonBudget(), ClusterTarget(endpoints: etcd.endpoints))
+        if bySnapshots { target.holdLimit = .microseconds(1) }
         let observation = await observer.observe(
-            ClusterTarget(endpoints: etcd.endpoints), named: "test", timeout: .seconds(20), budget: &budget)
+            target, named: "test", timeout: .seconds(20), budget: &budget)
         return ConsistencyInspector(thresholds: InspectionThresholds()).inspect(observation)
     }
 
@@ -55,7 +57,8 @@ struct ConsistencyObserverTests {
                 try await etcd.kill(1)
                 let judgement = await judge(observer, etcd)
                 #expect(judgement.verdict == .unknown, "\(judgement)")
-                #expect(judgement.findings.contains { $0.code == .notCompared && $0.members == ["m1"] })
+                #expect(
+                    judgement.findings.contains { $0.code == .notCompared && $0.message.contains("m1 does not serve") })
             }
         }
     }
@@ -67,9 +70,11 @@ struct ConsistencyObserverTests {
                 var budget = ComparisonBudget()
                 var last: ConsistencyObservation?
                 func verdict() async -> Verdict {
+                    var order = ComparisonOrder(isRequested: false)
+                    order.earlier = last
                     let seen = await observer.observe(
                         ClusterTarget(endpoints: etcd.endpoints), named: "test", timeout: .seconds(20),
-                        effort: .limited, earlier: last, budget: &budget)
+                        order: order, budget: &budget)
                     last = seen
                     return ConsistencyInspector(thresholds: InspectionThresholds()).inspect(seen).verdict
                 }
@@ -84,7 +89,7 @@ struct ConsistencyObserverTests {
         }
     }
 
-    @Test("A member that does not answer is asked once, and the others are compared")
+    @Test("A member that does not answer is asked once, and the others only count their keys")
     func memberFrozen() async throws {
         try await withRealEtcd(members: 3) { etcd in
             try await withObserver { observer, _ in
@@ -95,8 +100,9 @@ struct ConsistencyObserverTests {
                 let judgement = await judge(observer, etcd)
                 // One Status that is not answered takes 5 s.
                 if Soak.isLong { #expect(ContinuousClock.now - start < .seconds(60)) }
-                #expect(judgement.findings.first { $0.code == .notCompared }?.members == ["m1"], "\(judgement)")
-                #expect(judgement.evidence.count { $0.figures["hash"] != nil } == 2)
+                #expect(judgement.message.contains("m1 does not serve"), "\(judgement)")
+                #expect(judgement.evidence.count { $0.figures["keysNow"] == "0" } == 2, "\(judgement)")
+                #expect(judgement.evidence.allSatisfy { $0.figures["hash"] == nil })
             }
         }
     }
@@ -121,8 +127,8 @@ struct ConsistencyObserverTests {
                             }
                         }
                     }
-                    for _ in 0..<8 {
-                        let judgement = await judge(observer, etcd)
+                    for round in 0..<8 {
+                        let judgement = await judge(observer, etcd, bySnapshots: round % 2 == 0)
                         // Compactions may make members incomparable; a difference must never appear.
                         #expect([.consistent, .unknown].contains(judgement.verdict), "\(judgement)")
                         #expect(!judgement.findings.contains { [.hashesDiffer, .keyCountsDiffer].contains($0.code) })

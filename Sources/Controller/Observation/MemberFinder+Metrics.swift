@@ -1,0 +1,27 @@
+import Model
+import Observers
+import Telemetry
+
+extension MemberFinder {
+    /// The time for which this controller has held each member.
+    var metrics: [MetricFamily] {
+        let all: [(cluster: String, member: String, time: HeldTime)] = heldTimes
+        func samples(_ figure: (HeldTime) -> Duration) -> [MetricSample] {
+            all.compactMap { cluster, member, time in
+                let parts: [String] = cluster.split(separator: "/").map(String.init)
+                guard parts.count == 2 else { return nil }
+                return MetricSample(
+                    figure(time).seconds, ["namespace": parts[0], "cluster": parts[1], "member": member])
+            }
+        }
+        return [
+            MetricFamily(
+                "lodestone_member_held_seconds_total",
+                "The time for which hashes, counts, ranges and watches from the past may have held a member's writes.",
+                kind: .counter, samples: samples(\.total)),
+            MetricFamily(
+                "lodestone_member_longest_hold_seconds", "The longest of these calls since the controller started.",
+                samples: samples(\.longest)),
+        ]
+    }
+}

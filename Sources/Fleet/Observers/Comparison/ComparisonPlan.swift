@@ -1,0 +1,61 @@
+import Model
+
+/// Decides whether the values of all members are compared now, and by which evidence.
+///
+/// Members hash their data only if `HoldRule` allows it. Otherwise Lodestone hashes their snapshots, which is rarer:
+/// kept hashes and backups renew the evidence in between.
+struct ComparisonPlan: Equatable {
+    enum Step: Equatable {
+        /// The evidence is recent enough.
+        case keep
+        case compare(ComparisonSource)
+        /// A comparison is due, and the reason prevents it.
+        case wait(String)
+    }
+
+    /// Each multiple of this size adds one interval between two comparisons of snapshots.
+    private static let sizeOfOneInterval: Int64 = 64 << 20
+    /// The most intervals between two comparisons of snapshots: 6 hours by default.
+    private static let mostIntervals: Int64 = 36
+
+    private(set) var step: Step = .keep
+    /// When a comparison that waits for its turn can follow.
+    private(set) var resumeAt: Timestamp?
+    /// Whether the doubts of the health probes are answered after this step.
+    private(set) var isSettled: Bool = true
+    /// The age at which the evidence is too old.
+    let lifetime: Duration
+
+    init(_ seen: ConsistencyObservation, _ order: ComparisonOrder, limit: Duration, _ budget: ComparisonBudget) {
+        let (now, size) = (seen.takenAt, seen.bytesInUse)
+        let rule: HoldRule = HoldRule(limit: limit, trouble: seen.trouble)
+        // Members with the alarm CORRUPT count no keys.
+        let isSmall: Bool =
+            HoldRule(limit: limit).allows(.hash(bytesInUse: size)) && seen.voters.count > 1 && !seen.isHalted
+        let intervals: Int64 = order.hasBackups ? .max : max(1, size / Self.sizeOfOneInterval)
+        let longest: Duration = max(order.interval, .seconds(86400))
+        let period: Duration = min(order.interval * Int(isSmall ? 1 : min(intervals, Self.mostIntervals)), longest)
+        lifetime = max(ConsistencyObservation.comparisonLifetime, period * 2)
+
+        let isUrgent: Bool = seen.lacksComparison || seen.hint != nil || seen.isHalted
+        // The metrics show a restart exactly; without them, every doubt may have been one.
+        let isDoubted: Bool =
+            order.isDoubted
+            && (seen.brackets.count > 1 || seen.voters.contains { seen.members[$0].gauges?.start == nil })
+        let isNeeded: Bool = order.isRequested || isUrgent || isDoubted || !seen.isConclusive
+        // A run may begin a little early.
+        let isOld: Bool = seen.comparedAt.map { now - $0 >= period - order.interval / 4 || $0 > now } ?? true
+        guard isNeeded || isOld else { return }
+        if let objection = rule.objection(to: isSmall ? .hash(bytesInUse: size) : .snapshot) {
+            step = .wait(objection)
+        } else if !isNeeded, let turn = order.turn, now < turn {
+            (step, resumeAt) = (.wait("the controller has just started"), turn)
+        } else if order.isRequested || budget.isDue(at: now, isUrgent: isUrgent) {
+            step = .compare(isSmall ? .hashes : .snapshots)
+            return
+        } else if isNeeded {
+            step = .wait("the last comparison was too recent for its cost")
+        }
+        isSettled = !isDoubted
+    }
+}

@@ -1,0 +1,107 @@
+import Model
+
+/// What an observation says about its members so far.
+extension ConsistencyObservation {
+    /// The indices of the voting members.
+    var voters: [Int] { members.indices.filter { !members[$0].isLearner } }
+
+    /// The indices of the members that answered the last Status.
+    var answering: Set<Int> { Set(members.indices.filter { status(of: $0) != nil }) }
+
+    /// The size of the largest database in use.
+    var bytesInUse: Int64 {
+        voters.compactMap(status(of:)).map { $0.dbSizeInUse > 0 ? $0.dbSizeInUse : $0.dbSize }.max() ?? 0
+    }
+
+    /// The count of all keys of the largest member.
+    var keyCount: CostlyCall {
+        let bound: Int64 = CostlyCall.mostKeys(inBytes: bytesInUse)
+        return .range(keys: min(bound, voters.compactMap { members[$0].gauges?.keys }.max() ?? bound))
+    }
+
+    /// Whether an alarm CORRUPT that is no freeze has stopped the cluster.
+    var isHalted: Bool {
+        voters.compactMap(status(of:)).contains { $0.alarms.contains { $0.kind == .corrupt && !$0.isFreeze } }
+    }
+
+    /// Whether a member that answers was not compared because it did not answer then, or has started since.
+    var lacksComparison: Bool {
+        guard let round = rounds.last else { return true }
+        return members.indices.contains {
+            failure(of: $0) == nil && round.keys[$0].failure?.failureClass == .unreachable
+        }
+    }
+
+    /// Whether the last round has comparable hashes of all voters that answer, and a difference in it is confirmed.
+    var isConclusive: Bool {
+        guard let round = rounds.last else { return false }
+        let hashes: [Evidence<HashAnswer>] = voters.filter { failure(of: $0) == nil }.map { round.hashes[$0] }
+        return hashes.allSatisfy { $0.answer != nil || round.isDamage($0) } && !round.wasOvertaken
+            && (!round.differs || rounds.count > 1)
+    }
+
+    /// Whether two rounds have shown that the members differ.
+    var isDifferenceConfirmed: Bool { rounds.count > 1 && rounds.allSatisfy(\.differs) }
+
+    /// The indices of the members with the leader last, because stopping its writes stops those of the whole cluster.
+    var leaderLast: [Int] {
+        let leader: MemberID? = members.indices.lazy.compactMap { status(of: $0)?.leader }.first { $0 != .noMember }
+        let leading: [Int] = members.indices.filter { leader != nil && status(of: $0)?.memberID == leader }
+        return members.indices.filter { !leading.contains($0) } + leading
+    }
+
+    func status(of index: Int) -> StatusSample? { members[index].samples.last?.answer }
+
+    /// Why a member does not serve; nil if it does, or if only the alarm CORRUPT stops it.
+    func failure(of index: Int) -> EvidenceFailure? {
+        if let failure = members[index].samples.last?.failure { return failure }
+        guard let bracket = brackets.last, index < bracket.members.count, let failure = bracket.members[index].failure
+        else { return nil }
+        return failure.failureClass == .corrupt && isHalted ? nil : failure
+    }
+
+    /// Why the voters must be spared, as far as their Status answers and revisions show it.
+    func trouble(lagLimit: Int64) -> String? {
+        for index in voters {
+            if let failure = failure(of: index) { return "\(members[index].name) does not serve (\(failure.message))" }
+        }
+        let lagging: Int? = voters.first { index in
+            members[index].samples.enumerated().allSatisfy { place, sample in
+                let newest: UInt64? = members.compactMap { $0.samples.dropFirst(place).first?.answer?.raftIndex }.max()
+                return Int64(clamping: newest ?? 0) - Int64(clamping: sample.answer?.raftAppliedIndex ?? .max)
+                    > lagLimit
+            }
+        }
+        return lagging.map { "\(members[$0].name) lags" }
+    }
+}
+
+extension ComparisonRound {
+    /// Creates a round in which no member was asked yet.
+    init(revision: Int64, members count: Int, source: ComparisonSource) {
+        self.init(
+            revision: revision, keys: Array(repeating: .notAsked, count: count),
+            hashes: Array(repeating: .notAsked, count: count))
+        self.source = source
+    }
+
+    var differs: Bool {
+        Set(hashes.compactMap { $0.answer?.hash }).count > 1 || Set(keys.compactMap(\.answer)).count > 1
+            || hashes.contains(where: isDamage)
+    }
+
+    /// Whether a compaction between the members' answers makes them incomparable.
+    var wasOvertaken: Bool {
+        Set(hashes.compactMap { $0.answer?.compactRevision }).count > 1
+            || hashes.contains { $0.failure?.failureClass == .compacted }
+            || keys.contains { $0.failure?.failureClass == .compacted }
+    }
+
+    /// Removes the answers of a member that does not answer, or that has started since.
+    ///
+    /// It is compared again soon after it answers.
+    mutating func exclude(_ index: Int, _ reason: String) {
+        keys[index] = .failed(EvidenceFailure(.unreachable, reason))
+        hashes[index] = .failed(EvidenceFailure(.unreachable, reason))
+    }
+}
