@@ -41,6 +41,8 @@ struct ImportCommand: Command {
         the addresses, and changes only those backup settings that you give. It refuses a name that belongs to another
         cluster.
 
+        With a user that lacks etcd's role root, the record only watches the cluster, and the command says what is missing.
+
         Findings in the report do not change the exit code.
         """
     static let operands: [Operand<ImportCommand>] = [
@@ -92,7 +94,8 @@ struct ImportCommand: Command {
         let (members, target, origin) = try await find(in: session)
         if isDryRun { return try await printManifests(members, target, origin, in: session) }
         let connection = try await connection.connect(in: session)
-        let health = try await check(target, in: session)
+        let (health, onlyReads) = try await check(target, in: session)
+        if onlyReads { try ReadOnlyImport.refuse(session.givenOptions, protection) }
         let query: RecordQuery = RecordQuery(EtcdCluster.kind, namespace: connection.namespace, name: cluster)
         let existing: EtcdCluster? = try await connection.client.find(query).map { try EtcdCluster(answer: $0) }
         let node: NodeFileImport = try await readNode(members, target, existing: existing?.spec.backup, in: session)
@@ -104,7 +107,9 @@ struct ImportCommand: Command {
             try session.console.state($0, besides: output)
         }
         do {
-            let stored = try await writer.write(over: existing) { fill(&$0, by: plan, node, in: session) }
+            let stored = try await writer.write(over: existing) {
+                fill(&$0, by: plan, node, onlyReads: onlyReads, in: session)
+            }
             for warning in try await warnings(stored, health, connection, isOnNode: isOnNode) {
                 try session.warnOnce(warning)
             }
@@ -122,7 +127,11 @@ struct ImportCommand: Command {
             let follower = ImportFollower(
                 connection: connection, clusterID: plan.clusterID, isServing: !health.servingMembers.isEmpty,
                 timeout: timeout)
-            try await follow(stored, after: writer, with: follower, in: session)
+            if onlyReads {
+                try await follower.watch(stored)
+            } else {
+                try await follow(stored, after: writer, with: follower, in: session)
+            }
         } catch {
             throw try unfinished(error, writer, in: session)
         }
@@ -156,19 +165,24 @@ struct ImportCommand: Command {
         return node
     }
 
-    /// Probes the members.
+    /// Probes the members, and finds out whether the user lacks the role root.
     ///
     /// The controller makes the inspections that read all data, so they are not made twice.
-    private func check(_ target: ClusterTarget, in session: Session) async throws -> HealthObservation {
+    private func check(_ target: ClusterTarget, in session: Session) async throws -> (HealthObservation, Bool) {
         let engine = HTTPEngine()
         defer { engine.shutdown() }
-        let health = await HealthObserver(finder: MemberFinder(engine: engine)).observe(
+        let finder: MemberFinder = MemberFinder(engine: engine)
+        let health = await HealthObserver(finder: finder).observe(
             target, named: Self.name, timeout: min(timeout, .seconds(30)))
         try Task.checkCancellation()
         let readable = health.members.filter {
             $0.status.answer != nil && ($0.isServing || $0.serializableRead.answer != nil)
         }
-        guard !readable.isEmpty, health.clusterID != nil, health.strangers.isEmpty else {
+        // A member list shows that the user is known; a denied read alone does not.
+        let isDenied: Bool =
+            health.clusterIDs.isEmpty
+            && health.members.contains { $0.id != nil && ReadOnlyImport.isStatusDenied(by: $0) }
+        guard !readable.isEmpty && health.clusterID != nil || isDenied, health.strangers.isEmpty else {
             let judgement = HealthInspector(thresholds: InspectionThresholds()).inspect(health)
             let failures = health.members.compactMap { member in
                 [member.status.failure, member.linearizableRead.failure, member.serializableRead.failure]
@@ -191,10 +205,13 @@ struct ImportCommand: Command {
         }
         let count = health.members.count
         try session.console.state(
-            "found etcd \(Self.version(health).inert), cluster \(health.clusterID?.text ?? "")"
+            (isDenied
+                ? "found etcd" : "found etcd \(Self.version(health).inert), cluster \(health.clusterID?.text ?? "")")
                 + ": \(health.servingMembers.count) of \(count) members serve",
             besides: isDryRun ? .yaml : output)
-        return health
+        let onlyReads: Bool = await finder.lacksRoot(target, in: health)
+        if onlyReads { try session.warnOnce(ReadOnlyImport.warning(health)) }
+        return (health, onlyReads)
     }
 
     private static func version(_ health: HealthObservation) -> String {
@@ -216,8 +233,11 @@ struct ImportCommand: Command {
             clusterID: health?.clusterID?.text ?? "")
     }
 
-    private func fill(_ record: inout EtcdCluster, by plan: ImportPlan, _ node: NodeFileImport, in session: Session) {
+    private func fill(
+        _ record: inout EtcdCluster, by plan: ImportPlan, _ node: NodeFileImport, onlyReads: Bool, in session: Session
+    ) {
         plan.connect(&record)
+        guard !onlyReads else { return }
         record.spec.backup = protection.policy(changing: record.spec.backup, given: session.givenOptions)
         node.fill(&record.spec.backup)
     }
@@ -225,9 +245,10 @@ struct ImportCommand: Command {
     private func printManifests(
         _ members: MemberOptions, _ target: ClusterTarget, _ origin: SecretOrigin?, in session: Session
     ) async throws -> ExitCode {
-        var health: HealthObservation?
+        var (health, onlyReads): (HealthObservation?, Bool) = (nil, false)
         do {
-            health = try await check(target, in: session)
+            let found: (HealthObservation, Bool) = try await check(target, in: session)
+            (health, onlyReads) = (found.0, found.1)
         } catch let failure as CommandFailure {
             for line in failure.description.split(separator: "\n") { try session.warnOnce(String(line)) }
         }
@@ -236,7 +257,8 @@ struct ImportCommand: Command {
         plan.origin = origin
         var record = EtcdCluster()
         record.metadata = plan.metadata
-        fill(&record, by: plan, node, in: session)
+        if onlyReads { try ReadOnlyImport.refuse(session.givenOptions, protection) }
+        fill(&record, by: plan, node, onlyReads: onlyReads, in: session)
         _ = try EtcdCluster(document: record.manifest)
         var documents = [plan.secret?.document, node.secret(of: plan.metadata)?.document, record.manifest].compactMap(
             \.self)

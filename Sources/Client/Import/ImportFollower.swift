@@ -30,15 +30,18 @@ struct ImportFollower: Sendable {
     /// Judges a record.
     static func state(of cluster: EtcdCluster, clusterID: String, isServing: Bool) -> State {
         let status = cluster.status
-        guard !status.clusterID.isEmpty, status.observedGeneration == cluster.metadata.generation else {
+        // Members that deny the Status show no cluster ID.
+        guard !status.clusterID.isEmpty || clusterID.isEmpty, status.observedGeneration == cluster.metadata.generation
+        else {
             return .connecting
         }
-        guard status.clusterID == clusterID else { return .otherCluster(status.clusterID) }
+        guard status.clusterID == clusterID || clusterID.isEmpty else { return .otherCluster(status.clusterID) }
         guard status.readyMembers > 0 || !isServing else { return .connecting }
+        let isInspected = !status.inspections.isEmpty && status.inspections.allSatisfy { $0.time != nil }
+        if cluster.spec.backup == nil { return isInspected ? .complete : .settling }
         guard let backup = status.backup else { return .backingUp }
         if backup.lastBackup.isEmpty { return backup.failures > 0 ? .failed(backup.lastError) : .backingUp }
         let isLogged = cluster.spec.backup?.log == nil || status.conditions[.logged]?.status == .true
-        let isInspected = !status.inspections.isEmpty && status.inspections.allSatisfy { $0.time != nil }
         return isLogged && isInspected ? .complete : .settling
     }
 
@@ -63,6 +66,11 @@ struct ImportFollower: Sendable {
                     + "from the controller's machine")
         default: return cluster
         }
+    }
+
+    /// Waits until the controller has reached and inspected a cluster of which it makes no backup.
+    func watch(_ stored: EtcdCluster) async throws {
+        try await settle(try await reach(stored).metadata.name) {}
     }
 
     /// Whether the command must request a backup, because the schedule makes none now or the last one proves nothing.
