@@ -80,7 +80,8 @@ struct Comparison {
         return observation.members.indices.compactMap { index in
             let member = observation.members[index]
             if member.isLearner {
-                return round.keys[index].answer == nil ? (member.name, reason(round.keys[index])) : nil
+                let count: Int64? = round.keys[index].answer ?? observation.counts.last?.keys[index].answer
+                return count == nil ? (member.name, reason(round.keys[index])) : nil
             }
             if isSingle, round.keys[index].failure == nil || round.keys[index].failure?.failureClass == .compacted {
                 return nil

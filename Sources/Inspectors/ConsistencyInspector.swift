@@ -59,6 +59,12 @@ public struct ConsistencyInspector: Inspector {
         findings += comparison.findings(onLearnersIn: observation.counts.last ?? observation.rounds.last, of: cluster)
         // Whatever explains a missing member, its data is unknown.
         let work = PlannedWork(on: cluster, at: observation.takenAt)
+        if let work, observation.deferral?.hasPrefix("\(work.member) ") ?? false {
+            // The other members are spared because of the planned work.
+            for index in findings.indices where findings[index].code == .notCompared {
+                findings[index].severity = .info
+            }
+        }
         return Judgement(
             verdict: verdict, message: message(verdict, comparison, findings),
             findings: findings.map { work?.explaining($0) ?? $0 }.sorted { $1.severity < $0.severity },

@@ -64,6 +64,10 @@ struct ConsistencyInspectorTests {
         let judgement = ConsistencyInspector(thresholds: InspectionThresholds(), cluster: cluster).inspect(observation)
         #expect(judgement.verdict == .unknown)
         #expect(judgement.findings.map(\.code) == [.notCompared] && judgement.findings.map(\.severity) == [.info])
+        // The others are spared meanwhile.
+        (observation.rounds, observation.deferral) = ([], "m3 does not serve")
+        let spared = ConsistencyInspector(thresholds: InspectionThresholds(), cluster: cluster).inspect(observation)
+        #expect(spared.verdict == .unknown && spared.findings.map(\.severity) == [.info])
     }
 
     @Test("Members that agree are consistent, with revision, keys and hash in the message")

@@ -32,7 +32,9 @@ package final class LandmarkBoard: Sendable {
 
     /// Takes the landmarks from the snapshot of a backup, if the cluster can need them; blocks its thread.
     package func note(_ file: DatabaseFile, _ summary: DatabaseSummary, of cluster: EtcdCluster) throws(DatabaseError) {
-        guard !HoldRule(of: cluster).withoutCostlyCalls.allows(.range(keys: Int64(summary.liveKeys))) else { return }
+        // Without metrics, only the size of the database bounds the number of keys.
+        let bound: Int64 = CostlyCall.mostKeys(inBytes: Int64(summary.bytesInUse))
+        guard !HoldRule(of: cluster).withoutCostlyCalls.allows(.range(keys: bound)) else { return }
         let landmarks: KeyLandmarks = try KeyLandmarks(of: file, summary)
         change(cluster) { $0.landmarks = landmarks }
     }
