@@ -66,7 +66,11 @@ struct FieldScene<Object: Resource>: Sendable {
                 field in
                 FieldCase(kind: Object.kind, path: field.path) { parts in
                     let document = field.set(
-                        nil, in: ["metadata": ["name": "orders", "namespace": "default"], "spec": spec])
+                        nil,
+                        in: [
+                            "metadata": ["name": "orders", "namespace": Object.kind.isNamespaced ? "default" : ""],
+                            "spec": spec,
+                        ])
                     var decoding = Decoding()
                     guard let old = record(document, &decoding) else { throw TestSupportError("\(decoding.problems)") }
                     let changed = (value == .null ? field.samples : [value]).compactMap { value in

@@ -10,12 +10,13 @@ import Testing
 /// pass, a ``FieldCase`` shows that its decision follows the record.
 @Suite(.timeLimit(.minutes(10)))
 struct FieldTests {
-    private static let cases = ClusterFields.cases + BackupFields.cases + RecordFields.cases + GatewayFields.cases
+    private static let cases =
+        ClusterFields.cases + BackupFields.cases + RecordFields.cases + GatewayFields.cases + NotifierFields.cases
+        + FleetFields.cases
 
     /// The kinds without cases: no job keeps their spec, and their own suites change it.
     private static let otherKinds: Set<Kind> = [
-        Namespace.kind, Secret.kind, Event.kind, Role.kind, RoleBinding.kind, AccessToken.kind, EtcdHost.kind,
-        EtcdHostPool.kind, EtcdDisruptionBudget.kind, EtcdRollout.kind, EtcdNotifier.kind,
+        Namespace.kind, Secret.kind, Event.kind, Role.kind, RoleBinding.kind, AccessToken.kind, EtcdRollout.kind,
     ]
 
     @Test("Each field has a case", arguments: RegisteredKind.all.map(\.kind).filter { !otherKinds.contains($0) })

@@ -40,7 +40,8 @@ enum RecordFields {
                 commonName: name, organizations: [], lifetime: .seconds(86_400 * 365))
             all[name] = [
                 "username": "root", "password": "of \(name)", "accessKeyID": name, "secretAccessKey": name,
-                "ca.crt": authority.certificatePEM, "ca.key": authority.privateKeyPEM, "tls.crt": own.certificatePEM,
+                "key": name, "url": "http://127.0.0.1:1", "ca.crt": authority.certificatePEM,
+                "ca.key": authority.privateKeyPEM, "tls.crt": own.certificatePEM,
                 "tls.key": own.privateKeyPEM,
             ]
         }
