@@ -166,6 +166,8 @@ public struct ExactProof: Sendable {
 
     private func compactDestination(at revision: Int64) async throws {
         do throws(EtcdError) {
+            // Under an alarm, etcd rejects even a compaction that it has already made.
+            if revision > 1, try await ClusterHead.isCompacted(revision - 1, in: destination) { return }
             try await destination.perform(rounds: 3) { (client) throws(EtcdError) in
                 try await client.compact(at: revision)
             }
