@@ -22,9 +22,10 @@ public struct ClusterDrillStatus: Structure {
         Field("subject", \.subject, "The present history, storages and key; a success with others does not count."),
     ]
 
-    /// The last trial restore that passed or failed; nil if it passed with a former history, storage or key.
+    /// The last trial restore that failed, or that passed with the present history, storages and key.
     public var proof: DrillResult? {
-        history.first { $0.verdict != .unknown }.flatMap { $0.verdict == .failed || counts($0) ? $0 : nil }
+        guard let last = history.first(where: { $0.verdict != .unknown }) else { return nil }
+        return last.verdict == .failed ? last : history.first { $0.verdict != .unknown && counts($0) }
     }
 
     /// The last trial restore that passed with the present history, storages and key.

@@ -255,7 +255,10 @@ struct MapPlan {
             let isWhole: Bool =
                 found.backups.contains { $0.name == name } && !found.faults.contains { $0.backup == name }
             let cause: GapCause? = map.fault(of: name)?.cause
-            let isNews: Bool = record.status.phase == .lost ? isWhole && cause == .missing : cause?.isLoss ?? false
+            // A verification causes another check, which must not ask again at once.
+            let mayAsk: Bool = check.order.state == former.checks.state || news.contains { $0.backup == name }
+            let isNews: Bool =
+                record.status.phase == .lost ? isWhole && cause == .missing : mayAsk && cause?.isLoss ?? false
             guard isNews, let asking = BackupPresence.requestingVerification(of: record, at: now) else { continue }
             step.effects.append(.verify(asking))
         }

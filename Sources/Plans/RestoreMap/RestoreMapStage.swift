@@ -114,7 +114,7 @@ package enum RestoreMapStage: ClusterStage {
         subject.storages = [first.location] + (cluster.status.backup?.copies ?? []).map(\.storage.location)
         // An earlier release has not noted what it tested.
         for index in drill.history.indices
-        where drill.history[index].subject == nil && drill.history[index].verdict == .passed {
+        where drill.history[index].subject == nil && drill.history[index].verdict != .unknown {
             let backup: EtcdBackup? = facts.finished.first { $0.metadata.name == drill.history[index].backup }
             drill.history[index].subject = backup.map { DrillSubject(of: $0) } ?? subject
         }
