@@ -13,7 +13,7 @@ enum AgreementProof {
         let start: Timestamp = cluster.status.members.compactMap(\.startTime).reduce(raised, max)
         return inspections.contains { inspection in
             guard inspection.spec.type == .consistency, inspection.status.verdict == .consistent,
-                let time = inspection.status.lastRunTime, time > start
+                let time = inspection.contentComparedTime, time > start
             else { return false }
             let equal: [String] = inspection.status.evidence.filter { $0.verdict == .consistent }.map(\.id)
             return voters.allSatisfy { voter in voter.id.map { equal.contains($0.text) } ?? false }

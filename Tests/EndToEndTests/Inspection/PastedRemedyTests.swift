@@ -65,6 +65,39 @@ struct PastedRemedyTests {
         }
     }
 
+    @Test("A stopped change ends by its remedy, and the alarm CORRUPT by its own, also without a directory for backups")
+    func stoppedWork() async throws {
+        let engine = HTTPEngine(name: "remedies")
+        defer { engine.shutdown() }
+        try await ControllerFixture.run(extraArguments: ["--backup-dir", "/dev/null/backups"]) { fixture, _ in
+            func commands(_ code: FindingCode) async throws -> [[String]] {
+                let fault = Fault(cluster: "local", code: code) { _ in }
+                return try await eventually("\(code) is reported", timeout: .seconds(90)) {
+                    try await Self.commands(for: fault, fixture)
+                }
+            }
+            try await fixture.apply(ControllerFixture.manifest("local", size: 1, more: Self.quick))
+            let member = try await fixture.waitForCluster("local").status.members[0]
+            let edit = "\n  storage: {quota: 3Gi}\n  args: {auth-token: jwtt}"
+            try await fixture.apply(ControllerFixture.manifest("local", size: 1, more: Self.quick + edit))
+            try await Self.run(try #require(try await commands(.workStopped).first), fixture)
+            try await fixture.wait(for: EtcdCluster.self, "local", until: "has the quota") {
+                $0.status.members[0].settings?.quota == .gibibytes(3) && $0.status.phase == .running
+                    && $0.status.conditions[.progressing]?.reason == "UpToDate"
+            }
+
+            let client = EtcdClient(engine: engine, endpoint: try Endpoint(url: member.endpoint))
+            _ = try await client.activateAlarm(EtcdAlarm(memberID: 0, kind: .corrupt))
+            let remedy = try await commands(.alarmCorrupt)
+            // A comparison counts from the second after the alarm on.
+            try await eventually("the remedy ends the alarm", timeout: .seconds(60), poll: .seconds(1)) {
+                for command in remedy { _ = try await fixture.call(Array(command.dropFirst())) }
+                return try await client.status().errors.isEmpty
+            }
+            try await client.put(Array("after".utf8), [1])
+        }
+    }
+
     @Test("The steps for a differing member of an Imported cluster replace it")
     func differingMember() async throws {
         try await withRealEtcd(members: 3) { etcd in

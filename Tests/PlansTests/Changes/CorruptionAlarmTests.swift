@@ -71,14 +71,15 @@ struct CorruptionAlarmTests {
             )
             comparison.status.evidence = seen.voters.map {
                 MemberEvidence(
-                    member: $0.name, id: $0.id, endpoint: "", verdict: .consistent, figures: [:], message: "")
+                    member: $0.name, id: $0.id, endpoint: "", verdict: .consistent,
+                    figures: ["evidence": "snapshots", "comparedAt": "\(now)"], message: "")
             }
             cluster.status = seen.status
             change(&comparison, &cluster)
             return AgreementProof.exists(among: [health, comparison], for: seen.voters, of: cluster)
         }
         #expect(exists { _, _ in })
-        #expect(!exists { run, _ in run.status.lastRunTime = now - .seconds(61) })
+        #expect(!exists { run, _ in run.status.evidence[0].figures["comparedAt"] = "\(now - .seconds(61))" })
         #expect(!exists { run, _ in run.status.verdict = .unknown })
         #expect(!exists { run, _ in run.status.evidence[0].id = "ff" })
         #expect(!exists { _, cluster in cluster.status.members[0].startTime = now })
