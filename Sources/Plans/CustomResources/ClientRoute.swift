@@ -9,6 +9,8 @@ struct ClientRoute {
     static let returnKey: String = "lodestone.dev/return-clients"
     /// The condition of a cluster whose Secrets lead to the data of another one.
     static let moved: ConditionType = "ClientsMoved"
+    /// The reason of that condition and of Ready while the Secrets name a gateway that is gone.
+    static let lostReason: String = "GatewayLost"
 
     /// A gateway that has taken the clients to another cluster.
     struct Move: Equatable {
@@ -70,7 +72,7 @@ struct ClientRoute {
     /// The condition `moved`; nil if the Secrets lead to the cluster itself.
     var condition: Condition? {
         guard let move else { return nil }
-        if let loss { return Condition(Self.moved, .true, reason: "GatewayLost", message: loss) }
+        if let loss { return Condition(Self.moved, .true, reason: Self.lostReason, message: loss) }
         return Condition(
             Self.moved, .true, reason: "GatewaySwitched",
             message: "the client Secrets lead to the data of \(move.cluster), because EtcdGateway \"\(move.gateway)\" "

@@ -49,8 +49,28 @@ package struct MirrorStep {
         return min(interval, max(.seconds(2), now - since))
     }
 
-    /// The finding about a record that works without a resource; nil for all others.
-    package var finding: Finding? {
+    /// The finding about a resource that waits for a person, or a record that works without one; nil for all others.
+    package var finding: Finding? { stoppedWork ?? detached }
+
+    /// Only the mirror sees these conditions; finished work whose record is gone waits for nobody.
+    private var stoppedWork: Finding? {
+        guard let resource = facts.resource, !resource.isDeleting, facts.pool != nil,
+            resource.conditions[CustomKind.accepted]?.reason != "RecordRemoved"
+        else { return nil }
+        let stopped: Condition? = resource.conditions.first {
+            $0.type == CustomKind.accepted && $0.status == .false
+                || $0.type == .ready && $0.reason == ClientRoute.lostReason
+        }
+        guard let stopped, let since = stopped.lastTransitionTime, now - since >= .seconds(300) else { return nil }
+        let edit: ShellCommand = "kubectl -n \(facts.namespace) edit \(facts.kind.singular)/\(facts.name)"
+        return Finding(
+            .workStopped, .warning,
+            "the custom resource \(facts.kind.name) \(facts.namespace)/\(facts.name) waits (\(stopped.reason)): "
+                + stopped.message,
+            remedy: "Correct its manifest, or run \(edit).")
+    }
+
+    private var detached: Finding? {
         guard let origin = facts.origin, origin.isDetached, !facts.isRecordDeleting else { return nil }
         let own: String = "\(facts.kind.singular)/\(facts.name)"
         let force: [String] = facts.kind == EtcdCluster.kind ? ["--unprotect"] : []

@@ -85,7 +85,9 @@ struct ResourceStatus {
         }
         if current.reason == "AdoptionRefused", let lost = lostRecord(current.message) { return lost }
         guard current.status == .true else { return nil }
-        if let loss = clients.route.loss { return Condition(.ready, .false, reason: "GatewayLost", message: loss) }
+        if let loss = clients.route.loss {
+            return Condition(.ready, .false, reason: ClientRoute.lostReason, message: loss)
+        }
         return clients.problem.map { Condition(.ready, .false, reason: "ClientSecretMissing", message: $0) }
     }
 

@@ -75,6 +75,21 @@ struct MirrorStepTests {
         #expect(shown() == "True 3 3")
     }
 
+    @Test("A refusal that lasts for five minutes is a finding, until the manifest is corrected")
+    func stoppedWork() {
+        var world = MirrorWorld.running()
+        func code(after seconds: Int) -> FindingCode? {
+            MirrorStep(world.facts, now: MirrorWorld.now + .seconds(seconds)).finding?.code
+        }
+        world.failures[.spec] = "spec.size: 9 is not supported"
+        world.edit(["spec": ["size": 9]])
+        world.pass()
+        #expect(code(after: 299) == nil && code(after: 300) == .workStopped)
+        world.failures = [:]
+        world.pass()
+        #expect(code(after: 300) == nil)
+    }
+
     @Test("Times and figures of a record cause no write, and another phase does")
     func idle() {
         var world = MirrorWorld.running()
