@@ -118,7 +118,8 @@ public struct ExactProof: Sendable {
     func confirm(_ hash: UInt32, at revision: Int64) async throws -> ExactEvidence? {
         var evidence = ExactEvidence(revision: revision)
         do {
-            evidence.destination = Self.inOrder(try await hashesOfDestination([:], revision, -1))
+            let hashes: Hashes = try await hashesOfDestination([:], revision, -1)
+            (evidence.destination, evidence.keys) = (Self.inOrder(hashes), hashes[0]?.keys.map { Int64($0) })
         } catch let error as ReplicationError where error.code == .compacted {
             return nil
         }

@@ -60,7 +60,7 @@ public final class ExactVerification: Sendable {
         var confirmed: ExactEvidence?
         if let earlier, try await isNear(earlier.revision, options.care), try await has(earlier.revision) {
             confirmed = try await proof.confirm(earlier.hash, at: earlier.revision)
-            confirmed?.keys = earlier.keys
+            if confirmed?.keys == nil { confirmed?.keys = earlier.keys }
         }
         let newest = min(try await head(of: source), try await head(of: destination))
         let base = confirmed?.revision ?? newest
