@@ -52,7 +52,7 @@ package struct MirrorStep {
     /// The finding about a resource that waits for a person, or a record that works without one; nil for all others.
     package var finding: Finding? { stoppedWork ?? detached }
 
-    /// Only the mirror sees these conditions; finished work whose record is gone waits for nobody.
+    /// Only the mirror sees these conditions; finished work whose record is gone needs no action.
     private var stoppedWork: Finding? {
         guard let resource = facts.resource, !resource.isDeleting, facts.pool != nil,
             resource.conditions[CustomKind.accepted]?.reason != "RecordRemoved"
