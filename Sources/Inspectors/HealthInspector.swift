@@ -162,7 +162,9 @@ public struct HealthInspector: Inspector {
                         + "all writes",
                     remedy: "Do not stop another member. \(remedies.start(down))"))
         }
-        if !observation.removedMembers.isEmpty {
+        // A record that is older than its cluster has a finding of its own, whose remedy replaces nothing.
+        let isOlder: Bool = cluster?.status.conditions[.progressing]?.reason == EtcdCluster.olderRecordReason
+        if !observation.removedMembers.isEmpty, !isOlder {
             let names = observation.removedMembers
             findings.append(
                 Finding(

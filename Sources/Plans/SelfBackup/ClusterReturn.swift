@@ -38,7 +38,8 @@ package struct ClusterReturn: Equatable, Sendable {
             let hosts: String = members.filter(isLeft).byHost.map(\.name).joined(separator: ", ")
             (state, message, commands) = (.takenOver, "its members are on \(hosts)", [])
         } else if cluster.hostedMembers.contains(where: isLeft) {
-            (state, message, commands) = (.lost, "too few members are left for a quorum; run", [recover])
+            (state, commands) = (.lost, [recover])
+            message = "too few members are left for a quorum; unless it was made smaller after the backup, run"
         } else if let source = Self.source(of: cluster, newest) {
             let start: String = "\(name.prefix(28))-restored"
             var (new, number): (String, Int) = (start, 2)
