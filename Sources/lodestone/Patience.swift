@@ -1,6 +1,6 @@
 /// Limits how long the start of the controller waits for a storage.
 enum Patience {
-    /// Returns when the work has ended, or after a time; work that cannot be cancelled, as on a file system that hangs, goes on.
+    /// Returns when the work has ended, or after a time; work on a file system that hangs cannot be cancelled, and continues.
     static func wait(atMost limit: Duration, for work: @escaping @Sendable () async -> Void) async {
         let (ended, end) = AsyncStream<Void>.makeStream()
         let tasks: [Task<Void, Never>] = [

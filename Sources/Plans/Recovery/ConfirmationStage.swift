@@ -2,7 +2,7 @@ package import Model
 
 /// Keeps a record that is older than its members from changing them, until a person confirms it.
 ///
-/// Members that end are started again, and backups go on. Only differences that the members show are found: their list,
+/// Members that end are started again, and backups continue. Only differences that the members show are found: their list,
 /// their version, their flags and limits, and their password or certificates.
 package enum ConfirmationStage: ClusterStage {
     package static func step(_ cluster: EtcdCluster, _: Void, in pass: inout ClusterPass) -> Step<EtcdCluster, Never> {
