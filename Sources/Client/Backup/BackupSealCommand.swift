@@ -17,7 +17,7 @@ struct BackupSealCommand: Command {
         the first storage, the copies and former storages. It deletes an object only after it has read the encrypted one
         back, and continues after a restart. It first waits for running restores of the cluster.
 
-        In a bucket with versions, the controller also removes the unencrypted versions of deleted objects for good,
+        In a bucket with versions, the controller also removes the unencrypted versions of deleted objects permanently,
         including those of backups that retention has deleted.
 
         Objects that are locked, damaged or in an append-only storage stay as they are, and the exit code is 1. Run the

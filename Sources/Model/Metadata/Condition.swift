@@ -19,6 +19,8 @@ public struct ConditionType: OpenName {
     public static let removed: ConditionType = "Removed"
     /// Every change between backups is stored.
     public static let logged: ConditionType = "Logged"
+    /// No backup, segment of the change log or undo record can be read without a key; only with `spec.backup.encryption`.
+    public static let encrypted: ConditionType = "Encrypted"
     /// The backup contains the files of the control-plane nodes, and they fit its data.
     public static let nodeFilesFit: ConditionType = "NodeFilesFit"
     /// All members hold the same data.

@@ -24,7 +24,7 @@ package struct Exposure: Sendable, Equatable {
 package struct SealingTally: Sendable, Equatable {
     /// The number of objects that were replaced by encrypted ones.
     package var sealed: Int = 0
-    /// The number of deleted versions that were removed for good.
+    /// The number of deleted versions that were removed permanently.
     package var removed: Int = 0
     /// The number of objects and versions that stay as they are.
     package var left: Int = 0

@@ -31,8 +31,3 @@ package struct SealingRequest: Sendable, Equatable {
         return cluster.status.isFollowing ? "it is a standby, which has no backups" : nil
     }
 }
-
-extension ConditionType {
-    /// No backup, segment of the change log or undo record can be read without a key; only with `spec.backup.encryption`.
-    public static let encrypted: ConditionType = "Encrypted"
-}

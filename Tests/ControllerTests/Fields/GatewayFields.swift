@@ -15,7 +15,7 @@ enum GatewayFields {
 
     static let cases: [FieldCase] = (instances + policies).flatMap(\.self)
 
-    /// What an instance is told, with the certificates that its Secret keeps from pass to pass.
+    /// The configuration of an instance, with the certificates that its Secret keeps from pass to pass.
     @Sendable private static func order(_ gateway: EtcdGateway, _ parts: ControllerParts) async throws -> [String] {
         var cluster = GatewayRecords.cluster("orders")
         (cluster.spec.provider, cluster.spec.endpoints, cluster.spec.tls) = (

@@ -59,7 +59,9 @@ struct BackupSealer: Sendable {
     func seal(_ manifest: BackupManifest, willReplace: () async throws -> Void) async throws -> BackupManifest {
         let key: ObjectKey = try id.key(of: BackupID.manifestName)
         let parts: [ObjectKey] = try parts(of: manifest)
-        for object in [key] + parts { try await storage.requireUnlocked(object) }
+        for object in [key] + parts {
+            try ObjectSealer.requireUnlocked(object, in: storage, until: await storage.keptUntil(object))
+        }
         var next: BackupManifest = manifest
         let data: ObjectSealer.Sealed = try await sealer.seal(
             parts[0], in: storage, to: storage, sha256: manifest.stored.sha256)
@@ -88,21 +90,5 @@ struct BackupSealer: Sendable {
         try await storage.delete(key)
         try await FormWriter.store(bytes, as: key, in: storage, form: StoredForm())
         try await storage.delete(next)
-    }
-}
-
-extension BackupStorage {
-    /// - Throws: `ArchiveError` with the code `locked` if the storage would refuse to delete an object.
-    func requireUnlocked(_ key: ObjectKey) async throws {
-        guard let end = try await keptUntil(key) else { return }
-        throw ArchiveError.locked(address(of: key), until: end)
-    }
-}
-
-extension ArchiveError {
-    static func locked(_ address: String, until end: Timestamp) -> ArchiveError {
-        ArchiveError(
-            .locked, address, "object lock protects it until \(end.wholeSeconds)", remedy: "seal it after the lock ends"
-        )
     }
 }

@@ -28,7 +28,7 @@ package struct ObjectSealer: Sendable {
     }
 
     private static let suffix: String = ".sealed"
-    /// The part of a name that tells two encryptions of one object apart.
+    /// The part of a name that distinguishes two encryptions of one object.
     private static let second: String = ".2"
 
     private let keys: BackupKeyring?
@@ -48,6 +48,16 @@ package struct ObjectSealer: Sendable {
 
     static func successor(of key: ObjectKey) throws(ArchiveError) -> ObjectKey {
         try ObjectKey(key.directory + [successor(of: key.components.last ?? "")])
+    }
+
+    /// - Throws: `ArchiveError` with the code `locked` if the lock of an object or of its version has an `end`.
+    static func requireUnlocked(_ key: ObjectKey, in storage: any BackupStorage, until end: Timestamp?)
+        throws(ArchiveError)
+    {
+        guard let end else { return }
+        throw ArchiveError(
+            .locked, storage.address(of: key), "object lock protects it until \(end.wholeSeconds)",
+            remedy: "seal it after the lock ends")
     }
 
     /// Whether a key is in the Secret, and is not the current one.

@@ -128,7 +128,7 @@ package struct StorageSealer: Sendable {
         for key in keys {
             do {
                 if ObjectSealer.isSealed(key), try await !sealer.hasFormerKey(storage.read(key)) { continue }
-                try await storage.requireUnlocked(key)
+                try ObjectSealer.requireUnlocked(key, in: storage, until: await storage.keptUntil(key))
                 try await sealer.seal(key, in: storage, to: storage)
                 try await storage.delete(key)
                 result.tally.sealed += 1
@@ -156,9 +156,7 @@ package struct StorageSealer: Sendable {
                         "its deleted version may be needed, because the storage has no encrypted backup",
                         remedy: "seal it after the next backup")
                 }
-                if let end = try await bucket.keptUntil(version) {
-                    throw ArchiveError.locked(bucket.address(of: key), until: end)
-                }
+                try ObjectSealer.requireUnlocked(key, in: bucket, until: await bucket.keptUntil(version))
                 try await bucket.remove(version)
                 result.tally.removed += 1
             } catch {

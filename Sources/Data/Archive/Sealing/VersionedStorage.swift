@@ -18,7 +18,7 @@ protocol VersionedStorage: BackupStorage {
     /// The time until which the storage refuses to remove a version; nil if it can be removed.
     func keptUntil(_ version: FormerVersion) async throws -> Timestamp?
 
-    /// Removes a version for good.
+    /// Removes a version permanently.
     func remove(_ version: FormerVersion) async throws
 }
 

@@ -18,6 +18,7 @@ package enum StoppedWork {
     /// The conditions of a cluster that other findings cover.
     private static let covered: Set<ConditionType> = [
         .available, .refillable, .backupReady, .logged, .consistent, .restored, .drilled, .learnersReady, .paused,
+        .encrypted,
     ]
     private static let harmless: Set<String> = [
         "UpToDate", "Creating", "Restoring", "Preparing", "Applying", "Upgrading", "Moving", "RestartPending",
