@@ -252,7 +252,7 @@ public final class ChangeFeed: Sendable {
         let last: Int64 = head.header.revision
         let purpose: String = "to catch up with \(last - delivered) revisions"
         let snapshot: MemberCare.Snapshot = try await care.snapshot(of: member, purpose)
-        let start: Int64 = try await snapshot.read { try $0.historyStart(tombstones: snapshot.tombstones) }
+        let start: Int64 = try await snapshot.read { try StoredHistory(of: $0).start(tombstones: snapshot.tombstones) }
         guard start <= delivered else {
             throw EtcdError(
                 .compacted, "the history up to revision \(start) is deleted", endpoint: member.endpoint.url,
@@ -262,7 +262,7 @@ public final class ChangeFeed: Sendable {
             let revisions: ClosedRange<Int64> = (delivered + 1)...last
             let batch: ChangeBatch = try await snapshot.read { file in
                 var batch: ChangeBatch = ChangeBatch(header: head.header, time: head.time, caughtUpThrough: last)
-                try file.addChanges(of: revisions, to: &batch, byteCount: Self.batchSize)
+                try StoredHistory(of: file).addChanges(of: revisions, to: &batch, byteCount: Self.batchSize)
                 return batch
             }
             guard batch.eventCount > 0 else { throw snapshot.failure("it ends before revision \(delivered + 1)") }

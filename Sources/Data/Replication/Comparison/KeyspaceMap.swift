@@ -9,7 +9,7 @@ struct KeyspaceMap: Sendable {
     /// The average number of keys between two cuts.
     private static let distance: Int = 1000
 
-    private let distribution: DatabaseFile.KeyDistribution
+    private let distribution: KeyDistribution
 
     /// - Throws: `ReplicationError`; `CancellationError`.
     init(of source: ReadOnlySource, _ selection: KeySelection) async throws {
@@ -18,13 +18,13 @@ struct KeyspaceMap: Sendable {
             try await care.allowsFarRange(at: client) ? nil : client
         }
         guard let large else {
-            distribution = DatabaseFile.KeyDistribution()
+            distribution = KeyDistribution()
             return
         }
         do {
             let snapshot: MemberCare.Snapshot = try await care.snapshot(of: large, "to find its keys")
             distribution = try await snapshot.read { file in
-                try file.distribution(in: selection.parts.map(\.source), distance: Self.distance)
+                try KeyDistribution(of: file, in: selection.parts.map(\.source), distance: Self.distance)
             }
         } catch let error as SnapshotFailure {
             throw ReplicationError(error)
