@@ -119,7 +119,11 @@ struct HarmlessWatchTests {
             try await etcd.etcdctl("user", "grant-role", "viewer", "read")
             try await etcd.etcdctl("auth", "enable")
             try await ControllerFixture.run { fixture, _ in
-                let words = ["import", "shop", "--endpoints", etcd.endpoints[0], "--user", "viewer:secret"]
+                try writeTextFile(fixture.file("password"), "secret")
+                let words = [
+                    "import", "shop", "--endpoints", etcd.endpoints[0], "--user", "viewer", "--password-file",
+                    fixture.file("password"),
+                ]
                 let refused = try await fixture.lodestone(all: words + ["--keep-last", "3"])
                 #expect(
                     refused.status == 1 && refused.errors.contains("\"--keep-last\" needs backups"), "\(refused.errors)"

@@ -88,7 +88,9 @@ public struct ConsistencyObserver: Sendable {
         // Members that hash also count.
         if isCountDue, plan.step != .compare(.hashes), !observation.isHalted {
             let isWaiting: Bool = !order.isRequested && order.turn.map { observation.takenAt < $0 } ?? false
-            let rule: HoldRule = isWaiting ? sparing.rule.withoutCostlyCalls : sparing.rule
+            // Snapshots give the counts too, but only another count refutes a difference between counts.
+            let isSpare: Bool = plan.step == .compare(.snapshots) && !observation.didCountsDiffer
+            let rule: HoldRule = isWaiting || isSpare ? sparing.rule.withoutCostlyCalls : sparing.rule
             await sparing.compareCounts(&observation, mayCount: rule.allows(observation.keyCount))
             plan = ComparisonPlan(observation, order, limit: sparing.rule.limit, budget)
         }
