@@ -214,7 +214,13 @@ public enum ControllerLoops {
 
     private static let backups = RelatedRecords(
         EtcdBackup.kind,
-        when: ChangeFilter { $0[path: "status", "phase"] != $1[path: "status", "phase"] || $0["spec"] != $1["spec"] }
+        // A verification, and a key that is lost or found, start a check of the storage.
+        when: ChangeFilter { old, new in
+            old["spec"] != new["spec"]
+                || ["phase", "verifiedTime", "conditions"].contains {
+                    old[path: "status", $0] != new[path: "status", $0]
+                }
+        }
     ) { record in
         guard let name = record.document[path: "spec", "clusterRef", "name"]?.string else { return [] }
         return [RecordID(EtcdCluster.kind, namespace: record.id.namespace, name: name)]

@@ -84,7 +84,7 @@ extension RestoreSources {
         guard cluster.spec.restore?.point != nil, owner.namespace == namespace,
             try await store.find(EtcdCluster.self, named: owner.name, in: namespace) != nil
         else { return own }
-        return try await ClusterKeys(store: store).all(of: owner.name, in: namespace, and: source.encryption)
+        return try await ClusterKeyring(store: store).all(of: owner.name, in: namespace, and: source.encryption)
     }
 
     /// The last revision that a backup and its log restore, without the segments that a check has found damaged.

@@ -98,7 +98,7 @@ package struct StateSender: Sendable {
         var states = StoredStates(
             of: query.cluster, namespace: query.namespace,
             in: try await archives.storage(place, with: access.secrets(of: cluster)),
-            keys: try await ClusterKeys(store: store).all(
+            keys: try await ClusterKeyring(store: store).all(
                 of: query.cluster, in: query.namespace, and: named?.status.encryption))
         (states.sendsNodeFiles, states.sendsNotes) = (query.includesNodeFiles, query.includesWarnings)
         states.verifiesFirst = query.verifiesFirst

@@ -54,7 +54,7 @@ struct StorageChecking: Job {
         }
         return Place(
             storage: try await storage(order.former.storage),
-            keys: try await ClusterKeys(store: keeper.store).all(of: cluster.metadata.name, in: id.namespace))
+            keys: try await ClusterKeyring(store: keeper.store).all(of: cluster.metadata.name, in: id.namespace))
     }
 
     private func storage(_ spec: BackupStorageSpec) async throws -> any BackupStorage {

@@ -37,6 +37,11 @@ public struct BackupStorageSpec: Structure {
         }
     }
 
+    /// The place with its prefix or path, as people write it; credentials are no part of it.
+    package var location: String {
+        [place, s3?.prefix, rclone?.path].compactMap(\.self).filter { !$0.isEmpty }.joined(separator: "/")
+    }
+
     /// Whether the controller must not delete anything in the storage.
     public var isAppendOnly: Bool { s3?.appendOnly ?? false }
 

@@ -33,6 +33,14 @@ extension EtcdCluster {
             }
     }
 
+    /// The map of the storage to which new backups go; nil before it has a backup.
+    package var restoreMap: RestoreMapStatus? { status.backup?.maps.first { $0.role == .first } }
+
+    /// The map of a storage; nil if it has none.
+    package func restoreMap(of storage: BackupStorageSpec?, incarnation: String) -> RestoreMapStatus? {
+        status.backup?.maps.first { $0.incarnation == incarnation && storage?.isSamePlace(as: $0.storage) ?? false }
+    }
+
     /// The copies in the spec with what is known about them, the one with the latest revision first.
     ///
     /// The storages are those of the spec, so a check of the record's reach covers them.

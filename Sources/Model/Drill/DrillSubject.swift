@@ -17,10 +17,3 @@ public struct DrillSubject: Structure {
         incarnation == tested.incarnation && key == tested.key && tested.storages.allSatisfy(storages.contains)
     }
 }
-
-extension BackupStorageSpec {
-    /// The place with its prefix or path, as people write it; credentials are no part of it.
-    package var location: String {
-        [place, s3?.prefix, rclone?.path].compactMap(\.self).filter { !$0.isEmpty }.joined(separator: "/")
-    }
-}

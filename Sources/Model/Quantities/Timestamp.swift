@@ -33,6 +33,9 @@ public struct Timestamp: Sendable, Hashable, Comparable, CustomStringConvertible
     /// This time without its fraction of a second, as in most times of Kubernetes.
     public var wholeSeconds: Timestamp { Timestamp(secondsSinceEpoch: secondsSinceEpoch) }
 
+    /// The first whole second that is not earlier.
+    package var nextWholeSecond: Timestamp { self == wholeSeconds ? self : wholeSeconds + .seconds(1) }
+
     public static func + (moment: Timestamp, duration: Duration) -> Timestamp {
         Timestamp(nanosecondsSinceEpoch: moment.nanosecondsSinceEpoch &+ duration.nanoseconds)
     }

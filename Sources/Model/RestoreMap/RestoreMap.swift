@@ -190,8 +190,3 @@ package struct RestoreMap: Sendable {
         return gap
     }
 }
-
-extension Timestamp {
-    /// The first whole second that is not earlier.
-    package var nextWholeSecond: Timestamp { self == wholeSeconds ? self : wholeSeconds + .seconds(1) }
-}

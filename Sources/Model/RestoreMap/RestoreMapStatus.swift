@@ -81,13 +81,3 @@ public struct StorageCheckStatus: Structure {
         Field("newBackupTime", \.newBackupTime, "When the last of these was requested."),
     ]
 }
-
-extension EtcdCluster {
-    /// The map of the storage to which new backups go; nil before it has a backup.
-    package var restoreMap: RestoreMapStatus? { status.backup?.maps.first { $0.role == .first } }
-
-    /// The map of a storage; nil if it has none.
-    package func restoreMap(of storage: BackupStorageSpec?, incarnation: String) -> RestoreMapStatus? {
-        status.backup?.maps.first { $0.incarnation == incarnation && storage?.isSamePlace(as: $0.storage) ?? false }
-    }
-}

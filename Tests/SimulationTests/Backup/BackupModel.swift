@@ -24,7 +24,9 @@ final class BackupModel {
         self.controller = controller
         loop.didStore = { [unowned self] in promises.check($0, since: $1) }
         controller.clusters.loop.follow(store.backups) { old, new in
-            let isNews = old?.status.phase != new?.status.phase || old?.spec != new?.spec
+            let isNews =
+                old?.status.phase != new?.status.phase || old?.spec != new?.spec
+                || old?.status.verifiedTime != new?.status.verifiedTime
             return isNews ? [(new ?? old)?.spec.clusterRef.name ?? ""] : []
         }
     }

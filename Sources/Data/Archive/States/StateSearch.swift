@@ -160,7 +160,10 @@ package struct StateSearch: Sendable {
                 remedy: remedy)
         }
         let created: Timestamp = BackupChoice.time(in: newest.name) ?? newest.finished
-        let later: [(backup: BackupListing.Unusable, time: Timestamp)] = unread.map {
+        let later: [(backup: BackupListing.Unusable, time: Timestamp)] = unread.filter {
+            // A person may have copied the directory of the newest backup to a name like "NAME.old".
+            !$0.id.name.hasPrefix(newest.name)
+        }.map {
             ($0, BackupChoice.time(in: $0.id.name) ?? $0.modified)
         }
         guard let last = later.max(by: { $0.time < $1.time }), last.time >= created else {

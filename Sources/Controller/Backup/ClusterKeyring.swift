@@ -4,7 +4,7 @@ import Plans
 import Store
 
 /// Reads the keys of all Secrets that the backups and the change log of a cluster may need.
-struct ClusterKeys {
+struct ClusterKeyring {
     let store: RecordStore
 
     /// The keys of a cluster's backups, of its policy, and of `preferred`; of two keys with one name, the later wins.
