@@ -137,6 +137,8 @@ package struct DrillStep {
             conclude(run, .unknown, "NoBackup", "no good backup exists; run \(command)")
             return now
         }
+        // A sealing replaces the objects that a trial restore would read.
+        guard SealingStage.request(of: cluster) == nil else { return now + Self.turnRetryDelay }
         try facts.after(.takeTurn)
         guard facts.hasTurn else { return now + Self.turnRetryDelay }
         // Clusters that an earlier controller created for trial restores count too.
