@@ -1,11 +1,28 @@
 import Model
 import Testing
+import Threads
 
 @testable import Store
 
 @Suite(.timeLimit(.minutes(10)))
 struct GroupCommitTests {
     private let scratch = ScratchDirectory()
+
+    @Test("Writes of tasks with their own threads get the result of the commit that they have joined")
+    func ownThreads() async throws {
+        let store = try await scratch.open()
+        try await withThrowingTaskGroup(of: Void.self) { group in
+            for writer in 0..<8 {
+                group.addTask {
+                    try await BlockingTask.run {
+                        for index in 0..<25 { _ = try await store.create(Widget("w\(writer)-\(index)", size: 1)) }
+                    }
+                }
+            }
+            try await group.waitForAll()
+        }
+        #expect(try await store.list(Widget.self).count == 200)
+    }
 
     @Test("Simultaneous writes share commits, and each gets its own result")
     func sharing() async throws {

@@ -151,16 +151,8 @@ struct SealingJob: Job {
     }
 
     /// Changes the status of a backup, whose own passes leave its form alone once it has succeeded.
-    private func change(_ backup: EtcdBackup?, _ edit: @escaping @Sendable (inout EtcdBackupStatus) -> Void)
-        async throws
-    {
+    private func change(_ backup: EtcdBackup?, _ edit: (inout EtcdBackupStatus) -> Void) async throws {
         guard let metadata = backup?.metadata else { return }
-        // The caller prefers a thread of its own. Such a task is suspended while its write joins others in the store, and
-        // can miss their commit; a new task has no preference.
-        try await Task { try await change(metadata, edit) }.value
-    }
-
-    private func change(_ metadata: ObjectMeta, _ edit: (inout EtcdBackupStatus) -> Void) async throws {
         while var record = try await store.find(EtcdBackup.self, named: metadata.name, in: metadata.namespace),
             record.metadata.uid == metadata.uid
         {

@@ -18,7 +18,24 @@ actor RecordWriter {
         var isClosed = false
         /// The error that ended the transaction early.
         var failure: StoreError?
-        var waiting: [CheckedContinuation<Setback?, Never>] = []
+        let ending: Ending = Ending()
+    }
+
+    /// The result of a batch's commit, for the writes that have joined it.
+    ///
+    /// A task that prefers another executor is suspended before it waits, so the commit can come first.
+    private final class Ending {
+        private var result: Setback??
+        private var waiting: [CheckedContinuation<Setback?, Never>] = []
+
+        func add(_ write: CheckedContinuation<Setback?, Never>) {
+            if let result { write.resume(returning: result) } else { waiting.append(write) }
+        }
+
+        func announce(_ setback: Setback?) {
+            result = .some(setback)
+            for write in waiting { write.resume(returning: setback) }
+        }
     }
 
     /// Why a commit did not happen, or is not visible yet.
@@ -129,13 +146,13 @@ actor RecordWriter {
             if let term { batch?.term = term }
             if isAlone { batch?.isClosed = true }
             let setback: Setback?
-            if isLeader {
+            if !isLeader, let ending = batch?.ending {
+                setback = await withCheckedContinuation { ending.add($0) }
+            } else {
                 // This puts the task at the end of the actor's queue, so that all writes now in the queue join the
                 // batch.
                 await Task.yield()
                 setback = await commit()
-            } else {
-                setback = await withCheckedContinuation { batch?.waiting.append($0) }
             }
             switch setback {
             case nil: return try outcome.get()
@@ -209,7 +226,7 @@ actor RecordWriter {
             }
         }
         if setback != nil { figures.failedCommits += 1 }
-        for waiting in ended.waiting { waiting.resume(returning: setback) }
+        ended.ending.announce(setback)
         isBusy = false
         pass()
         return setback
