@@ -220,6 +220,8 @@ package enum ChangeLogPlan {
             return nil
         }
         if let last = log.endTime, now - last < restartDelay { return nil }
+        // After a long pause, the new recording would count as stuck before it can report anything.
+        if isStuck(nil, log, for: problemLimit, at: now) { log.endTime = now.wholeSeconds }
         if !isBroken {
             log.gapTime = nil
             log.sinceTime = log.sinceTime ?? base?.status.completionTime

@@ -267,6 +267,9 @@ struct MapPlan {
             !$0.backup.isEmpty && $0.cause.isLoss && copy?.damaged[$0.backup] == nil
         }
         for fault in damaged { step.record.status.backup?.copies[index].damaged[fault.backup] = fault.message }
+        if damaged.contains(where: { $0.backup == copy?.lastBackup }) {
+            step.record.status.backup?.copies[index].verifiedTime = nil
+        }
         // The next round of the copy repairs what is damaged, and adds what is missing.
         if !damaged.isEmpty || found.backups.count < copy?.kept ?? 0 && check.order.state == former.checks.state,
             copy?.failures == 0

@@ -111,6 +111,22 @@ struct ChangeLogPlanTests {
         #expect(cluster.backupIncarnation == "7-accepted-1000")
     }
 
+    @Test("A recording that starts after a long pause is not stopped before it can report its progress")
+    func afterPause() {
+        var (cluster, policy, log) = (EtcdCluster(), BackupPolicy(), ChangeLogStatus())
+        var backup = BackupPlanTests.backup(.succeeded, minutes: 0, incarnation: "7")
+        let place = BackupStorageSpec().resolved(in: "/a")
+        (policy.log, backup.status.storage) = (ChangeLogPolicy(), place)
+        (log.storage, log.incarnation, log.time) = (place, "7", Self.minutesAgo(30))
+        (cluster.status.incarnation, cluster.status.backup) = ("7", ClusterBackupStatus())
+        cluster.status.backup?.log = log
+        var step = Step<EtcdCluster, ScheduleEffect>(cluster)
+        let plan = BackupSchedulePlan([backup], incarnation: "7", at: Self.now)
+        _ = ChangeLogPlan.advance(&step, plan, policy, .absent, in: place, at: Self.now)
+        _ = ChangeLogPlan.advance(&step, plan, policy, .running(nil), in: place, at: Self.now + .seconds(1))
+        #expect(step.effects == [.record(place, after: 1)])
+    }
+
     @Test("A recording without progress is restarted, but not while it waits for the storage with changes in memory")
     func stuck() {
         var log = ChangeLogStatus()
