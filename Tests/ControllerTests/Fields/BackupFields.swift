@@ -91,7 +91,7 @@ enum BackupFields {
         @Sendable func opened(_ record: EtcdCluster, _ parts: ControllerParts) async throws -> [String] {
             let spec = isCopy ? order(record)?.route.target : BackupStep.wantedStorage(of: EtcdBackup(), record)
             var grants = StorageGrants()
-            (grants.rcloneConfiguration, grants.remotes) = ("/rclone.conf", ["far": ["*"], "other": ["*"]])
+            (grants.rcloneConfiguration, grants.remotes) = ("/dev/null", ["far": ["*"], "other": ["*"]])
             let archives = BackupArchives(
                 defaultDirectory: "/a", scratchDirectory: "/a", writer: "", engine: parts.services.engine,
                 grants: grants)
@@ -103,7 +103,8 @@ enum BackupFields {
             case .s3(let place):
                 let request = S3Request("PUT", place.name(of: try ObjectKey(["a"]))).signed(
                     for: place, at: now, S3Options())
-                return [request.path, "\(place.endpoint.hashValue)", "\(place.isAppendOnly)"]
+                let way = [place.endpoint.tls?.certificateAuthority ?? "", "\(place.endpoint.proxy)"]
+                return way + [request.path, place.endpoint.host, "\(place.isAppendOnly)"]
                     + (request.headers + place.creationFields(at: now)).map { $0.1 }
             }
         }

@@ -1,3 +1,4 @@
+import Hosts
 import Model
 import Pods
 
@@ -14,8 +15,14 @@ enum FleetFields {
     private static var hosts: [[FieldCase]] {
         let host = FieldScene<EtcdHost>(["url": "https://10.0.0.1:2378"])
         return [
-            host.decided(["url": "https://10.0.0.2:2378", "zone": nil, "unschedulable": nil, "drained": nil]) {
-                record, _ in
+            host.decided(["url": "https://10.0.0.2:2378"]) { record, parts in
+                // The connection of the former URL exists.
+                var former = record
+                former.spec.url = "https://10.0.0.1:2378"
+                let hosts = RemoteHosts(engine: parts.services.engine)
+                return try [former, record].map { try hosts.remote($0).address }
+            },
+            host.decided(["zone": nil, "unschedulable": nil, "drained": nil]) { record, _ in
                 HostView(record, isOwn: false, isSilent: false, at: now)
             },
             host.refused(["pod": nil], by: PoolRules.problems(ofHost:replacing:)),

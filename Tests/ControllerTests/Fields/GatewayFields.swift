@@ -34,7 +34,7 @@ enum GatewayFields {
         let names =
             order.tls.map {
                 [
-                    $0.authorities, "\(KnownCertificates.covers($0.certificate, ["front.example"]))",
+                    $0.authorities, "\(KnownCertificates.covers($0.certificate, ["named.example"]))",
                     KnownCertificates.commonName(of: $0.certificate),
                 ]
             } ?? []
@@ -60,7 +60,7 @@ enum GatewayFields {
             gateway.decided(
                 ["routing": nil, "hold": nil, "analysis": nil, "advertisedURLs": ["https://front.example:2379"]],
                 by: order),
-            gateway.decided(["tls.hosts": ["front.example"], "tls.users": ["shop"]], by: order),
+            gateway.decided(["tls.hosts": ["named.example"], "tls.users": ["shop"]], by: order),
             gateway.with(["tls": ["secretRef": ["name": "missing"]]]).decided(["tls.secretRef": "other"], by: order),
             gateway.with(["tls": ["clientCASecretRef": ["name": "user"], "clientSecretRefs": [["name": "user"]]]])
                 .decided(["tls.clientCASecretRef": "other", "tls.clientSecretRefs": "other"], by: order),

@@ -31,9 +31,20 @@ enum RecordFields {
         return health
     }()
 
-    /// Stores two Secrets with a user, keys of a bucket and certificates, and two with a key for backups.
+    /// The same members, as a comparison sees them.
+    private static var comparison: ConsistencyObservation {
+        let members = health.members.map { seen in
+            var member = ConsistencyMember(name: seen.name, id: seen.id, endpoint: seen.endpoint, isLearner: false)
+            member.samples = [seen.status.answer?.answer].compactMap { $0.map(Evidence.answered) }
+            return member
+        }
+        return ConsistencyObservation(takenAt: now, members: members)
+    }
+
+    /// Stores two Secrets with root, keys of a bucket and certificates, one with another user, and two with a key for
+    /// backups.
     static func storeSecrets(in store: RecordStore) async throws {
-        var all: [String: [String: String]] = [:]
+        var all: [String: [String: String]] = ["shop": ["password": "of shop"]]
         for name in ["user", "other"] {
             let authority = try CertificateAuthority(commonName: name, lifetime: .seconds(86_400 * 3650))
             let own = try authority.issueClientCertificate(
@@ -73,12 +84,14 @@ enum RecordFields {
             return InspectionStep.step(inspection, facts, now: now)
         }
         let judged: FieldScene<EtcdInspection>.Values = [
-            "interval": "7m", "historyLimit": 2, "thresholds.slowProbe": "100ms", "thresholds.lag": 10,
-            "thresholds.quotaPercent": 60,
+            "interval": "7m", "historyLimit": 2, "thresholds.slowProbe": "100ms", "thresholds.quotaPercent": 60,
         ]
         return [
             health.refused(["clusterRef": nil, "type": nil], by: RecordRules.problems(ofInspection:replacing:)),
             health.decided(judged) { record, _ in step(record, .health(Self.health)).record.status },
+            health.with(["type": "Consistency"]).decided(["thresholds.lag": 10]) { record, _ in
+                ConsistencyInspector(thresholds: record.spec.thresholds).inspect(comparison).findings
+            },
             health.decided(["timeout": "7s"]) { record, _ in step(record, .running).next },
             health.decided(["suspend": true]) { record, _ in step(record, nil).next },
             health.with(["type": "Checkup", "checks": ["requests": ["enabled": true]]])
@@ -140,7 +153,7 @@ enum RecordFields {
             ready.refused(["cutover.freeze": "None", "wayBack": true]) { rules($0, $1.map(frozen)) },
             ready.decided(["cutover.source": nil]) { record, _ in
                 var migration = completed(record)
-                migration.status.freezeTime = now
+                (migration.status.freezeTime, migration.status.frozenRevision) = (now, 100)
                 return MigrationPlan.next(migration, MigrationFacts(), at: now)
             },
         ]

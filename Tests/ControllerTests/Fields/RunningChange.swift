@@ -72,12 +72,12 @@ struct RunningChange: Sendable {
 
     private static let tuning: Value = [
         "batchInterval": "70ms", "batchLimit": 700, "compactionBatchLimit": 70, "freelist": "Map",
-        "heartbeatInterval": "20ms", "electionTimeout": "200ms",
+        "heartbeatInterval": "90ms", "electionTimeout": "900ms",
     ]
 
     private static let auth: Value = [
         "enabled": true, "secretRef": ["name": "user"],
-        "users": [["name": "shop", "secretRef": ["name": "other"], "roles": ["reader"]]],
+        "users": [["name": "shop", "secretRef": ["name": "shop"], "roles": ["reader"]]],
         "roles": [["name": "reader", "permissions": [["access": "Read", "key": "a"]]]],
     ]
 
@@ -110,8 +110,8 @@ struct RunningChange: Sendable {
             [
                 "tuning.batchInterval": flag("batch-interval=70ms"), "tuning.batchLimit": flag("batch-limit=700"),
                 "tuning.compactionBatchLimit": flag("compaction-batch-limit=70"),
-                "tuning.freelist": flag("freelist-type=map"), "tuning.heartbeatInterval": flag("heartbeat-interval=20"),
-                "tuning.electionTimeout": flag("election-timeout=200"), "args": flag("bcrypt-cost=4"),
+                "tuning.freelist": flag("freelist-type=map"), "tuning.heartbeatInterval": flag("heartbeat-interval=90"),
+                "tuning.electionTimeout": flag("election-timeout=900"), "args": flag("bcrypt-cost=4"),
                 "storage.quota": flag("quota-backend-bytes=3221225472"),
             ]),
         RunningChange(
@@ -120,7 +120,7 @@ struct RunningChange: Sendable {
                 "auth.enabled": condition("UsersReady", .true),
                 "auth.secretRef.name": login("root", "of user"),
                 "auth.users.name": { try await $0.client.users().contains("shop") },
-                "auth.users.secretRef.name": login("shop", "of other"),
+                "auth.users.secretRef.name": login("shop", "of shop"),
                 "auth.users.roles": { try await $0.client.userRoles("shop") == ["reader"] },
                 "auth.roles.name": { try await $0.client.roles().contains("reader") },
                 "auth.roles.permissions.access": grants { $0.access == .read },
@@ -131,8 +131,9 @@ struct RunningChange: Sendable {
             ["auth.roles.permissions.prefix": grants { $0.range == .prefix("b") }]),
         RunningChange(
             ["hibernated": true], ["hibernated": { try await $0.status.phase == .hibernated }]),
+        RunningChange(["hibernated": false], ["hibernated": { try await $0.status.phase == .running }]),
         RunningChange(
-            ["hibernated": false, "autopilot": ["mode": "Advise"], "placement": ["hostSelector": ["a": "b"]]],
+            ["autopilot": ["mode": "Advise"], "placement": ["hostSelector": ["a": "b"]]],
             [
                 "autopilot.mode": { try await $0.status.autopilot != nil },
                 "placement.hostSelector": condition(.placed, .false),
