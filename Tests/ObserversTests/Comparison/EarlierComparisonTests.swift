@@ -87,6 +87,19 @@ struct EarlierComparisonTests {
     }
 
     @Test(
+        "A new controller counts a start just before the recorded comparison as a restart",
+        arguments: [-2000, -900, 5000])
+    func restartedUnseen(milliseconds: Int) {
+        var (earlier, now) = (Self.compared(), Self.observation(answering: [true, true, true]))
+        let compared = earlier.takenAt - .seconds(10)
+        var gauges = MemberGauges()
+        (earlier.comparedAt, gauges.start) = (compared, compared + .milliseconds(milliseconds))
+        now.members[2].gauges = gauges
+        EarlierComparison.carry(earlier, into: &now)
+        #expect(now.lacksComparison == (milliseconds > -1000))
+    }
+
+    @Test(
         "A new controller takes the evidence and its age from the record",
         arguments: [ComparisonSource.snapshots, .backups])
     func recorded(source: ComparisonSource) throws {

@@ -83,7 +83,8 @@ enum EarlierComparison {
     ) -> Bool {
         guard let start = member.gauges?.start else { return false }
         if let former = earlier.members[index].gauges?.start { return former != start }
-        return earlier.comparedAt.map { start > $0 } ?? false
+        // The metric counts from the boot time in whole seconds, so it is up to a second early.
+        return earlier.comparedAt.map { start + .seconds(1) > $0 } ?? false
     }
 
     private static func identity(of member: ConsistencyMember) -> [String]? {
