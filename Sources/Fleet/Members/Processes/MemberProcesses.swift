@@ -55,6 +55,9 @@ package final class MemberProcesses: Sendable {
         var views: [String: ProcessView] = [:]
         for (name, members) in cluster.hostedMembers.byHost {
             let specs = members.map { spec(of: $0, in: cluster) }
+            let earlier: Set<String> = restarts.withLock { exits in
+                Set(members.filter { exits[cluster.identity(of: $0)] != nil }.map(\.name))
+            }
             let reports: [HostedMemberReport]?
             do {
                 reports = try await hosts.reach(name) { try await $0.observe(specs) }
@@ -71,7 +74,10 @@ package final class MemberProcesses: Sendable {
                 continue
             }
             for (member, report) in zip(members, reports) {
-                let exits = restarts.withLock { $0.removeValue(forKey: cluster.identity(of: member)) }
+                // A report can be older than an exit that arrived meanwhile; the pass after that exit counts it.
+                let mayBeOlder: Bool = if case .running = report.state { !earlier.contains(member.name) } else { false }
+                let exits =
+                    mayBeOlder ? nil : restarts.withLock { $0.removeValue(forKey: cluster.identity(of: member)) }
                 var view = view(of: report.state, restarts: exits?.count ?? 0)
                 view.lastExit = exits?.last.description ?? ""
                 view.isOutdated = Self.isOutdated(report, member)
