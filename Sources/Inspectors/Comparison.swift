@@ -39,12 +39,12 @@ struct Comparison {
     /// The kind of the evidence and its age; nil if no values were compared.
     var evidence: String? {
         guard let source = lastRound?.source, let time = observation.comparedAt else { return nil }
-        let age: Duration = .seconds(max(0, (observation.takenAt - time).components.seconds))
+        let age: String = (observation.takenAt - time).ageText
         return switch source {
-        case .hashes: "hashes, \(age.goText) old"
-        case .keptHashes: "hashes of a compaction, \(age.goText) old"
-        case .snapshots: "snapshots, \(age.goText) old"
-        case .backups: "backups of all members, \(age.goText) old"
+        case .hashes: "hashes, \(age) old"
+        case .keptHashes: "hashes of a compaction, \(age) old"
+        case .snapshots: "snapshots, \(age) old"
+        case .backups: "backups of all members, \(age) old"
         case .none: nil
         }
     }
@@ -70,7 +70,7 @@ struct Comparison {
         guard let round = lastRound else {
             let old: String? = observation.comparedAt.map { "the last comparison, at \($0.wholeSeconds), is too old" }
             let reason: String =
-                bracketFailure.flatMap { isTooOld ? nil : $0 }
+                bracketFailure.flatMap { isTooOld || waiting != nil ? nil : $0 }
                 ?? [isTooOld ? old : nil, waiting].compactMap(\.self).joined(separator: ", and ")
             return observation.members.map {
                 ($0.name, reason.isEmpty ? "no revision was found that all members hold" : reason)

@@ -58,7 +58,8 @@ struct ConsistencyObserverTests {
                 let judgement = await judge(observer, etcd)
                 #expect(judgement.verdict == .unknown, "\(judgement)")
                 #expect(
-                    judgement.findings.contains { $0.code == .notCompared && $0.message.contains("m1 does not serve") })
+                    judgement.findings.contains { $0.code == .notCompared && $0.message.contains("m1 does not serve") },
+                    "\(judgement)")
             }
         }
     }

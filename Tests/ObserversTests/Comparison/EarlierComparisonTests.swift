@@ -111,7 +111,7 @@ struct EarlierComparisonTests {
         EarlierComparison.carry(try #require(EarlierComparison.recorded(judge(earlier).evidence, of: now)), into: &now)
         #expect(judge(now).verdict == .consistent && judge(now).message == judge(earlier).message)
         #expect(
-            judge(now).message.hasSuffix(", 30m0s old") && judge(now).message.contains("evidence: \(source.rawValue)"))
+            judge(now).message.hasSuffix(", 30m old") && judge(now).message.contains("evidence: \(source.rawValue)"))
     }
 
     @Test(

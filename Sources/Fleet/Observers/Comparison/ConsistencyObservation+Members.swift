@@ -62,7 +62,8 @@ extension ConsistencyObservation {
 
     /// Why the voters must be spared, as far as their Status answers and revisions show it.
     func trouble(lagLimit: Int64) -> String? {
-        for index in voters {
+        // Without their leader, the others fail a read too, so a member that is down comes first.
+        for index in voters.filter({ status(of: $0) == nil }) + voters {
             if let failure = failure(of: index) { return "\(members[index].name) does not serve (\(failure.message))" }
         }
         let lagging: Int? = voters.first { index in
