@@ -21,7 +21,7 @@ struct HoldRuleTests {
     func field() {
         var cluster = EtcdCluster()
         let call = CostlyCall.hash(bytesInUse: 1 << 30)
-        #expect(HoldRule(of: cluster).objection(to: call)?.hasSuffix("15.033s, and the limit is 100ms") == true)
+        #expect(HoldRule(of: cluster).objection(to: call)?.hasSuffix("15s33ms, and the limit is 100ms") == true)
         cluster.spec.holdLimit = .seconds(16)
         #expect(HoldRule(of: cluster).allows(call))
         var member = MemberStatus()
