@@ -297,6 +297,14 @@ struct RemedyCommandTests {
         cluster.spec.backup?.nodeFiles?.secretRef = LocalReference(name: "orders-node-files")
         cluster.status.backup = .some(.init())
         cluster.status.backup?.copies = [copy]
+        // The storage has a hole, its last check failed, and its locks are shorter than the retention.
+        var (map, bucket, lock) = (RestoreMapStatus(), S3StorageSpec(), S3Lock())
+        (map.gaps, map.failures, map.message) = ([RestoreGap(.missing, "it is gone", after: 1, through: 2)], 1, "503")
+        lock.duration = .seconds(60)
+        bucket.lock = lock
+        cluster.status.backup?.maps = [map]
+        cluster.spec.backup?.storage.s3 = bucket
+        cluster.spec.backup?.retention.daily = 7
         return ["NodeFilesMissing", "NodeFilesOutdated"].map { reason in
             var backup = ReportFixtures.backup("newest", finished: 1, .succeeded)
             backup.status.conditions = [
