@@ -104,8 +104,7 @@ struct ResourceStatus {
         return Condition(
             .ready, .false, reason: "RecordLost",
             message: "the record was lost, and the members of incarnation \(incarnation) are not found yet, so none is "
-                + "started; if their data is lost too, delete this resource and apply it again, without the annotation "
-                + "\(ResourceMemory.key). "
+                + "started; if their data is lost too, delete this resource and apply its original manifest again. "
                 + (trouble.map { "The pool reports: \($0)" } ?? "Details: \(cause.split(separator: ". ").first ?? "")"))
     }
 
