@@ -33,7 +33,8 @@ enum ConversionScenario: Scenario {
             world.exit(home, .crashing(1))
         }
         if simulator.main.raft?.line.minor == 5 { life.count("the data is converted unseen") }
-        simulator.controller.kill()
+        // The controller decides before the next start.
+        home.restartTime = life.now + .seconds(30)
         simulator.settle(with: User(simulator).help)
     }
 }
