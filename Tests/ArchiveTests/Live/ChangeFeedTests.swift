@@ -199,10 +199,11 @@ struct ChangeFeedTests {
             let hash = try await source.client.hashKV().hash
             #expect(try DatabaseFile(path: path).summary().hash.hash == hash)
 
-            try await source.log.remove(through: head + 1)
+            try await source.log.remove(through: head)
             let end = paused + .seconds(5)
             try await recorder.refill(after: source.base, through: head - 3, notBefore: paused, notAfter: end)
-            let refilled = try await entries()
+            // The segment of the last write was kept.
+            let refilled = try await entries().dropLast()
             #expect(refilled.map(\.change).elementsEqual(recorded.dropLast(4).map(\.change)))
             #expect(refilled.allSatisfy { $0.isCaughtUp && $0.time == end })
             #expect(try await MemberWork(of: source.etcd.members[0]).events == 1)
