@@ -112,9 +112,12 @@ struct RestoreSources: Sendable {
                 "BackupNotDone", "EtcdBackup \"\(reference.name)\" is not complete yet; the restore waits for it",
                 .again)
         default:
+            // The reason must not depend on whether a check of the storage or this restore finds the harm first.
+            let stored: Condition? = backup.status.phase == .lost ? backup.status.conditions[.stored] : nil
             throw RestoreFailure(
-                "BackupUnusable",
-                "EtcdBackup \"\(reference.name)\" is \(backup.status.phase.rawValue): \(backup.status.message); "
+                stored.map { $0.reason == "Damaged" ? "BackupDamaged" : "BackupMissing" } ?? "BackupUnusable",
+                "EtcdBackup \"\(reference.name)\" is \(backup.status.phase.rawValue): "
+                    + "\(stored?.message ?? backup.status.message); "
                     + "create a new EtcdCluster that names another backup",
                 .over)
         }

@@ -85,6 +85,9 @@ struct RestoreMapTests {
                 var (time, promised) = (writes[0].start.nextWholeSecond, 0)
                 while time <= map.spans.last?.to ?? writes[0].start {
                     defer { time = time + .seconds(1) }
+                    // The answer changes only near a write, and at the ends of the spans.
+                    let edges = writes.map(\.end) + map.spans.flatMap { [$0.from, $0.to] }
+                    guard edges.contains(where: { max($0 - time, time - $0) <= .seconds(1) }) else { continue }
                     let export = try await fixture.lodestone(
                         "snapshot", "export", "ec/orders", directory.file("\(time).db"), "--at-time", "\(time)")
                     let isPromised = map.spans.contains { $0.from <= time && time <= $0.to }
