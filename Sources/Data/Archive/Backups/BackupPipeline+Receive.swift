@@ -52,7 +52,7 @@ extension BackupPipeline {
     ///
     /// - Returns: nil if `store` has ended early.
     func receive<Pieces: AsyncSequence & Sendable>(
-        _ pieces: Pieces, into landing: Landing, _ sizes: AsyncStream<Int>.Continuation, _ id: BackupID,
+        _ pieces: Pieces, into landing: Landing, _ sizes: AsyncStream<BackupProgress>.Continuation, _ id: BackupID,
         _ progress: @escaping @Sendable (BackupProgress) -> Void
     ) async throws -> SnapshotDigest? where Pieces.Element: SnapshotPiece {
         let meter = ProgressMeter()
@@ -74,11 +74,12 @@ extension BackupPipeline {
                 batched += piece.byteCount
                 guard batched >= Self.batchSize else { continue }
                 let received: Int = landing.byteCount
-                progress(BackupProgress(phase: .receiving, received: received, expected: max(expected, received)))
-                if case .terminated = sizes.yield(received) { return nil }
+                let size = BackupProgress(phase: .receiving, received: received, expected: max(expected, received))
+                progress(size)
+                if case .terminated = sizes.yield(size) { return nil }
                 batched = 0
             }
-            sizes.yield(landing.byteCount)
+            sizes.yield(BackupProgress(phase: .receiving, received: landing.byteCount, expected: expected))
             return digest
         } stalled: {
             ArchiveError(
@@ -91,7 +92,8 @@ extension BackupPipeline {
     ///
     /// - Returns: the SHA-256 of the stored bytes; nil if `receive` hashes and writes them.
     func store(
-        _ landing: Landing, upTo sizes: AsyncStream<Int>, _ receiver: AsyncStream<Int>.Continuation,
+        _ landing: Landing, upTo sizes: AsyncStream<BackupProgress>,
+        _ receiver: AsyncStream<BackupProgress>.Continuation,
         as object: ObjectKey, _ staged: StagingFile
     ) async throws -> [UInt8]? {
         let form: StoredForm = form
@@ -101,7 +103,10 @@ extension BackupPipeline {
             let writer: FormWriter? =
                 if case .scratch = landing { FormWriter(form, identity: object.description, into: staged) } else { nil }
             var position: Int = 0
-            for await size in sizes {
+            for await progress in sizes {
+                // Only the size of a plain backup is known before it is written.
+                if position == 0, writer != nil, form.isPlain { try staged.reserve(progress.expected) }
+                let size: Int = progress.received
                 while let writer, position < size {
                     try Task.checkCancellation()
                     let count: Int = min(FileReader.pieceSize, size - position)

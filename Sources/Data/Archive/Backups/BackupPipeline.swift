@@ -115,7 +115,7 @@ public struct BackupPipeline: Sendable {
         let staged = try await storage.stage(object)
         defer { staged.discard() }
         let landing: Landing = try landing(for: staged)
-        let (sizes, received) = AsyncStream.makeStream(of: Int.self, bufferingPolicy: .bufferingNewest(1))
+        let (sizes, received) = AsyncStream.makeStream(of: BackupProgress.self, bufferingPolicy: .bufferingNewest(1))
         async let stored: [UInt8]? = store(landing, upTo: sizes, received, as: object, staged)
 
         guard let begun = try await receive(pieces, into: landing, received, id, progress) else {
