@@ -71,7 +71,11 @@ struct ChangeLogTests {
     func time() async throws {
         try await withLogSource { source in
             try await withThrowingTaskGroup(of: Void.self) { group in
-                let recorder = source.recorder(interval: .milliseconds(20))
+                // The first write can come before the watch; it is then caught up, and happened after this time.
+                var options = ChangeLogRecorder.Options()
+                (options.interval, options.knownAt) = (.milliseconds(20), .now)
+                let recorder = ChangeLogRecorder(
+                    source.log, of: EtcdEndpoints(source.client), clusterID: source.clusterID, options: options)
                 let start = source.base
                 let progress = Mutex(ChangeLogRecorder.Progress?.none)
                 group.addTask { try await recorder.run(after: start) { update in progress.withLock { $0 = update } } }
