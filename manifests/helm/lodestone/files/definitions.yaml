@@ -900,7 +900,7 @@ spec:
                       suspend:
                         type: boolean
                         description: Whether scheduled trial restores are suspended.
-                    description: When trial restores of the newest backup are made. The first one runs as soon as a good backup exists, and one runs at a time in the whole fleet. A passed one is valid for two intervals, or 30 days without a schedule; then the report warns (DrillOverdue).
+                    description: When trial restores are made. The first one restores the latest state as soon as a good backup exists; later ones draw a point from all that can be restored. One runs at a time in the whole fleet. A passed one is valid for two intervals, or 30 days without a schedule; then the report warns (DrillOverdue).
                   nodeFiles:
                     type: object
                     properties:
@@ -998,7 +998,7 @@ spec:
                             maximum: 100
                             description: The largest part of the quota that a database may use, in percent; more is a warning.
                         description: The limits beyond which a value is reported as a finding.
-                    description: Whether the members agree in revision, key count and hash. With an interval of up to 10m, the default, members are also compared within a minute after one of them restarts, stops serving or lags. After a hash that took 2 s, the next one waits 100 times as long, but 30 minutes at most; runs in between compare only revisions. With 10m or more, members from etcd 3.5.5 on that compact are compared by the hashes of their compactions.
+                    description: Whether the members agree in revision, key count and values. With an interval of up to 10m, the default, members are also compared within a minute after one of them restarts or returns. Members that are too large for a hash within spec.holdLimit are compared by the hashes of their compactions, by their backups, or by snapshots, which are at most 36 intervals apart.
                   checkup:
                     type: object
                     properties:
@@ -1042,6 +1042,7 @@ spec:
                           - configuration: dangerous flags of members, and different or very large quotas.
                           - membership: members that were added but never started, and even numbers of voting members.
                           - backup: a newest backup with far fewer keys than one of the week before it. Limits: lostPercent 50 (1 to 100).
+                          - v2store: keys in the v2 store, which no backup contains.
                           - skew: members with far more connections, requests, goroutines or memory than the others. Limits: factor 4 (2 to 1000), connections 150 (1 to 1000000), requestsPerSecond 1000 (1 to 10000000), goroutines 5000 (1 to 100000000), memoryMebibytes 1024 (1 to 1000000000).
                           - capacity: too few open files, too many requests, or too little CPU or memory if one member fails. Limits: requestsPerSecond 25000 (1 to 10000000), cpuPercent 90 (1 to 1000), memoryPercent 100 (1 to 1000).
                           - host: little free disk space or memory, slow or saturated disks, wrong clocks, transparent huge pages, and unsuitable file systems or mount options on the machines of Local clusters. Limits: diskMebibytes 1024 (1 to 1000000000), memoryMebibytes 128 (1 to 1000000000), fsyncMilliseconds 1000 (1 to 60000), clockMilliseconds 5000 (1000 to 86400000), hugePagesMebibytes 512 (0 to 1000000000).
@@ -1049,6 +1050,11 @@ spec:
                           - metrics: members that answer but send no metrics, without which most checks cannot judge.
                     description: "Whether trouble is ahead: a catalogue of checks, such as quota, latency and certificates. Most findings open after two rounds and close after three without them. While the controller changes members, most checks rest, for an hour at most."
                 description: The inspections of the cluster, with their intervals and thresholds.
+              holdLimit:
+                type: string
+                example: 30s
+                pattern: ^(0|([0-9.]+(ns|us|ms|s|m|h|d))+)$
+                description: The longest time for which one call of Lodestone may hold up the clients of a member; 100ms if not given. Lodestone estimates the worst case before a hash, a count, a far range or a watch from the past, and reads a snapshot if that is longer. A hash counts as 15 s for each GiB.
               repair:
                 type: string
                 enum:
@@ -1364,6 +1370,7 @@ spec:
                   - configuration: dangerous flags of members, and different or very large quotas.
                   - membership: members that were added but never started, and even numbers of voting members.
                   - backup: a newest backup with far fewer keys than one of the week before it. Limits: lostPercent 50 (1 to 100).
+                  - v2store: keys in the v2 store, which no backup contains.
                   - skew: members with far more connections, requests, goroutines or memory than the others. Limits: factor 4 (2 to 1000), connections 150 (1 to 1000000), requestsPerSecond 1000 (1 to 10000000), goroutines 5000 (1 to 100000000), memoryMebibytes 1024 (1 to 1000000000).
                   - capacity: too few open files, too many requests, or too little CPU or memory if one member fails. Limits: requestsPerSecond 25000 (1 to 10000000), cpuPercent 90 (1 to 1000), memoryPercent 100 (1 to 1000).
                   - host: little free disk space or memory, slow or saturated disks, wrong clocks, transparent huge pages, and unsuitable file systems or mount options on the machines of Local clusters. Limits: diskMebibytes 1024 (1 to 1000000000), memoryMebibytes 128 (1 to 1000000000), fsyncMilliseconds 1000 (1 to 60000), clockMilliseconds 5000 (1000 to 86400000), hugePagesMebibytes 512 (0 to 1000000000).
