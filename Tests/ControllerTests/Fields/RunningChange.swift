@@ -140,7 +140,7 @@ struct RunningChange: Sendable {
             ]),
         RunningChange(
             ["placement": nil, "size": 3], ["size": { try await $0.status.members.count > 1 }]),
-        RunningChange(["tls": ["automatic": true]], ["tls.automatic": { try await $0.status.tls != nil }]),
+        RunningChange(["tls": ["automatic": true]], ["tls.automatic": { try await $0.status.tls?.expires != nil }]),
         RunningChange(["deletionPolicy": "Delete"], ["deletionPolicy": leavesNoData]),
     ]
 }
