@@ -214,7 +214,8 @@ struct ChangeFeedTests {
     func hangingStorage() async throws {
         try await withLogSource { source in
             // More than all buffers between the member and the storage hold.
-            let noise = (0..<1 << 17).flatMap { _ in withUnsafeBytes(of: UInt64.random(in: 0 ... .max), Array.init) }
+            var random = TestSeed.generator()
+            let noise = (0..<1 << 17).flatMap { _ in withUnsafeBytes(of: random.next(), Array.init) }
             for number in 0..<40 { try await source.client.put(Array("/large/\(number)".utf8), noise) }
             let member = source.etcd.members[0]
             let before = try await MemberWork(of: member)
