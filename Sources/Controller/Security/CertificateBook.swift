@@ -4,7 +4,7 @@ import Model
 
 /// The authorities and certificates of a cluster, as its Secret contains them.
 struct CertificateBook: Equatable {
-    /// The authority that signs; nil if the certificates come from a user's Secret.
+    /// The authority that signs; nil once the certificates come from a user's Secret.
     var authority: IssuedCertificate?
     /// The authority that will sign next.
     var successor: IssuedCertificate?

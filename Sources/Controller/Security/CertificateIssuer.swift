@@ -10,7 +10,7 @@ struct CertificateIssuer {
         case own
         /// A user's Secret: the authorities, and one certificate with its key for all members and clients.
         case supplied(authorities: [String], IssuedCertificate)
-        /// TLS is being switched off, so the last ones stay in use.
+        /// TLS is being switched off, or the user's Secret cannot be used, so the authorities stay.
         case unchanged
     }
 
@@ -32,16 +32,21 @@ struct CertificateIssuer {
     ///
     /// - Returns: What was done, for events.
     func update(_ book: inout CertificateBook) throws(CryptoError) -> [String] {
-        guard source != .unchanged else { return [] }
+        guard source != .unchanged else {
+            let news: [String] = signer(in: book) == nil ? [] : try issue(&book)
+            try provideForNewMembers(&book)
+            return news
+        }
         var news: [String] = []
         if source == .own {
             while let step = schedule(of: book).next { news.append(try take(step, &book)) }
-        } else {
-            (book.authority, book.successor, book.former) = (nil, nil, [])
         }
+        dropOwnAuthorities(&book)
         let before = book.trusted
         book.trusted = TrustChange.next(from: before, to: wanted(book), isDone: isDone(book))
         news += try issue(&book)
+        try provideForNewMembers(&book)
+        dropOwnAuthorities(&book)
         book.trusted = TrustChange.next(from: book.trusted, to: wanted(book), isDone: isDone(book))
         if !before.isEmpty, Set(before) != Set(book.trusted) { news.append("the trusted authorities change") }
         let names = Set(members.map(\.name))
@@ -77,6 +82,21 @@ struct CertificateIssuer {
             book.former.removeAll { (Timestamp(endOf: $0) ?? now) <= now }
             return "a former authority has expired"
         }
+    }
+
+    /// The own authority, if members use its certificates; all members trust it then.
+    private func signer(in book: CertificateBook) -> IssuedCertificate? {
+        book.authority.flatMap { own in
+            book.members.values.contains { isSigned($0, by: own.certificatePEM) } ? own : nil
+        }
+    }
+
+    /// Gives way to a user's Secret; the authority in use stays as long as a new member would need it.
+    private func dropOwnAuthorities(_ book: inout CertificateBook) {
+        guard case .supplied(let authorities, _) = source else { return }
+        (book.successor, book.former) = (nil, [])
+        // An authority that the user supplies must not count as an own one (`CertificateBook.trust`).
+        book.authority = signer(in: book).flatMap { authorities.contains($0.certificatePEM) ? nil : $0 }
     }
 
     private func makeAuthority() throws(CryptoError) -> IssuedCertificate {
@@ -131,12 +151,35 @@ struct CertificateIssuer {
         return renewed.isEmpty ? [] : ["renewed the certificates of \(renewed.joined(separator: ", "))"]
     }
 
+    /// Gives a member that the source cannot serve now a certificate of the kind that the other members use.
+    ///
+    /// The change of TLS waits for all members, so a new one cannot wait for the change.
+    private func provideForNewMembers(_ book: inout CertificateBook) throws(CryptoError) {
+        for member in members {
+            func fits(_ pem: String) -> Bool { KnownCertificates.covers(pem, member.addresses) }
+            if let old = book.members[member.name], isCurrent(old, book) || fits(old) { continue }
+            let made: IssuedCertificate? = try sign(by: signer(in: book)) { (authority, validity) throws(CryptoError) in
+                try authority.issueServerCertificate(
+                    commonName: Self.memberName, hosts: member.hosts, validity: validity)
+            }
+            // All members share the certificate of a user's Secret.
+            book.members[member.name] =
+                made.map { $0.certificatePEM + $0.privateKeyPEM } ?? book.members.values.sorted().first(where: fits)
+        }
+    }
+
     private func make(
         _ book: CertificateBook,
         _ issue: (CertificateAuthority, Validity) throws(CryptoError) -> IssuedCertificate
     ) throws(CryptoError) -> IssuedCertificate? {
         if case .supplied(_, let certificate) = source { return certificate }
-        guard let own = book.authority, let end = own.expires else { return nil }
+        return try sign(by: book.authority, issue)
+    }
+
+    private func sign(
+        by own: IssuedCertificate?, _ issue: (CertificateAuthority, Validity) throws(CryptoError) -> IssuedCertificate
+    ) throws(CryptoError) -> IssuedCertificate? {
+        guard let own, let end = own.expires else { return nil }
         let authority = try CertificateAuthority(
             certificatePEM: own.certificatePEM, privateKeyPEM: own.privateKeyPEM)
         return try issue(authority, validity(of: min(lifetimes.certificate, end - now)))

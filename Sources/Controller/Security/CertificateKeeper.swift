@@ -101,7 +101,13 @@ extension LastCertificateStage: WorkedStage {
     static func perform(_: Effect, for cluster: EtcdCluster, noting _: inout Void, with parts: ClusterParts)
         async throws
     {
-        guard let book = try await parts.certificates.reader.book(of: cluster) else { return }
+        let reader: CertificateReader = parts.certificates.reader
+        guard let stored = try await reader.book(of: cluster) else { return }
+        // The status already shows why nothing can be issued, and the present members must run nevertheless.
+        let book: CertificateBook = (try? await reader.completed(stored, for: cluster, at: .now)) ?? stored
+        if book != stored {
+            try await OwnedSecrets(store: parts.store, cluster: cluster).put(cluster.authoritySecret, book.texts)
+        }
         parts.certificates.give(book.members, trusted: book.trusted.joined(), to: cluster)
     }
 }

@@ -17,10 +17,7 @@ struct CertificateReader {
     func facts(of cluster: EtcdCluster, at now: Timestamp) async throws -> CertificateFacts {
         var (book, facts) = (try await book(of: cluster) ?? CertificateBook(), CertificateFacts())
         let peers = await peerSources(of: cluster)
-        let issuer = CertificateIssuer(
-            source: try await source(of: cluster), members: CertificateStep.subjects(of: cluster, peers),
-            clients: CertificateStep.clients(of: cluster), organization: String(cluster.metadata.name.prefix(64)),
-            lifetimes: CertificateSchedule.Lifetimes.usual, now: now)
+        let issuer: CertificateIssuer = Self.issuer(from: try await source(of: cluster), for: cluster, peers, at: now)
         if case .supplied(_, let own) = issuer.source {
             facts.objection =
                 peers.objection(of: cluster.plannedMembers) { KnownCertificates.covers(own.certificatePEM, [$0]) } ?? ""
@@ -58,6 +55,24 @@ struct CertificateReader {
             book.clients[""] = IssuedCertificate(certificatePEM: certificate, privateKeyPEM: key)
         }
         return book
+    }
+
+    /// The stored certificates with those of new members, without the source that the spec names.
+    func completed(_ stored: CertificateBook, for cluster: EtcdCluster, at now: Timestamp) async throws(CryptoError)
+        -> CertificateBook
+    {
+        var book: CertificateBook = stored
+        _ = try Self.issuer(from: .unchanged, for: cluster, await peerSources(of: cluster), at: now).update(&book)
+        return book
+    }
+
+    private static func issuer(
+        from source: CertificateIssuer.Source, for cluster: EtcdCluster, _ peers: PeerSources, at now: Timestamp
+    ) -> CertificateIssuer {
+        CertificateIssuer(
+            source: source, members: CertificateStep.subjects(of: cluster, peers),
+            clients: CertificateStep.clients(of: cluster), organization: String(cluster.metadata.name.prefix(64)),
+            lifetimes: CertificateSchedule.Lifetimes.usual, now: now)
     }
 
     private func peerSources(of cluster: EtcdCluster) async -> PeerSources {

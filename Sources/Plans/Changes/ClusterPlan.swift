@@ -83,7 +83,7 @@ package struct ClusterPlan {
             ?? rollout.unfitQuota ?? rollout.unfitLimits ?? rollout.next
         // A wish that waits for a person does not hold up the maintenance.
         let upkeep = wish?.isBlocked ?? false ? maintenance.next : nil
-        if let work = space.relief(before: wish) ?? upkeep ?? wish { return work }
+        if let work = space.relief(before: wish) ?? upkeep ?? encryption.preparation(for: wish) ?? wish { return work }
         return maintenance.next ?? encryption.next ?? space.needsQuota ?? members.intrusion ?? .done
     }
 

@@ -28,11 +28,26 @@ extension ClusterSituation {
     }
 }
 
-/// The steps of a change of `spec.tls` that are no restarts.
+/// The steps of a change of `spec.tls` beside the restarts of ``RolloutPlan``.
 struct EncryptionPlan {
     typealias Decision = ClusterPlan.Decision
 
     let situation: ClusterSituation
+
+    /// Lets the members trust new authorities before another one is planned, whose certificate may need them.
+    func preparation(for change: Decision?) -> Decision? {
+        // Neither of two members can be stopped without the quorum.
+        guard case .extend? = change, situation.allServe, situation.planned.count != 2,
+            !situation.planned.contains(where: { $0.formerSettings != nil }),
+            let trust = situation.status.tls?.trust, !trust.isEmpty, situation.status.rollout?.failedTrust != trust
+        else { return nil }
+        let pending: [MemberStatus] = situation.planned.filter { $0.usesTLS && $0.settings?.trust != trust }
+        guard let name = situation.leaderLast(pending.map(\.name)).first,
+            var settings = pending.first(where: { $0.name == name })?.settings
+        else { return nil }
+        settings.trust = trust
+        return .configure(name, settings, for: .certificates)
+    }
 
     /// Moves the connections of members and clients to the new way, and waits for clients that still use the old one.
     var next: Decision? {

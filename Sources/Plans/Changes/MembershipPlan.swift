@@ -54,6 +54,9 @@ struct MembershipPlan {
                     reason: "MembersMissing",
                     "\(member.name) joins the cluster when all present members serve\(situation.missing)")
         }
+        if let message = situation.status.tls?.message, message == CertificateStep.lack(of: member) {
+            return .hold(reason: "CertificatesMissing", message)
+        }
         return .act(ClusterAction(.join, member.name, for: cause, because: "\(member.name) is a new member"))
     }
 

@@ -111,11 +111,20 @@ package enum CertificateStep {
                 facts.trust, facts.authorityExpires, facts.expires
             )
         }
-        let objection = facts?.objection ?? ""
+        let lacking: MemberStatus? = cluster.plannedMembers.first { member in
+            member.isJoining && member.usesTLS && facts.map { $0.members[member.name] == nil } ?? false
+        }
+        let objection: String = lacking.map(lack(of:)) ?? facts?.objection ?? ""
         if !objection.isEmpty, objection != status.message { step.warning("CertificatesMissing", objection) }
         (status.message, status.clientSecret) = (objection, cluster.clientSecret)
         step.record.status.tls = status
         return step
+    }
+
+    /// The message of `status.tls` while a new member has no certificate.
+    static func lack(of member: MemberStatus) -> String {
+        "\(member.name) cannot get a certificate that the other members accept before the change of TLS has ended; "
+            + "lower spec.size until then"
     }
 
     /// Shows why the certificates could not be issued, stored or distributed.
@@ -144,11 +153,13 @@ package enum CertificateStep {
     {
         cluster.hostedMembers.map { member in
             let urls = [member.endpoint, member.peerURL, member.otherPeerURL].filter { !$0.isEmpty }
-            let hosts = urls.compactMap { MemberStatus.host(of: $0) } + peers[member] + ["localhost"]
+            let addresses: [String] = urls.compactMap { MemberStatus.host(of: $0) }
+            let hosts = addresses + peers[member] + ["localhost"]
             // Until it serves with new settings, a member may still run with the former ones.
             let settings = member.formerSettings ?? member.settings
             let trust = settings?.tls == .off ? "" : settings?.trust ?? ""
-            return CertificateSubject(name: member.name, hosts: Set(hosts).sorted(), trust: trust.isEmpty ? nil : trust)
+            return CertificateSubject(
+                name: member.name, hosts: Set(hosts).sorted(), trust: trust.isEmpty ? nil : trust, addresses: addresses)
         }
     }
 
@@ -172,4 +183,6 @@ package struct CertificateSubject: Sendable {
     package var hosts: [String]
     /// The fingerprint of the authorities that it trusts; nil if it runs without TLS.
     package var trust: String?
+    /// The hosts of its URLs alone; no connection to it works without them.
+    package var addresses: [String] = []
 }

@@ -39,6 +39,21 @@ struct CertificateIssuerTests {
             Issue.record("the members are restarted again and again")
         }
 
+        /// Plans another member before any has restarted; returns whether the others accept its certificate.
+        mutating func join(at host: String) throws -> Bool {
+            let members = (names + ["new"]).map { name in
+                let hosts = [name == "new" ? host : "127.0.0.1"]
+                return CertificateSubject(
+                    name: name, hosts: hosts, trust: trusted["m-0"]?.fingerprint, addresses: hosts)
+            }
+            for present in [Array(members.dropLast()), members] {
+                _ = try CertificateIssuer(source: source, members: present, organization: "orders", now: now).update(
+                    &book)
+            }
+            check()
+            return book.members["new"].map { KnownCertificates.covers($0, [host]) } ?? false
+        }
+
         mutating func readSecret() { client = (book.clients[""]?.certificatePEM ?? "", book.trusted) }
 
         /// Checks that members and the client accept each other's certificates.
@@ -92,6 +107,30 @@ struct CertificateIssuerTests {
         try simulation.advance(clientFollows: true)
         #expect(simulation.book.trust.hasPrefix("own-"))
         #expect(simulation.book.trusted == [simulation.book.authority?.certificatePEM])
+    }
+
+    @Test(
+        "A member that joins during any change of TLS gets a certificate that the others accept",
+        arguments: ["own", "supplied"], ["own", "supplied", "off"])
+    func newMember(from: String, to: String) throws {
+        func source(_ kind: String) throws -> CertificateIssuer.Source {
+            guard kind == "supplied" else { return kind == "own" ? .own : .unchanged }
+            let validity = Self.validity(of: Self.day * 300)
+            let company = try CertificateAuthority(commonName: "company", validity: validity)
+            return .supplied(
+                authorities: [company.certificatePEM],
+                try company.issueServerCertificate(
+                    commonName: "etcd", hosts: ["127.0.0.1", "10.0.0.1"], validity: validity))
+        }
+        var simulation = Simulation()
+        simulation.source = try source(from)
+        try simulation.advance()
+        simulation.source = try source(to)
+        let (known, other) = (try simulation.join(at: "10.0.0.1"), try simulation.join(at: "10.0.0.2"))
+        #expect(known && other == (from == "own"))
+        try simulation.advance(clientFollows: true)
+        #expect(simulation.book.trusted.count == 1)
+        #expect((simulation.book.authority != nil) == ((to == "off" ? from : to) == "own"))
     }
 
     @Test("The Secret of the authority contains the whole book")

@@ -148,4 +148,35 @@ struct EncryptionPlanTests {
             return
         }
     }
+
+    @Test("Members trust a new authority before the cluster grows")
+    func growth() {
+        var situation = Simulation(encrypted: true).situation
+        situation.spec.size = 5
+        situation.status.tls?.trust = "t2"
+        for _ in 0..<3 {
+            guard
+                case .configure(let name, let settings, for: .certificates) = ClusterPlan(situation: situation).next(),
+                let index = situation.status.members.firstIndex(where: { $0.name == name })
+            else { break }
+            situation.status.members[index].settings = settings
+        }
+        #expect(situation.status.members.map(\.settings?.trust) == ["t2", "t2", "t2"])
+        #expect(ClusterPlan(situation: situation).next() == .extend(because: "spec.size is 5, and the cluster has 3"))
+    }
+
+    @Test("A member without a certificate does not join, and the status says why", arguments: [false, true])
+    func uncertified(hasCertificate: Bool) {
+        var (situation, cluster, facts) = (Simulation(encrypted: true).situation, EtcdCluster(), CertificateFacts())
+        situation.health?.members.removeLast()
+        situation.status.members[2].id = ""
+        situation.status.members[2].joiningFor = .size
+        (cluster.status, facts.trust, facts.members) = (situation.status, "t1", hasCertificate ? ["m-2": "pem"] : [:])
+        situation.status = CertificateStep.report(cluster, facts).record.status
+        let expected: ClusterPlan.Decision =
+            hasCertificate
+            ? .act(ClusterAction(.join, "m-2", for: .size, because: "m-2 is a new member"))
+            : .hold(reason: "CertificatesMissing", CertificateStep.lack(of: situation.status.members[2]))
+        #expect(ClusterPlan(situation: situation).next() == expected)
+    }
 }
