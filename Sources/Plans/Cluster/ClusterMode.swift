@@ -24,7 +24,7 @@ package enum ClusterMode: Int, CaseIterable, Sendable {
 
     package typealias Deleting = Stages<DeletionStage, DisposalStage, ReleaseStage>
     package typealias Recovering = Stages<Opening, RecoveryStage, Certificates, RebuildStage>
-    package typealias Imported = Stages<Opening, Observation, AutopilotStage, Changes, ReportStage>
+    package typealias Imported = Stages<Opening, Observation, ConfirmationStage, AutopilotStage, Changes, ReportStage>
     package typealias Creating = Stages<
         Opening, ClaimStage, TakeOverStage, InheritanceStage, UnreadSourceStage, PlanningStage
     >

@@ -35,11 +35,14 @@ package struct ClusterPass {
     var lastSkipped: (any ClusterStage.Type)?
     /// The phase when the pass began.
     let formerPhase: ClusterPhase
+    /// The members when the pass began; the observation replaces those of an Imported cluster.
+    let formerMembers: [MemberStatus]
     /// Quota, memory and CPU in the stored spec.
     let declaredSizes: AutopilotSettings
 
     package init(over stored: EtcdCluster, at now: Timestamp) {
         formerPhase = stored.actualPhase
+        formerMembers = stored.status.members
         declaredSizes = AutopilotSettings(of: stored.spec)
         observed = ClusterStatusBuilder(now: now)
     }

@@ -22,7 +22,23 @@ package enum UnfinishedWork {
 
     /// Whether the members of a cluster show if they were changed after the backup (``ConfirmationStage``).
     package static func needsCheck(_ cluster: EtcdCluster) -> Bool {
-        ClusterMode(of: cluster) == .serving && of(cluster) == nil && !cluster.isUnconfirmed
+        [.serving, .imported].contains(ClusterMode(of: cluster)) && of(cluster) == nil && !cluster.isUnconfirmed
+    }
+
+    /// An Imported cluster without the operation and the step that were under way; nil if there were none.
+    ///
+    /// They have probably ended since, and a second `disarm` would end an alarm that nobody has judged.
+    package static func withoutOperation(_ cluster: EtcdCluster, at now: Timestamp) -> EtcdCluster? {
+        let isRunning: Bool = cluster.status.operation?.state == .running
+        guard ClusterMode(of: cluster) == .imported, isRunning || cluster.status.action != nil else { return nil }
+        var ended: EtcdCluster = cluster
+        (ended.status.action, ended.status.disruption) = (nil, nil)
+        guard isRunning else { return ended }
+        ended.status.operation?.state = .failed
+        ended.status.operation?.completionTime = now.wholeSeconds
+        ended.status.operation?.message =
+            "the controller was restored; request the operation again if it is still needed"
+        return ended
     }
 
     package static func of(_ migration: EtcdMigration) -> String? {

@@ -45,6 +45,11 @@ final class HeldRecords: Component {
             }
             _ = try await store.updateStatus(migration)
         }
+        for cluster in try await store.readable(EtcdCluster.self).objects {
+            if let ended = UnfinishedWork.withoutOperation(cluster, at: .now) {
+                _ = try await store.updateStatus(ended)
+            }
+        }
         try await hold(EtcdCluster.self) { UnfinishedWork.of($0) }
         for var cluster in try await store.readable(EtcdCluster.self).objects where UnfinishedWork.needsCheck(cluster) {
             cluster.metadata.annotations[EtcdCluster.unconfirmedKey] = EtcdCluster.uncheckedValue
@@ -59,6 +64,8 @@ final class HeldRecords: Component {
         for stored in try await store.readable(type).objects {
             var record: Object = stored
             record.metadata.annotations[EtcdCluster.operationKey] = nil
+            // The newest key of the restored Secret may be one that was given up since.
+            record.metadata.annotations[SealingRequest.key] = nil
             if let reason = reason(stored) { record.metadata.annotations[ObjectMeta.heldKey] = reason }
             if record.metadata != stored.metadata { _ = try await store.update(record) }
         }

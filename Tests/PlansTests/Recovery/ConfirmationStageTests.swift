@@ -56,4 +56,51 @@ struct ConfirmationStageTests {
         }
         #expect(!mayChange && record.status.members[1].settings?.version == "3.5.30")
     }
+
+    @Test("An Imported cluster that has changed gets no maintenance and no retention until its record is confirmed")
+    func imported() {
+        let cases: [(String?, (inout ClusterSituation) -> Void)] = [
+            (nil, { _ in }), (nil, { Plan.observe("m-2", in: &$0, serving: false) }),
+            (nil, { $0.health?.membershipProblem = EvidenceFailure(.refused, "no list") }),
+            ("the cluster also had m-3", { Plan.observe("m-3", in: &$0) }),
+            ("the cluster no longer had m-2", { $0.health?.members.removeLast() }),
+            ("m-1 had another etcd version", { $0.status.members[1].version = "3.4.22" }),
+            (
+                "m-0 rejected the password or the certificates",
+                { $0.health?.members[0].linearizableRead = .failed(EvidenceFailure(.refused, "no")) }
+            ),
+        ]
+        for (reason, change) in cases {
+            let situation = Plan.situation(change)
+            var cluster = EtcdCluster()
+            (cluster.spec.provider, cluster.status) = (.imported, situation.status)
+            cluster.status.clusterID = ClusterID(9).text
+            #expect(UnfinishedWork.needsCheck(cluster))
+            cluster.metadata.annotations[EtcdCluster.unconfirmedKey] = EtcdCluster.uncheckedValue
+            var driver = ClusterDriver(over: cluster, at: situation.now)
+            while let stage = driver.next(), stage != ConfirmationStage.self {}
+            driver.pass.observed.health = situation.health
+            cluster = StatusStage.step(cluster, (), in: &driver.pass).record
+            cluster = ConfirmationStage.step(cluster, (), in: &driver.pass).record
+            let isHeld = driver.next() == ReportStage.self
+            #expect(cluster.metadata.annotations[EtcdCluster.unconfirmedKey] == reason)
+            #expect(isHeld == (reason != nil))
+            cluster.metadata.annotations = [:]
+            cluster = ConfirmationStage.step(cluster, (), in: &driver.pass).record
+            #expect(cluster.status.conditions[.progressing] == nil)
+        }
+    }
+
+    @Test("A restored controller does not repeat an operation on an Imported cluster")
+    func operation() throws {
+        var (cluster, operation) = (EtcdCluster(), ClusterOperation())
+        cluster.spec.provider = .imported
+        #expect(UnfinishedWork.withoutOperation(cluster, at: .now) == nil)
+        (operation.type, operation.state) = (.disarm, .running)
+        (cluster.status.operation, cluster.status.action) = (
+            operation, ClusterAction(.disarm, for: .operation, because: "")
+        )
+        let ended = try #require(UnfinishedWork.withoutOperation(cluster, at: .now))
+        #expect(ended.status.operation?.state == .failed && ended.status.action == nil)
+    }
 }

@@ -73,7 +73,9 @@ struct StoppedWorkRemedy {
             present.version = newest.description
         }
         let difference: Value = Value.mergePatch(from: cluster.spec.encoded, to: present.encoded)
-        let keep: Remedy = present == cluster.spec ? "" : "To keep the present members, run \(patch(difference)). "
+        let keep: Remedy =
+            present == cluster.spec || present.provider != .local
+            ? "" : "To keep the present members, run \(patch(difference)). "
         let confirm: ShellCommand = cluster.metadata.command("annotate ec \(name) \(EtcdCluster.unconfirmedKey)-")
         return "\(keep)Repeat all other changes of the spec and its Secrets since the backup of the controller. Then "
             + "let the controller apply the record: \(confirm)."
