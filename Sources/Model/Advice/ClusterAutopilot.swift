@@ -51,7 +51,7 @@ public struct ClusterAutopilot: Structure {
     ]
 
     /// The settings for a copy of the cluster, without the bounds of resources that the copy does not limit.
-    func limited(to resources: ClusterResources?) -> ClusterAutopilot {
+    package func limited(to resources: ClusterResources?) -> ClusterAutopilot {
         var copy = self
         if resources?.memory == nil { (copy.minMemory, copy.maxMemory) = (nil, nil) }
         if resources?.cpu == nil { (copy.minCPU, copy.maxCPU) = (nil, nil) }

@@ -49,6 +49,8 @@ public struct ConditionType: OpenName {
     public static let resourcesEnforced: ConditionType = "ResourcesEnforced"
     /// The machines of all members confirm that the data is where `spec.storage` asks for it.
     public static let storageApplied: ConditionType = "StorageApplied"
+    /// The users and roles in etcd match the record.
+    package static let usersReady: ConditionType = "UsersReady"
     /// The controller makes no changes, because `spec.paused` is set.
     public static let paused: ConditionType = "Paused"
 }

@@ -8,6 +8,15 @@ public struct EtcdMigration: SpecifiedResource {
     /// freeze.
     public static let abandonedSource = "lodestone.dev/abandon-source"
 
+    /// The finalizer that keeps the record until the freeze is lifted and all jobs have stopped.
+    ///
+    /// Older migrations also share it on the record of their source.
+    package static let finalizer: String = "lodestone.dev/migration"
+
+    /// The finalizer of this migration on its source's record; each migration has its own, so that they do not remove
+    /// each other's.
+    package var sourceHold: String { "\(Self.finalizer)-\(metadata.uid.prefix(8))" }
+
     @usableFromInline var parts: RecordParts<EtcdMigrationSpec, EtcdMigrationStatus> = RecordParts()
 
     @inlinable public var metadata: ObjectMeta {

@@ -75,8 +75,7 @@ enum MigrationDeletion {
             let metadata = draft.step.record.metadata
             draft.status.message =
                 "the source is still frozen: \(failure); if the source no longer exists, run "
-                + "\(metadata.command("edit em \(metadata.name)")) and set the annotation "
-                + "\(EtcdMigration.abandonedSource) to \"true\""
+                + "\(metadata.command("annotate em \(metadata.name) \(EtcdMigration.abandonedSource)=true"))"
             draft.step.warning("DeletionBlocked", draft.status.message)
             return .again(after: .seconds(5), because: draft.status.message)
         }

@@ -79,15 +79,6 @@ extension EtcdMigration {
         status.freezeTag = ""
     }
 
-    /// The finalizer that keeps the record until the freeze is lifted and all jobs have stopped.
-    ///
-    /// Older migrations also share it on the record of their source.
-    package static let finalizer: String = "lodestone.dev/migration"
-
-    /// The finalizer of this migration on its source's record; each migration has its own, so that they do not remove
-    /// each other's.
-    package var sourceHold: String { "\(Self.finalizer)-\(metadata.uid.prefix(8))" }
-
     /// Whether the source's record lacks that finalizer; a Local one needs none, because its members stop with it.
     package func mustHold(_ source: EtcdCluster) -> Bool {
         source.spec.provider != .local && !source.metadata.finalizers.contains(sourceHold)

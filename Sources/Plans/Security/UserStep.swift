@@ -1,10 +1,5 @@
 package import Model
 
-extension ConditionType {
-    /// The users and roles in etcd match the record.
-    package static let usersReady: ConditionType = "UsersReady"
-}
-
 /// The passwords in the Secrets that a record names.
 package struct UserPasswords: Equatable, Sendable {
     package var root: String

@@ -34,7 +34,8 @@ public struct ReportBuilder: Sendable {
         let reports: [ClusterReport] = clusters.map(StandbyReport.named).map { cluster in
             let name = "\(cluster.metadata.namespace)/\(cluster.metadata.name)"
             var plain = self.report(
-                cluster, inspections[name] ?? [], backups[name] ?? [], gateways[name] ?? [], held[name] ?? [])
+                cluster, inspections[name] ?? [], backups[name] ?? [], gateways[name] ?? [], held[name] ?? [],
+                migrations)
             if isBehind { plain.findings = plain.findings.map(Symptoms.blamingController) }
             return StandbyReport.correct(FreezeRemedy.naming(migrations, in: plain), of: cluster, migrations, at: now)
         }
@@ -54,7 +55,7 @@ public struct ReportBuilder: Sendable {
 
     private func report(
         _ cluster: EtcdCluster, _ inspections: [EtcdInspection], _ backups: [EtcdBackup], _ gateways: [EtcdGateway],
-        _ ofRollouts: [Finding]
+        _ ofRollouts: [Finding], _ migrations: [EtcdMigration]
     ) -> ClusterReport {
         var report = ClusterReport()
         let status = cluster.status
@@ -93,7 +94,7 @@ public struct ReportBuilder: Sendable {
             + drill.findings + MissingBackup.findings(of: cluster, backup.report, at: now)
             + restartFindings(cluster) + FailingChange.findings(of: cluster, at: now)
             + SourceFindings.findings(of: cluster) + SharedNode.findings(of: cluster)
-        let stopped: [Finding] = StoppedWork.findings(of: cluster, backups, at: now)
+        let stopped: [Finding] = StoppedWork.findings(of: cluster, backups, migrations, at: now)
         let ofGateways = gateways.flatMap { GatewaySummary.findings(of: $0, at: now) }
         let all = (own + stopped + ofGateways + ofRollouts).map { ReportedFinding($0) } + inspected.flatMap(\.findings)
         report.findings = Symptoms.explaining(Self.withoutDuplicates(all))

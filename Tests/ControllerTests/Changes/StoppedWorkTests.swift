@@ -87,4 +87,73 @@ struct StoppedWorkTests {
         metadata.deletionTimestamp = now
         #expect(count(after: 299) == 0 && count(after: 300) == 1)
     }
+
+    @Test(
+        "Users, limits and placement have a command that ends the wait",
+        arguments: [
+            (
+                "UsersReady", "SecretInvalid", "spec.auth.users[0].secretRef: Secret",
+                #"patch secret a-app -p '{"stringData":{"username":"app"}}'"#
+            ),
+            ("UsersReady", "SecretIncomplete", "spec.auth.secretRef: Secret", "delete secret a-root"),
+            ("UsersReady", "RootPasswordUnknown", "", "edit secret a-root"),
+            (
+                "UsersReady", "RoleMissing", #"app has the role "new", which"#,
+                #"patch ec a -p '{"spec":{"auth":{"roles":[{"name":"new"}]}}}'"#
+            ),
+            ("ResourcesEnforced", "NotAService", "", #"patch ec a -p '{"spec":{"resources":null}}'"#),
+            ("Placed", "NoMachineFits", "no machine can run the member: b ends; c is drained", "host uncordon c"),
+            (
+                "Placed", "NoMachineFits", "the member: b does not have the label disk=ssd",
+                #"patch ec a -p '{"spec":{"placement":{"hostSelector":null}}}'"#
+            ),
+            (
+                "Progressing", "CertificatesMissing", "lower spec.size until then",
+                #"patch ec a -p '{"spec":{"size":1}}'"#
+            ),
+        ] as [(String, String, String, String)])
+    func remedies(type: String, reason: String, message: String, command: String) {
+        var (auth, user, placement) = (ClusterAuth(), ClusterUser(), ClusterPlacement())
+        (user.name, user.secretRef, user.roles) = ("app", LocalReference(name: "a-app"), ["old", "new"])
+        (auth.enabled, auth.secretRef, auth.users) = (true, LocalReference(name: "a-root"), [user])
+        placement.hostSelector = ["disk": "ssd"]
+        let found = findings(
+            Condition(ConditionType(rawValue: type), .false, reason: reason, message: message), for: 300
+        ) {
+            $0.spec.auth = auth
+            $0.spec.placement = placement
+            $0.spec.resources = ClusterResources(cpu: nil, memory: .gibibytes(1))
+        }
+        #expect(found.flatMap(\.remedySteps.commands).last?.line == "lodestone \(command)")
+    }
+
+    @Test("A deletion has a command that ends it, and none that skips the controller's own work")
+    func deletions() {
+        var (cluster, migration, member) = (EtcdCluster(), EtcdMigration(), MemberStatus())
+        (cluster.metadata, migration.metadata) = (
+            ObjectMeta(name: "a", namespace: "default"), ObjectMeta(name: "m", namespace: "default")
+        )
+        (cluster.metadata.deletionTimestamp, migration.metadata.uid, member.host) = (now - .seconds(300), "1234", "b")
+        cluster.status.members = [member]
+        func commands(_ finalizers: [String], _ error: String = "") -> [String] {
+            cluster.metadata.finalizers = finalizers
+            cluster.status.lastOperation = LastOperation(type: "Delete", state: "Error", description: error, at: now)
+            return ReportBuilder(at: now).report([cluster], inspections: [], backups: [], migrations: [migration])
+                .clusters.flatMap(\.findings).map(\.finding).filter { $0.code == .workStopped }
+                .flatMap(\.remedySteps.commands).map(\.line)
+        }
+        #expect(
+            commands(["lodestone.dev/members"], "waits for machine b, which") == ["lodestone host remove b --force"])
+        #expect(commands(["lodestone.dev/members", "x.io/y"], "waits for machine c, which") == [])
+        #expect(commands([migration.sourceHold]) == ["lodestone delete em m"])
+        #expect(commands(["x.io/y"]) == [#"lodestone patch etcdcluster a -p '{"metadata":{"finalizers":null}}'"#])
+
+        (migration.metadata.deletionTimestamp, migration.status.freezeTime) = (now - .seconds(300), now)
+        migration.metadata.finalizers = [EtcdMigration.finalizer]
+        let found = StoppedWork.findings(of: EtcdMigration.kind, migration.document, at: now)
+        #expect(
+            found.flatMap(\.remedySteps.commands).map(\.line) == [
+                "lodestone annotate etcdmigration m lodestone.dev/abandon-source=true"
+            ])
+    }
 }

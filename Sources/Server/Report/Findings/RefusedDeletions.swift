@@ -12,12 +12,13 @@ enum RefusedDeletions {
         let shown = refused.isEmpty ? all : refused
         guard let (metadata, refusal) = shown.min(by: { $0.metadata.name < $1.metadata.name }) else { return [] }
         let which = shown.count == 1 ? "backup \(metadata.name)" : "\(shown.count) backups, such as \(metadata.name),"
-        let edit = metadata.command("edit eb \(metadata.name)")
+        let change: Value = ["spec": ["deletionPolicy": "Retain"]]
+        let retain: ShellCommand = metadata.command("patch eb \(metadata.name) -p \(change.json)")
         var remedy: Remedy =
             refused.isEmpty
             ? "Wait for the end of the lock; the controller retries every hour."
             : "Fix the reported error; the controller retries within 10 minutes."
-        remedy += " To keep the files and remove only the record, run \(edit) and set spec.deletionPolicy to Retain."
+        remedy += " To keep the files and remove only the record, run \(retain)."
         var finding = Finding(
             .backupDeletionRefused, refused.isEmpty ? .info : .warning,
             "\(which) cannot be deleted from the storage: \(refusal.message)", remedy: remedy)

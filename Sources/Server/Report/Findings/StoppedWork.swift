@@ -29,11 +29,17 @@ package enum StoppedWork {
     private static let demands: Set<String> = ["WaitingForClients", "CertificatesMissing"]
 
     /// The findings about a cluster and its backups.
-    static func findings(of cluster: EtcdCluster, _ backups: [EtcdBackup], at now: Timestamp) -> [Finding] {
+    static func findings(
+        of cluster: EtcdCluster, _ backups: [EtcdBackup], _ migrations: [EtcdMigration], at now: Timestamp
+    ) -> [Finding] {
         let metadata: ObjectMeta = cluster.metadata
         guard metadata.annotations[ObjectMeta.heldKey] == nil else { return [] }
         guard metadata.deletionTimestamp == nil else {
-            return deletion(of: EtcdCluster.kind, metadata, cluster.status.lastOperation?.description, at: now)
+            let message: String? = cluster.status.lastOperation.flatMap {
+                $0.type == "Delete" && $0.state == "Error" ? $0.description : nil
+            }
+            let remedy: Remedy = StoppedWorkRemedy(cluster: cluster).deletion(message ?? "", among: migrations)
+            return deletion(of: EtcdCluster.kind, metadata, message, remedy, at: now)
         }
         guard !cluster.spec.paused else { return [] }
         var found: [Condition] = []
@@ -57,7 +63,8 @@ package enum StoppedWork {
         else { return [] }
         let status: Value = document["status"] ?? [:]
         guard metadata.deletionTimestamp == nil else {
-            return deletion(of: kind, metadata, status["message"]?.string, at: now)
+            let remedy: Remedy = StoppedWorkRemedy.deletion(of: kind, metadata, status: status)
+            return deletion(of: kind, metadata, status["message"]?.string, remedy, at: now)
         }
         // Migrations and pools have findings for their conditions, and so have rollouts that have selected their clusters.
         let isCovered: Bool =
@@ -103,7 +110,9 @@ package enum StoppedWork {
         return []
     }
 
-    private static func deletion(of kind: Kind, _ metadata: ObjectMeta, _ message: String?, at now: Timestamp)
+    private static func deletion(
+        of kind: Kind, _ metadata: ObjectMeta, _ message: String?, _ remedy: Remedy, at now: Timestamp
+    )
         -> [Finding]
     {
         var condition: Condition = Condition(
@@ -111,12 +120,7 @@ package enum StoppedWork {
             message: message ?? "it has the finalizers \(metadata.finalizers.joined(separator: ", "))")
         condition.lastTransitionTime = metadata.deletionTimestamp
         guard hasLasted(condition, patience, at: now) else { return [] }
-        let describe: ShellCommand = metadata.command("describe \(kind.singular) \(metadata.name)")
-        return [
-            finding(
-                "the deletion of \(title(of: kind, metadata))", condition,
-                "Run \(describe) to see what the deletion waits for.")
-        ]
+        return [finding("the deletion of \(title(of: kind, metadata))", condition, remedy)]
     }
 
     private static func finding(_ subject: String, _ condition: Condition, _ remedy: Remedy) -> Finding {

@@ -2,9 +2,13 @@ import Model
 
 /// Writes the remedies for ``StoppedWork`` from the record.
 ///
-/// The messages of conditions quote etcd and users, so no command is taken from them.
+/// The messages of conditions quote etcd and users, so no command is taken from them. A message only selects among
+/// the names in the record, or names a machine.
 struct StoppedWorkRemedy {
     let cluster: EtcdCluster
+
+    private static let freeSecretName: Remedy =
+        "Copy the Secret that the message names to another name, and delete the original."
 
     private var name: String { cluster.metadata.name }
     private var edit: ShellCommand { cluster.metadata.command("edit ec \(name)") }
@@ -35,6 +39,25 @@ struct StoppedWorkRemedy {
         case "WaitingForClients":
             let drop: ShellCommand = metadata.command("annotate ec \(name) \(EtcdCluster.dropOldClients)=true")
             return "Move the clients that the message names. To disconnect them instead, run \(drop)."
+        case "NoMachineFits", "MachinesExpected": return placement(condition.message)
+        case "CertificatesMissing": return certificates(condition.message)
+        case "SecretTaken": return Self.freeSecretName
+        case "NoRoom":
+            let back: Remedy = withdrawal.map { "To keep the present limits, run \($0)." } ?? withoutLimits
+            return "\(back) Otherwise move the members to larger machines with spec.placement.hostSelector."
+        case "UnplannedMembers":
+            let removals: [ShellCommand] = cluster.status.members.filter { $0.isVoter && $0.peerURL.isEmpty }.map {
+                metadata.command("remove-member \(name) \($0.name)")
+            }
+            if !removals.isEmpty {
+                return "Start the missing machine. If it is lost, run \(Remedy(inOrder: removals))."
+            }
+        default: break
+        }
+        switch condition.type {
+        case .usersReady: return users(condition)
+        case .resourcesEnforced: return "\(enforcement(condition.reason)) \(withoutLimits)"
+        case .storageApplied: return "Upgrade lodestone on the machine that the message names, and restart its agent."
         default: break
         }
         guard condition.type == .progressing, condition.status == .false, let withdrawal else {
@@ -43,6 +66,146 @@ struct StoppedWorkRemedy {
         let remedy: Remedy = "To take back what cannot be applied, run \(withdrawal). To correct it, run \(edit)."
         guard cluster.status.rollout?.stopReason == condition.reason else { return remedy }
         return "\(remedy) To try the same spec again, run \(metadata.command("upgrade \(name) --retry"))."
+    }
+
+    private func users(_ condition: Condition) -> Remedy {
+        let (metadata, auth): (ObjectMeta, ClusterAuth) = (cluster.metadata, cluster.spec.auth ?? ClusterAuth())
+        let logins: [(field: String, user: String, secret: String)] =
+            [("spec.auth.secretRef", "root", auth.secretRef.name)]
+            + auth.users.enumerated().compactMap { index, user in
+                user.secretRef.map { ("spec.auth.users[\(index)].secretRef", user.name, $0.name) }
+            }
+        func writing(_ password: String, into secret: String) -> Remedy {
+            "Run \(metadata.command("edit secret \(secret)")), and add \(password) as stringData.password."
+        }
+        switch (condition.reason, logins.first { condition.message.hasPrefix("\($0.field):") }) {
+        case ("SecretInvalid", let login?) where logins.count(where: { $0.secret == login.secret }) > 1:
+            return "Two users share the Secret \(login.secret). Run \(edit), and give \(login.field) a new name. "
+                + "The controller creates that Secret."
+        case ("SecretInvalid", let login?):
+            let change: Value = ["stringData": ["username": .string(login.user)]]
+            let correct: ShellCommand = metadata.command("patch secret \(login.secret) -p \(change.json)")
+            return
+                "If the Secret is meant for \(login.user), run \(correct). Otherwise name another one in \(login.field)."
+        case ("SecretIncomplete", let login?):
+            return "\(writing("the password of \(login.user)", into: login.secret)) To get a random password instead, "
+                + "which the clients then need, run \(metadata.command("delete secret \(login.secret)"))."
+        case ("RootPasswordUnknown", _):
+            let enable: Remedy =
+                auth.enabled
+                ? "" : " Then run \(patch(["auth": ["enabled": true]])), and set it back when UsersReady is True."
+            return writing("the password that root has in etcd", into: auth.secretRef.name) + enable
+        case ("RoleMissing", _):
+            // Other roles that the spec lacks may exist in etcd, and would lose their permissions.
+            let missing: String? = auth.users.flatMap(\.roles).first { condition.message.contains("role \"\($0)\",") }
+            guard let missing, !auth.roles.contains(where: { $0.name == missing }) else { break }
+            var role: ClusterRole = ClusterRole()
+            role.name = missing
+            let add: ShellCommand = patch(["auth": ["roles": (auth.roles + [role]).encoded]])
+            return "To create the role without permissions, run \(add). Then add its permissions to spec.auth.roles."
+        default: break
+        }
+        return "Run \(metadata.command("inspect \(name) health")) and follow its remedy. The controller retries."
+    }
+
+    private func certificates(_ message: String) -> Remedy {
+        if message.contains("Lodestone needs the name") { return Self.freeSecretName }
+        if message.contains("lower spec.size") {
+            let size: Value = .integer(Int64(max(1, voters.isMultiple(of: 2) ? voters - 1 : voters)))
+            return "Run \(patch(["size": size])). Raise the size again when the change of TLS has ended."
+        }
+        guard let secret = cluster.spec.tls?.secretRef?.name else {
+            return "Restore the Secret with the cluster's authority from a backup of the controller."
+        }
+        let own: ShellCommand = patch(["tls": ["automatic": true, "secretRef": .null]])
+        return "Store ca.crt, tls.crt and tls.key in the Secret \(secret), as the message asks. To use certificates of "
+            + "Lodestone instead, which the clients then need, run \(own)."
+    }
+
+    /// The step on the machines that do not enforce limits.
+    private func enforcement(_ reason: String) -> Remedy {
+        let hosts: [String] = cluster.status.members.filter { $0.resources?.reason == reason }.map(\.host)
+        let names: String = Set(hosts).sorted().joined(separator: ", ")
+        let step: String =
+            switch reason {
+            case "NotAService": "install the package of Lodestone and use its systemd service"
+            case "CgroupV1": "boot with the kernel option systemd.unified_cgroup_hierarchy=1"
+            case "AgentTooOld": "upgrade lodestone and restart its agent"
+            default: "set Delegate=cpu memory in the unit of Lodestone and restart the service"
+            }
+        return "On \(names.isEmpty ? "that machine" : "machine \(names)"), \(step)."
+    }
+
+    private var withoutLimits: Remedy {
+        var free: EtcdClusterSpec = cluster.spec
+        (free.resources, free.autopilot) = (nil, cluster.spec.autopilot?.limited(to: nil))
+        guard free != cluster.spec else { return "Free memory on the machine." }
+        let change: Value = Value.mergePatch(from: cluster.spec.encoded, to: free.encoded)
+        return "To restart the members without limits, run \(patch(change))."
+    }
+
+    /// Takes back what keeps members off the machines; the message has one clause for each machine.
+    private func placement(_ message: String) -> Remedy {
+        var remedy: Remedy = Remedy()
+        let clauses: [[Substring]] = message.split { ":;".contains($0) }.map { $0.split(separator: " ") }
+        let closed: [Substring]? = clauses.first { words in
+            ["is cordoned", "is drained"].contains(words.dropFirst().joined(separator: " "))
+                && words.first?.first != "-"
+        }
+        if let host = closed?.first, cluster.spec.pool.isEmpty {
+            remedy += "To use machine \(host) again, run `lodestone host uncordon \(host)`. "
+        }
+        if message.contains("does not have the label"), cluster.spec.placement?.hostSelector.isEmpty == false {
+            remedy += "To allow machines without the labels, run \(patch(["placement": ["hostSelector": .null]])). "
+        }
+        if let size = presentSize, size < cluster.spec.size ?? size {
+            remedy += "To keep the present size, run \(patch(["size": .integer(Int64(size))])). "
+        }
+        guard cluster.spec.pool.isEmpty else {
+            return
+                "\(remedy)Give Kubernetes what the Pod waits for; `lodestone describe ehp \(cluster.spec.pool)` names it."
+        }
+        return "\(remedy)The work continues when a machine has what the message names, or when such a machine joins."
+    }
+
+    /// The remedy for a deletion of the cluster that does not end.
+    func deletion(_ message: String, among migrations: [EtcdMigration]) -> Remedy {
+        let metadata: ObjectMeta = cluster.metadata
+        let hosts: Set<String> = Set((cluster.status.members + cluster.status.learners).map(\.host))
+        let silent: [String] = hosts.filter { message.contains("waits for machine \($0),") }.sorted()
+        guard silent.isEmpty else { return Self.givingUp(silent) }
+        guard let holder = migrations.first(where: { metadata.finalizers.contains($0.sourceHold) })?.metadata else {
+            return Self.deletion(of: EtcdCluster.kind, metadata, status: [:])
+        }
+        return
+            "The migration \(holder.name) keeps the cluster frozen. Make sure that no client uses the cluster, because "
+            + "it will accept writes again. Then run \(holder.command("delete em \(holder.name)"))."
+    }
+
+    /// The remedy for the deletion of any record.
+    static func deletion(of kind: Kind, _ metadata: ObjectMeta, status: Value) -> Remedy {
+        let record: ShellCommand = "\(kind.singular) \(metadata.name)"
+        guard metadata.finalizers.contains(where: { $0.hasPrefix("lodestone.dev/") }) else {
+            let change: Value = ["metadata": ["finalizers": .null]]
+            return
+                "Another program has set the finalizers \(metadata.finalizers.joined(separator: ", ")). If it no longer "
+                + "runs, run \(metadata.command("patch \(record) -p \(change.json)"))."
+        }
+        guard kind == EtcdMigration.kind else {
+            return "Correct the error that the message names on the machine of the member. The controller retries."
+        }
+        guard status["freezeTime"] != nil else {
+            return "Start the destination of the migration; the deletion waits for it."
+        }
+        let abandon: ShellCommand = metadata.command("annotate \(record) \(EtcdMigration.abandonedSource)=true")
+        return
+            "Start the source, so that the controller can lift its freeze. If the source no longer exists, run \(abandon)."
+    }
+
+    private static func givingUp(_ hosts: [String]) -> Remedy {
+        let removals: Remedy = Remedy(inOrder: hosts.map { "lodestone host remove \($0) --force" })
+        return
+            "Start the agent on \(hosts.joined(separator: ", ")). Only for a machine that never returns, run \(removals)."
     }
 
     /// Sets the spec back to what the members run; nil if it has nothing else.
@@ -82,10 +245,9 @@ struct StoppedWorkRemedy {
     }
 
     /// The number of voting members, if a spec can have it.
-    private var presentSize: Int? {
-        let count: Int = cluster.status.members.count { $0.isVoter && $0.phase != .stopped }
-        return [1, 3, 5, 7].contains(count) ? count : nil
-    }
+    private var presentSize: Int? { [1, 3, 5, 7].contains(voters) ? voters : nil }
+
+    private var voters: Int { cluster.status.members.count { $0.isVoter && $0.phase != .stopped } }
 
     private func patch(_ spec: Value) -> ShellCommand { cluster.metadata.patchCommand(["spec": spec]) }
 }
