@@ -115,6 +115,122 @@ struct ExtremeAnswerTests {
         #expect(accepted > refused && refused > 0, "\(accepted) answers were accepted, and \(refused) refused")
     }
 
+    /// The answers of members to a comparison: all give the same numbers, except for one in `odds`.
+    private struct ComparedAnswers {
+        private static let gauges = [
+            "keys_total", "index_compaction_pause_duration_milliseconds_count", "compact_revision",
+            "db_compaction_total_duration_milliseconds_count", "db_compaction_last",
+        ].map { "etcd_debugging_mvcc_\($0)" }
+
+        var random = TestSeed.generator()
+        var (odds, usual): (Int, Int64) = (1, 1)
+
+        private mutating func isOdd() -> Bool { Int.random(in: 0..<odds, using: &random) == 0 }
+
+        private mutating func number(upTo limit: Int64 = .max) -> Int64 {
+            isOdd() ? integers.randomElement(using: &random) ?? 0 : min(usual, limit)
+        }
+
+        private mutating func answer<Message: DecodableMessage & Sendable, Part>(
+            _ fields: [Int], _ part: (Message) -> Part
+        ) -> Evidence<Part> {
+            var writer = ProtobufWriter()
+            let revision = number()
+            writer.message(1) { $0.int64(3, revision) }
+            for field in fields {
+                writer.int64(field, number(upTo: field == 2 ? 1 << 31 : MemberNumbers.largestAmount))
+            }
+            do {
+                return .answered(part(try writer.bytes.withUnsafeBytes { try Message(decoding: $0) }))
+            } catch {
+                return .failed(EvidenceFailure(.other, "\(error)"))
+            }
+        }
+
+        private mutating func revision() -> Evidence<Int64> {
+            answer([]) { (range: RangeResponse) in range.header.revision }
+        }
+
+        private mutating func member(_ id: UInt64) -> ConsistencyMember {
+            var member = ConsistencyMember(
+                name: isOdd() ? "" : "m\(id)", id: MemberID(id), endpoint: "http://m:1", isLearner: isOdd())
+            for _ in 0..<2 {
+                var numbers: [Int: Int64] = [:]
+                for field in [1, 3, 5, 6, 7, 9] {
+                    numbers[field] = number(upTo: field % 6 == 3 ? MemberNumbers.largestAmount : .max)
+                }
+                let version = isOdd() ? versions.randomElement(using: &random) ?? "" : "3.6.14"
+                member.samples.append(status(numbers, version: version, of: id))
+            }
+            member.memberIDs = .answered([MemberID(UInt64(bitPattern: number()))])
+            let page = (Self.gauges + ["process_start_time_seconds"]).map { name in
+                "\(name) \(isOdd() ? texts.randomElement(using: &random) ?? "" : "\(usual)")\n"
+            }
+            member.gauges = MemberGauges(metrics: Array(page.joined().utf8))
+            return member
+        }
+
+        mutating func observation(of count: Int, at time: Timestamp) -> ConsistencyObservation {
+            var seen = ConsistencyObservation(takenAt: time, members: (1...UInt64(count)).map { member($0) })
+            for _ in 0..<2 {
+                seen.brackets.append(
+                    RevisionBracket(before: revision(), members: (0..<count).map { _ in revision() }, after: revision())
+                )
+                seen.inventories.append(
+                    InventoryRound(
+                        (0..<count).map { _ in
+                            .answered([.lease(number()), .authRevision(UInt64(bitPattern: number()))])
+                        }))
+            }
+            seen.trouble = seen.trouble(lagLimit: 1000)
+            return seen
+        }
+
+        mutating func round(of seen: ConsistencyObservation) -> ComparisonRound {
+            var round = seen.emptyRound(at: usual, .hashes)
+            for index in seen.leaderLast where seen.failure(of: index) == nil {
+                round.keys[index] = answer([4]) { (range: RangeResponse) in range.count }
+                round.hashes[index] = answer([2, 3]) { (hash: HashKV) in
+                    HashAnswer(hash: hash.hash, compactRevision: hash.compactRevision)
+                }
+            }
+            return round
+        }
+    }
+
+    @Test("No numbers end a comparison, and only members with equal, accepted answers are consistent")
+    func comparisons() {
+        var (answers, verdicts) = (ComparedAnswers(), Set<Verdict>())
+        let possible = Self.integers.filter { (0...MemberNumbers.largestRevision).contains($0) }
+        for life in 0..<Soak.rounds(60, long: 10_000) {
+            answers.odds = [2, 20, 1000][life % 3]
+            answers.usual = possible.randomElement(using: &answers.random) ?? 1
+            var order = ComparisonOrder(isRequested: false)
+            for run in 0..<Int64(3) {
+                var seen = answers.observation(
+                    of: 1 + life % 5, at: Timestamp(secondsSinceEpoch: 1_800_000_000 + run * 600))
+                // The last run follows a start of the controller.
+                if let earlier = run == 1 ? order.earlier : EarlierComparison.recorded(order.recorded, of: seen) {
+                    EarlierComparison.carry(earlier, into: &seen)
+                }
+                let kept = KeptHashChoice(seen, earlier: order.earlier, isHashAllowed: HoldRule().allows(seen.keyCount))
+                #expect(kept?.time ?? seen.takenAt <= seen.takenAt)
+                let plan = ComparisonPlan(seen, order, limit: HoldRule.standardLimit, ComparisonBudget())
+                if plan.step == .compare(.hashes) { #expect(seen.bytesInUse < 8 << 20) }
+                if plan.step != .keep {
+                    (seen.rounds, seen.comparedAt) = ([answers.round(of: seen), answers.round(of: seen)], seen.takenAt)
+                }
+                let judgement = ConsistencyInspector(thresholds: InspectionThresholds()).inspect(seen)
+                (order.earlier, order.recorded) = (seen, judgement.evidence)
+                verdicts.insert(judgement.verdict)
+                guard judgement.verdict == .consistent else { continue }
+                let hashes = seen.voters.map { seen.rounds.last?.hashes[$0].answer?.hash }
+                #expect(seen.answering.count == seen.members.count && !hashes.contains(nil) && Set(hashes).count <= 1)
+            }
+        }
+        #expect(verdicts.isSuperset(of: [.consistent, .diverged, .unknown]))
+    }
+
     @Test(
         "A Status with an impossible number is refused with that number",
         arguments: [(1, -1), (1, .max), (3, -5), (3, 1 << 50 + 1), (5, -1), (6, 1 << 62), (9, .min)] as [(Int, Int64)])

@@ -27,7 +27,7 @@ public struct Timestamp: Sendable, Hashable, Comparable, CustomStringConvertible
     /// Whole seconds since the epoch, rounded down.
     public var secondsSinceEpoch: Int64 {
         nanosecondsSinceEpoch >= 0
-            ? nanosecondsSinceEpoch / 1_000_000_000 : (nanosecondsSinceEpoch - 999_999_999) / 1_000_000_000
+            ? nanosecondsSinceEpoch / 1_000_000_000 : (nanosecondsSinceEpoch + 1) / 1_000_000_000 - 1
     }
 
     /// This time without its fraction of a second, as in most times of Kubernetes.
@@ -36,16 +36,25 @@ public struct Timestamp: Sendable, Hashable, Comparable, CustomStringConvertible
     /// The first whole second that is not earlier.
     package var nextWholeSecond: Timestamp { self == wholeSeconds ? self : wholeSeconds + .seconds(1) }
 
+    /// A result before 1678 or after 2262 becomes the earliest or latest possible time.
     public static func + (moment: Timestamp, duration: Duration) -> Timestamp {
-        Timestamp(nanosecondsSinceEpoch: moment.nanosecondsSinceEpoch &+ duration.nanoseconds)
+        moment.adding(duration.nanoseconds)
     }
 
     public static func - (moment: Timestamp, duration: Duration) -> Timestamp {
-        Timestamp(nanosecondsSinceEpoch: moment.nanosecondsSinceEpoch &- duration.nanoseconds)
+        moment.adding(-duration.nanoseconds)
+    }
+
+    private func adding(_ nanoseconds: Int64) -> Timestamp {
+        let (sum, overflows): (Int64, Bool) = nanosecondsSinceEpoch.addingReportingOverflow(nanoseconds)
+        return overflows
+            ? Timestamp(secondsSinceEpoch: nanoseconds < 0 ? .min : .max) : Timestamp(nanosecondsSinceEpoch: sum)
     }
 
     public static func - (later: Timestamp, earlier: Timestamp) -> Duration {
-        .nanoseconds(later.nanosecondsSinceEpoch &- earlier.nanosecondsSinceEpoch)
+        let (end, start): (Int64, Int64) = (later.nanosecondsSinceEpoch, earlier.nanosecondsSinceEpoch)
+        let (difference, overflows): (Int64, Bool) = end.subtractingReportingOverflow(start)
+        return overflows ? Duration.nanoseconds(end) - Duration.nanoseconds(start) : .nanoseconds(difference)
     }
 
     public static func < (left: Timestamp, right: Timestamp) -> Bool {
@@ -75,7 +84,7 @@ public struct Timestamp: Sendable, Hashable, Comparable, CustomStringConvertible
         add(date.minute, 2, then: ":")
         add(date.second, 2, then: fractionDigits > 0 ? "." : "Z")
         if fractionDigits > 0 {
-            add(nanosecondsSinceEpoch - secondsSinceEpoch * 1_000_000_000, 9, then: "Z")
+            add(nanosecondsSinceEpoch &- secondsSinceEpoch &* 1_000_000_000, 9, then: "Z")
             text.removeSubrange(20 + min(fractionDigits, 9)..<29)
         }
         return String(decoding: text, as: UTF8.self)

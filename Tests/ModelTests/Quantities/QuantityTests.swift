@@ -131,4 +131,17 @@ struct QuantityTests {
         #expect(moment.wholeSeconds == moment && !moment.description.isEmpty)
         #expect(Timestamp(secondsSinceEpoch: moment.secondsSinceEpoch) == moment)
     }
+
+    @Test("Times at the ends of the range keep their order, such as the end of the longest lease")
+    func farTimes() {
+        let (now, lease) = (Timestamp(secondsSinceEpoch: 1_800_000_000), Duration.seconds(MemberNumbers.longestLease))
+        let (first, last) = (Timestamp(secondsSinceEpoch: .min), Timestamp(secondsSinceEpoch: .max))
+        #expect(now + lease == last)
+        #expect(first - lease == first)
+        #expect(first - now == Duration.seconds(-11_023_372_035))
+        let seconds = ([.min, -1_000_000_001, -1_000_000_000, -1] as [Int64]).map {
+            Timestamp(nanosecondsSinceEpoch: $0).secondsSinceEpoch
+        }
+        #expect(seconds == [-9_223_372_037, -2, -1, -1])
+    }
 }

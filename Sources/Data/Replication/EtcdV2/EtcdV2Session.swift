@@ -220,7 +220,7 @@ final class EtcdV2Session {
             for event in events where !event.isRemoval { _ = try meet(event.node.path) }
         }
         // A few later events may follow after indexes without an event.
-        while next <= end, let event = try await laterEvent(from: next) {
+        while next <= end, let event = try await laterEvent(from: next), event.index >= next {
             if !event.isRemoval { _ = try meet(event.node.path) }
             next = event.index + 1
         }

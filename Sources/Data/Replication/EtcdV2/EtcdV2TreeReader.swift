@@ -108,6 +108,11 @@ struct EtcdV2TreeReader {
         _ directory: EtcdV2Path, _ client: EtcdV2Client, _ hidden: [EtcdV2Path: [EtcdV2Path]], _ minimum: UInt64
     ) async throws -> (nodes: [EtcdV2Node], index: UInt64) {
         guard let (node, index) = try await get(directory, client, minimum) else { return ([], 0) }
+        // A directory that lists itself would be read without end.
+        if let stray = node.children.first(where: { $0.path.isRoot || $0.path.parent != directory }) {
+            throw EtcdV2Error(
+                .malformedResponse, "the listing of \(directory) contains \(stray.path)", endpoint: client.preferred)
+        }
         var nodes = node.children
         for path in hidden[directory] ?? [] {
             guard var (child, _) = try await get(path, client, minimum) else { continue }

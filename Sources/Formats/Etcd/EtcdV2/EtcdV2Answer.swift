@@ -17,9 +17,9 @@ struct EtcdV2Head: Sendable {
     let index: UInt64
     let clusterID: ClusterID
 
-    /// Reads the header fields; nil if the answer does not come from a v2 store.
+    /// Reads the header fields; nil if the answer does not come from a v2 store, or has an impossible index.
     init?(_ head: HTTPClientHead) {
-        guard let index = head.header("X-Etcd-Index").flatMap({ UInt64($0) }),
+        guard let index = head.header("X-Etcd-Index").flatMap({ UInt64($0) }), index <= MemberNumbers.largestRevision,
             let cluster = head.header("X-Etcd-Cluster-Id").flatMap({ ClusterID(text: $0) })
         else { return nil }
         self.index = index

@@ -69,11 +69,14 @@ extension EtcdV2Client {
                 let stream = try await client.stream(request(target, timeout: timeout))
                 guard stream.status == 200 else {
                     var body: [UInt8] = []
-                    for try await chunk in stream { body += chunk }
+                    for try await chunk in stream {
+                        body += chunk
+                        if body.count > 1 << 20 { break }
+                    }
                     throw EtcdV2Error(status: stream.status, body: body, endpoint: client.endpoint.url)
                 }
                 guard let head = EtcdV2Head(stream.head) else {
-                    throw malformed("an answer has no X-Etcd-Index", client)
+                    throw malformed("an answer has no valid X-Etcd-Index", client)
                 }
                 return EtcdV2Watch(head, stream, endpoint: client.endpoint.url)
             } catch let error as HTTPClientError {

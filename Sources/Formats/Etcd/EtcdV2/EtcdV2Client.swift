@@ -68,10 +68,12 @@ public struct EtcdV2Client: Sendable {
         let target = path.escaped + (query.isEmpty ? "" : "?" + query.joined(separator: "&"))
         return try await perform { (client) throws(EtcdV2Error) in
             let response = try await send(target, to: client, timeout: timeout)
-            guard let head = EtcdV2Head(response.head) else { throw malformed("an answer has no X-Etcd-Index", client) }
+            guard let head = EtcdV2Head(response.head) else {
+                throw malformed("an answer has no valid X-Etcd-Index", client)
+            }
             let document = try json(response.body, client)
             guard let node = document["node"].flatMap(EtcdV2Node.init) else {
-                throw malformed("an answer has no node", client)
+                throw malformed("an answer has no valid node", client)
             }
             return EtcdV2Answer(index: head.index, clusterID: head.clusterID, node: node)
         }

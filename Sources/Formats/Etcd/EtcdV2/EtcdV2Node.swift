@@ -32,7 +32,10 @@ public struct EtcdV2Node: Sendable, Hashable {
         path = EtcdV2Path(document["key"]?.string ?? "")
         isDirectory = document["dir"]?.bool ?? false
         value = isDirectory ? nil : document["value"]?.string.map { [UInt8]($0.utf8) }
-        modifiedIndex = UInt64(clamping: document["modifiedIndex"]?.integer ?? 0)
+        guard let index = (document["modifiedIndex"] ?? .integer(0)).integer,
+            (0...MemberNumbers.largestRevision).contains(index)
+        else { return nil }
+        modifiedIndex = UInt64(index)
         expiration = nil
         if let text = document["expiration"]?.string {
             guard let moment = Timestamp(text) else { return nil }

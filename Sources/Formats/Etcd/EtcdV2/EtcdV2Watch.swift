@@ -6,6 +6,9 @@ import Transport
 ///
 /// Only one task may read them.
 package final class EtcdV2Watch: Sendable {
+    /// A change has two values of at most 10 MB, and JSON needs up to six bytes for one.
+    private static let longestLine: Int = 128 << 20
+
     /// The index of the member at the start of the watch.
     package let index: UInt64
     package let clusterID: ClusterID
@@ -37,9 +40,12 @@ package final class EtcdV2Watch: Sendable {
             guard let chunk else { return nil }
             let lines = partial.withLock { partial in
                 partial += chunk
-                guard let end = partial.lastIndex(of: UInt8(ascii: "\n")) else { return [UInt8]() }
+                guard let end = partial.suffix(chunk.count).lastIndex(of: UInt8(ascii: "\n")) else { return [UInt8]() }
                 defer { partial.removeSubrange(...end) }
                 return [UInt8](partial[..<end])
+            }
+            guard partial.withLock({ $0.count }) <= Self.longestLine else {
+                throw EtcdV2Error(.tooLong, "a change is longer than \(Self.longestLine) bytes", endpoint: endpoint)
             }
             var events: [EtcdV2Event] = []
             for line in lines.split(separator: UInt8(ascii: "\n")) {
