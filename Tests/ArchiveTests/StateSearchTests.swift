@@ -81,4 +81,14 @@ struct StateSearchTests {
         try await log.store(LogSegmentName(after: 2, through: 3), [1])
         #expect(try await log.reach(behind: 1) == 3)
     }
+
+    @Test("A refusal names no start of changes whose start is unknown")
+    func unknownStart() {
+        let received = Timestamp(secondsSinceEpoch: 1_700_000_000)
+        var search = RevisionAtTime(received - .seconds(5), from: 1)
+        var entry = LogSegment.Entry(change: RevisionChange(revision: 2, events: []), time: received)
+        entry.isCaughtUp = true
+        search.add(entry)
+        #expect(search.doubt(besides: [])?.hasPrefix("the changes up to \(received) were") == true)
+    }
 }

@@ -42,9 +42,10 @@ package struct RevisionAtTime {
         }
         guard let caughtUp else { return nil }
         let starts: [Timestamp] = backups.filter { $0.content.revision <= last }.map(\.started)
-        let since: Timestamp = starts.reduce(caughtUp.notBefore ?? Timestamp(secondsSinceEpoch: 0), max)
-        guard since < time, caughtUp.received - since > Self.tolerance else { return nil }
-        return "the changes from \(since) to \(caughtUp.received.nextWholeSecond) were recorded later, without their "
+        let since: Timestamp? = (starts + [caughtUp.notBefore].compactMap(\.self)).max()
+        if let since, since >= time || caughtUp.received - since <= Self.tolerance { return nil }
+        let start: String = since.map { "from \($0)" } ?? "up"
+        return "the changes \(start) to \(caughtUp.received.nextWholeSecond) were recorded later, without their "
             + "times, so \(time) can mean any state from revision \(last) to revision \(caughtUp.through)"
     }
 
