@@ -214,7 +214,7 @@ public struct ControllerAssembly: Sendable {
             drills: DrillExecutor(store: store, hosts: local.hosts, turns: drillTurns), backups: backupScheduler,
             maps: RestoreMapKeeper(
                 store: store, access: access, renewals: renewals, archives: archives, origins: origins,
-                jobs: storageChecks, logs: logs),
+                jobs: storageChecks, logs: logs, installed: installedEtcd),
             copies: CopyKeeper(
                 store: store, access: access, renewals: renewals, archives: archives, jobs: copies, logs: logs,
                 turns: copyTurns),

@@ -1,4 +1,5 @@
 import ControllerRuntime
+import Members
 import Model
 import Plans
 import Store
@@ -12,6 +13,7 @@ struct RestoreMapKeeper: Sendable {
     let origins: BackupOrigins
     let jobs: JobBoard<Never, StorageCheck>
     let logs: JobBoard<ChangeLogPlan.Progress, Int64>
+    let installed: InstalledEtcd
 
     func facts(of cluster: EtcdCluster, at now: Timestamp) async throws -> RestoreMapFacts? {
         guard cluster.status.backup != nil else { return nil }

@@ -2,6 +2,7 @@ import Admission
 import Archive
 import ControllerRuntime
 import Etcd
+import Members
 import Model
 import Plans
 import Store
@@ -80,7 +81,12 @@ struct StorageChecking: Job {
         case .list:
             let listing: BackupListing = try await archive.backups(of: id)
             (place.manifests, place.segments) = (listing.backups, listing.segments(of: id))
-            return .listed(StorageCheck.Listing(listing, place.segments, keys: place.keys))
+            var found: StorageCheck.Listing = StorageCheck.Listing(listing, place.segments, keys: place.keys)
+            // The members of an Imported cluster are restored with their own etcd.
+            if cluster.spec.provider == .local {
+                found.contents.installed = await keeper.installed.versionsOfFleet().compactMap { EtcdVersion($0) }
+            }
+            return .listed(found)
         case .readBackup(let name, let isWhole):
             guard let manifest = place.manifests.first(where: { $0.name == name }) else { return .done }
             return try await judging("the backup \(name)") {

@@ -47,6 +47,8 @@ package struct StorageContents: Sendable {
     package var storedRevision: Int64 = 0
     /// The etcd that must read the data; nil if any version will do.
     package var version: EtcdVersion?
+    /// The versions that the hosts have or can fetch; nil if Lodestone does not run the etcd that reads the data.
+    package var installed: [EtcdVersion]?
 
     package init() {}
 }
@@ -83,12 +85,18 @@ package struct RestoreMap: Sendable {
 
     /// An older etcd cannot read the data of a newer one.
     private static func objection(to backup: Backup, _ contents: StorageContents) -> RestoreGap? {
-        guard let own = EtcdVersion(backup.etcdVersion), let reader = contents.version,
-            (reader.major, reader.minor) < (own.major, own.minor)
-        else { return nil }
+        guard let own = EtcdVersion(backup.etcdVersion) else { return nil }
+        func reads(_ reader: EtcdVersion) -> Bool { (reader.major, reader.minor) >= (own.major, own.minor) }
+        let (cause, problem): (GapCause, String)
+        if let reader = contents.version, !reads(reader) {
+            (cause, problem) = (.newerVersion, "etcd \(reader) cannot read")
+        } else if let installed = contents.installed, !installed.contains(where: reads) {
+            (cause, problem) = (.versionMissing, "no installed etcd can read")
+        } else {
+            return nil
+        }
         return RestoreGap(
-            .newerVersion,
-            "the backup \(backup.name) was taken from etcd \(own), whose data etcd \(reader) cannot read",
+            cause, "the backup \(backup.name) was taken from etcd \(own), whose data \(problem)",
             ofBackup: backup.name, revision: backup.revision)
     }
 

@@ -35,13 +35,18 @@ public enum GapCause: String, Choice {
     case keyMissing = "KeyMissing"
     /// The backup is from a newer minor version of etcd than the cluster runs.
     case newerVersion = "NewerVersion"
+    /// No host has an etcd that reads the backup of a cluster which Lodestone runs.
+    case versionMissing = "VersionMissing"
     /// The change log was off, or etcd compacted the changes before they were recorded.
     case notRecorded = "NotRecorded"
     /// The changes are stored and their revisions can be restored, but their times are unknown.
     case timesUnknown = "TimesUnknown"
 
     /// Whether the storage or the keys have lost something.
-    package var isHarm: Bool { ![.newerVersion, .notRecorded, .timesUnknown].contains(self) }
+    package var isHarm: Bool { !isOfVersion && ![.notRecorded, .timesUnknown].contains(self) }
+
+    /// Whether the backup is whole, but needs another version of etcd.
+    package var isOfVersion: Bool { self == .newerVersion || self == .versionMissing }
 
     /// Whether a new object can take the place of the lost one.
     package var isLoss: Bool { self == .missing || self == .damaged }
@@ -74,7 +79,8 @@ public struct RestoreGap: Structure {
     public static let fields: [Field<RestoreGap>] = [
         Field(
             "cause", \.cause,
-            "Missing, Damaged, Unreadable, Archived, KeyMissing, NewerVersion, NotRecorded or TimesUnknown."),
+            "Missing, Damaged, Unreadable, Archived, KeyMissing, NewerVersion, VersionMissing, NotRecorded or "
+                + "TimesUnknown."),
         Field("message", \.message, "The cause, with the object and the error."),
         Field("backup", \.backup, "The backup, by its name in the storage; empty if the change log is the cause."),
         Field("afterRevision", \.afterRevision, "The revision before the first one that is affected."),

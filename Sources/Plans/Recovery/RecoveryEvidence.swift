@@ -247,7 +247,9 @@ extension RecoveryEvidence {
             return all.first { backup in
                 let map = cluster.restoreMap(of: backup.status.storage, incarnation: incarnation)
                 let cause: GapCause? = map?.fault(of: backup.storedName)?.cause
-                return cause == nil || cause != .newerVersion && copied.contains(backup.storedName)
+                // The recovery waits for a missing version, which loses no data.
+                return cause == nil || cause == .versionMissing
+                    || cause != .newerVersion && copied.contains(backup.storedName)
             } ?? all.first
         }.first
         guard let good, let revision = good.status.revision else { return }

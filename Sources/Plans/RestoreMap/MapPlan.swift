@@ -91,7 +91,9 @@ struct MapPlan {
     private mutating func closeGap(_ step: inout Draft) -> Timestamp? {
         guard map.role == .first, map.openGap != nil, map.failures == 0, let policy = cluster.spec.backup,
             !policy.suspend, !cluster.spec.paused, !cluster.spec.hibernated,
-            cluster.backupIncarnation == map.incarnation, !facts.plan.isRunning
+            cluster.backupIncarnation == map.incarnation, !facts.plan.isRunning,
+            // A new backup would need the same version.
+            !map.faults.contains(where: { $0.cause == .versionMissing })
         else { return nil }
         let last: Timestamp? = map.checks.newBackupTime.flatMap { $0 <= now && now - $0 < .seconds(7200) ? $0 : nil }
         let count: Int = last == nil ? 0 : map.checks.newBackups
@@ -165,8 +167,8 @@ struct MapPlan {
         let drawn: RestoreMap = draw(check)
         (map.message, map.failures, map.checkedTime) = ("", 0, order.time)
         map.show(drawn, at: order.time)
-        // The storage may deliver an object at the next attempt.
-        let isUnsure: Bool = map.faults.contains { $0.cause == .unreadable }
+        // The storage may deliver an object at the next attempt, and a user may install etcd.
+        let isUnsure: Bool = map.faults.contains { [.unreadable, .versionMissing].contains($0.cause) }
         map.nextTime = order.time + (isUnsure ? BackupPresence.retryDelay : RestoreMapStatus.interval)
         (map.checks.readAfter, map.checks.readThrough) = (check.covered?.after, check.covered?.through)
         (map.checks.keys, map.checks.checkedRecordings) = (check.listing.keys, order.former.checks.recordings)

@@ -96,6 +96,9 @@ package enum RestoreMapStage: ClusterStage {
             status.recoverableTo = [usable.isEmpty ? nil : last?.to, newest].compactMap(\.self).max()
         } else if isFollowing, let last {
             status.recoverableTo = last.to
+        } else if status.recoverableTo == nil {
+            // No schedule sets it again in a hibernated cluster.
+            status.recoverableTo = [last?.to, newest].compactMap(\.self).max()
         }
         let isContinuous: Bool = map?.openGap == nil && map?.failures == 0 && status.log?.gapTime == nil
         let end: Timestamp? = status.recoverableTo

@@ -76,4 +76,16 @@ struct RestoreMapTests {
         contents.backups[2].etcdVersion = "3.5.30"
         #expect(Self.text(contents) == "51-60, NewerVersion 9-50")
     }
+
+    @Test(
+        "Nothing is promised that no installed etcd reads",
+        arguments: [
+            (nil, "11-60"), ([4, 5], "11-60"), ([6], "11-60"), ([4], "VersionMissing 9-"), ([], "VersionMissing 9-"),
+        ] as [([Int]?, String)])
+    func installed(minors: [Int]?, expected: String) {
+        var contents = Self.contents()
+        for index in contents.backups.indices { contents.backups[index].etcdVersion = "3.5.30" }
+        (contents.version, contents.installed) = (EtcdVersion(3, 5, 30), minors?.map { EtcdVersion(3, $0, 0) })
+        #expect(Self.text(contents) == expected)
+    }
 }

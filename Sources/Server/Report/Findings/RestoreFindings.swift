@@ -45,7 +45,7 @@ struct RestoreFindings {
     private var gaps: [Finding] { (cluster.status.backup?.maps ?? []).compactMap(gapFinding) }
 
     private func gapFinding(in map: RestoreMapStatus) -> Finding? {
-        let lost: [RestoreGap] = map.gaps.filter { $0.cause.isHarm || $0.cause == .newerVersion && map.role == .first }
+        let lost: [RestoreGap] = map.gaps.filter { $0.cause.isHarm || $0.cause.isOfVersion && map.role == .first }
         // An older backup and the log may replace a backup. BackupLost and BackupKeyMissing report the other causes.
         let bridged: RestoreGap? = map.faults.last {
             !$0.backup.isEmpty && [.unreadable, .archived].contains($0.cause)
@@ -90,7 +90,9 @@ struct RestoreFindings {
         case .unreadable: "Give the controller the right to read these objects, also that to the key of the bucket."
         case .keyMissing: "Add the missing key to the Secret of spec.backup.encryption, from your copy of the keys."
         case .newerVersion:
-            "To restore these times into a new cluster, name the version of the backup in --etcd-version."
+            "To restore these times into a new cluster, name the version of the backup in --etcd-version. That version must be installed."
+        case .versionMissing:
+            "Install that version of etcd again, for example in the controller's --etcd-dir. The controller notices it within 5 minutes."
         case .missing, .damaged, .notRecorded, .timesUnknown:
             "Find what deletes or changes objects in the storage, and put them back if you can. \(report) shows what can still be restored."
         }
