@@ -16,11 +16,13 @@ struct ClusterKeyring {
         let backups: [EtcdBackup] = try await store.list(
             EtcdBackup.self, in: namespace, labels: [EtcdCluster.label: cluster]
         ).filter { $0.spec.clusterRef.name == cluster }.sorted { $0.storedName < $1.storedName }
-        let policy: BackupPolicy? = try await store.find(EtcdCluster.self, named: cluster, in: namespace)?.spec.backup
+        let owner: EtcdCluster? = try await store.find(EtcdCluster.self, named: cluster, in: namespace)
+        // A copy can keep backups whose records are gone.
+        let copied: [String] = owner?.backupCopies.flatMap(\.keySecrets) ?? []
+        let settings: [BackupEncryption?] =
+            backups.map(\.status.encryption) + [owner?.spec.backup?.encryption, preferred]
         var names: [String] = []
-        for name in (backups.map(\.status.encryption) + [policy?.encryption, preferred]).compactMap({
-            $0?.secretRef.name
-        }) {
+        for name in copied + settings.compactMap({ $0?.secretRef.name }) {
             names = names.filter { $0 != name } + [name]
         }
         var entries: [String: [UInt8]] = [:]

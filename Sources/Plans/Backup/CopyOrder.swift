@@ -29,6 +29,8 @@ package struct CopyOrder: Sendable, Equatable {
     var trusted: String?
     /// The damage that earlier rounds have found, which a listing may not show.
     var damaged: [String: String] = [:]
+    /// The backups that the map of the copy shows to be unusable.
+    var unknown: Set<String> = []
     var removes: Bool = true
 }
 

@@ -115,6 +115,9 @@ struct CopyPlan {
                 || $0.status.storage?.isSamePlace(as: route.target) ?? false
         }
         order.exempt = Set(exempt.map(\.storedName))
+        order.unknown = Set(
+            cluster.restoreMap(of: route.target, incarnation: route.incarnation)?.faults.filter { !$0.cause.isLoss }
+                .map(\.backup) ?? [])
         let isRecent: Bool = status.verifiedTime.map { $0 <= now && now - $0 < Self.verificationInterval } ?? false
         order.trusted = isRecent && !isAccused && !isRetentionNew ? status.lastBackup : nil
         (order.damaged, order.removes) = (status.damaged, !cluster.spec.paused && !cluster.isUnconfirmed)

@@ -125,8 +125,12 @@ package struct CopyRound: Sendable {
         case .success(.inUse(let backups)):
             hasAppliedRetention = true
             guard !order.route.target.isAppendOnly else { return }
-            // A damaged backup takes the place of no good one.
-            let names: [String] = beyondRetention(good) + beyondRetention(held).filter { damaged[$0] != nil }
+            // A damaged or unusable backup takes the place of no good one, and only the newest one was verified.
+            guard let newest = good.first, !order.unknown.contains(newest.name) else { return }
+            let known: Set<String> = Set(beyondRetention(good.filter { !order.unknown.contains($0.name) }))
+            let names: [String] =
+                beyondRetention(good).filter { known.contains($0) || order.unknown.contains($0) }
+                + beyondRetention(held).filter { damaged[$0] != nil }
             surplus = names.filter { !backups.contains(stored: $0) }[...]
         }
     }

@@ -63,6 +63,7 @@ public struct BackupCopyReport: Structure {
         var report: BackupCopyReport = self
         guard let map else { return report }
         if map.failures > 0, state == .copied { (report.state, report.lag) = (.unknown, nil) }
+        if let first = map.gaps.first, first.from == nil { report.recoverableFrom = first.to }
         guard let gap = map.openGap, gap.cause.isHarm else { return report }
         (report.revision, report.recoverableTo) = (map.spans.last?.lastRevision, gap.from)
         if state == .copied { (report.state, report.lag) = (.damaged, nil) }

@@ -10,6 +10,7 @@ struct CopyRoundTests {
         var held: [Int64] = []
         var offered: [Int64] = []
         var exempt: Set<String> = []
+        var unknown: Set<String> = []
         var faults: [CopyRound.Action: BackupFailure.Kind] = [:]
         let good: String
         var damaged: [String] = []
@@ -21,6 +22,9 @@ struct CopyRoundTests {
         Case(testDescription: "an empty first storage removes nothing", held: [1, 2], good: "21"),
         Case(testDescription: "a new backup replaces the oldest", held: [1, 2], offered: [3], good: "32"),
         Case(testDescription: "a backup on demand stays", held: [1, 2, 3], offered: [4], exempt: ["1"], good: "431"),
+        Case(testDescription: "an unusable backup does not count", held: [1, 2, 3, 4], unknown: ["3"], good: "432"),
+        Case(testDescription: "an unusable backup goes in its turn", held: [1, 2, 3], unknown: ["1"], good: "32"),
+        Case(testDescription: "an unusable newest one keeps all", held: [1, 2, 3, 4], unknown: ["4"], good: "4321"),
         Case(
             testDescription: "a failed transfer removes nothing", held: [1, 2], offered: [3],
             faults: [.transfer("3"): .other], good: "21", fails: true),
@@ -59,6 +63,7 @@ struct CopyRoundTests {
         let route = CopyRoute(name: "far", source: BackupStorageSpec(), target: BackupStorageSpec(), incarnation: "a")
         var order = CopyOrder(route: route, time: BackupPlanTests.now)
         (order.offered, order.exempt, order.retention.keepLast) = (given.offered.map(Self.backup), given.exempt, 2)
+        order.unknown = given.unknown
         var round = CopyRound(order)
         for _ in 0..<30 {
             guard let action = round.next else { break }
