@@ -156,7 +156,8 @@ package enum ChangeLogPlan {
         }
         guard let log = step.record.status.backup?.log, log.storage == facts.place,
             let oldest = facts.plan.oldest(in: facts.place),
-            let revision = oldest.status.revision, log.firstRevision.map({ $0 < revision }) ?? true
+            case let revision = missing(facts, at: now).map(\.heldRevision).reduce(oldest.heldRevision, min),
+            log.firstRevision.map({ $0 < revision }) ?? true
         else { return }
         // A copy may keep older backups, and needs the changes after them. One that fails for hours gets a gap.
         let isAwaited: Bool = (step.record.status.backup?.copies ?? []).contains { copy in
@@ -167,6 +168,21 @@ package enum ChangeLogPlan {
         guard !isAwaited else { return }
         step.effects.append(
             .pruneLog(facts.place, incarnation: oldest.status.incarnation, through: revision, delay: delay))
+    }
+
+    /// The missing backups that retention would keep; they need their log when a mount or a user brings them back.
+    private static func missing(_ facts: RetentionFacts, at now: Timestamp) -> [EtcdBackup] {
+        let missing: [EtcdBackup] = facts.plan.lost.filter {
+            $0.status.conditions[.stored]?.reason != "Damaged"
+                && $0.status.storage?.isSamePlace(as: facts.place) ?? false
+        }
+        guard !missing.isEmpty else { return [] }
+        let scheduled: [EtcdBackup] = (facts.plan.good + missing).filter {
+            $0.metadata.labels[EtcdBackup.scheduledLabel] == "true"
+        }
+        let removed: [String] = RetentionPlan(of: scheduled, policy: RetentionPolicy(facts.retention), at: now).removed
+            .map(\.name)
+        return missing.filter { !removed.contains($0.name) }
     }
 
     /// Whether the policy named another storage before this one.

@@ -167,7 +167,8 @@ package struct StorageCheck: Sendable {
         let read: Segment = Segment(after: memory.readAfter ?? end, through: memory.readThrough ?? end)
         let backlog: [Segment] = Array(all.lazy.filter { $0.after < read.after }.prefix(Self.backlog))
         let start: Int64 = backlog.last?.after ?? read.after
-        covered = Segment(after: start, through: end)
+        // Earlier segments may return with a mount, and what was known about their times is forgotten by then.
+        covered = Segment(after: max(start, all.map(\.after).min() ?? start), through: end)
         let faulty: [RestoreGap] = order.former.faults.filter { $0.backup.isEmpty && $0.cause != .timesUnknown }
         // The last segment before a hole says up to which time the log is complete.
         let ends: Set<Int64> = Set(Segment.runs(of: all).map(\.through) + faulty.map(\.afterRevision))

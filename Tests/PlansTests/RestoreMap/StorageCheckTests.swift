@@ -146,4 +146,32 @@ struct StorageCheckTests {
             #expect((plan.due(newest: EtcdBackup(), at: Self.start) == Self.start) == (index > 0))
         }
     }
+
+    @Test(
+        "A missing backup keeps its log while retention would keep it", arguments: [(2, 10), (1, 20)] as [(Int, Int64)])
+    func logOfMissingBackup(keepLast: Int, pruned: Int64) {
+        var backups = [1, 2].map { (number: Int64) in
+            BackupPlanTests.backup(.succeeded, minutes: number, revision: number * 10)
+        }
+        let (place, now) = (BackupStorageSpec(), BackupPlanTests.now)
+        (backups[0].status.phase, backups[0].status.storage, backups[1].status.storage) = (.lost, place, place)
+        var (cluster, retention, log) = (EtcdCluster(), BackupRetention(), ChangeLogStatus())
+        (cluster.status.backup, retention.keepLast, log.storage) = (ClusterBackupStatus(), keepLast, place)
+        cluster.status.backup?.log = log
+        let facts = RetentionFacts(
+            plan: BackupSchedulePlan(backups, incarnation: "a", at: now), retention: retention, place: place,
+            prunesLog: true)
+        #expect(
+            RetentionStep.step(cluster, facts, now: now).effects == [
+                .pruneLog(place, incarnation: "a", through: pruned, delay: .zero)
+            ])
+    }
+
+    @Test("Segments that return with a mount are read again")
+    func returningSegments() {
+        var (away, map) = (Self.listing, Self.checked)
+        away.contents.segments.removeFirst(40)
+        map.checks.readAfter = Self.run(after: map, at: Self.start, away).check.covered?.after
+        #expect(Self.run(after: map, at: Self.start).actions.contains(.readSegment(Segment(after: 5, through: 6))))
+    }
 }
