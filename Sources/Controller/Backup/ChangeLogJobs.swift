@@ -129,6 +129,7 @@ struct ChangeLogRecording: Job {
                 if let status = start.record.status.backup?.log, status.revision ?? .max <= revision {
                     options.knownAt = status.time
                 }
+                if options.knownAt == nil, known != nil { options.knownAt = try await lastBackupStart(upTo: revision) }
                 let recorder: ChangeLogRecorder = ChangeLogRecorder(
                     log, of: members.endpoints, clusterID: members.clusterID, options: options,
                     unstored: course.unstored, willStore: start.confirm, reopen: { try await open(policy) })
@@ -136,6 +137,13 @@ struct ChangeLogRecording: Job {
             }
         }
         return after
+    }
+
+    /// A time before all changes that follow a revision; without it, a catch-up would promise the time of its own start.
+    private func lastBackupStart(upTo revision: Int64) async throws -> Timestamp? {
+        try await store.list(EtcdBackup.self, in: id.namespace, labels: [EtcdCluster.label: id.name]).filter {
+            $0.status.incarnation == id.incarnation && $0.status.revision ?? .max <= revision
+        }.compactMap(\.status.startTime).max()
     }
 
     private func record(
