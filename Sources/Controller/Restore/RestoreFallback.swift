@@ -39,14 +39,27 @@ struct RestoreFallback {
         }
     }
 
-    /// The last revision that a backup of this cluster restores, in the first storage that has it.
+    /// The last revision that a backup of this cluster restores: in the first storage that has it, or a later one in a copy.
     func lastRevision(of backup: EtcdBackup) async throws -> Int64? {
         guard let first = backup.status.storage else { return nil }
-        return try await copies(of: cluster, besides: first).read { copy in
-            if copy == nil, backup.status.phase == .lost { throw RestoreFailure("BackupUnusable", "it is lost", .over) }
-            let source: RestoreSource = RestoreSource(storage: copy?.storage ?? first, id: backup.storedID)
-            return try await sources.lastRevision(of: source, for: cluster)
+        let storages: CopyFallback = try await copies(of: cluster, besides: first)
+        func reach(above known: Int64) async throws -> Int64 {
+            try await storages.read { copy in
+                if copy == nil, backup.status.phase == .lost {
+                    throw RestoreFailure("BackupUnusable", "it is lost", .over)
+                }
+                let source: RestoreSource = RestoreSource(storage: copy?.storage ?? first, id: backup.storedID)
+                let reach: Int64 = try await sources.lastRevision(of: source, for: cluster)
+                guard reach > known else {
+                    throw RestoreFailure("NotRecoverable", "it ends at revision \(reach)", .over)
+                }
+                return reach
+            }
         }
+        let found: Int64 = try await reach(above: .min)
+        guard cluster.backupCopies.contains(where: { $0.revision ?? 0 > found }) else { return found }
+        // If no copy gives more, the recovery states the loss.
+        return (try? await reach(above: found)) ?? found
     }
 
     private func read<Answer>(_ copies: CopyFallback, _ body: (RestoreSource) async throws -> Answer) async throws
@@ -72,7 +85,7 @@ struct RestoreFallback {
     private func requireLatest(in source: RestoreSource, _ copies: CopyFallback) async throws {
         guard let wish = cluster.spec.restore, wish.latest else { return }
         let archive: BackupArchive = try await archive(source.storage)
-        let reach: Int64 = try await archive.lastRevision(of: source.id)
+        let reach: Int64 = try await sources.lastRevision(of: source, for: cluster)
         if let approved = cluster.recoveredChoice?.revision, reach < approved {
             throw RestoreFailure(
                 "NotRecoverable", "\(archive.location) ends at revision \(reach), but \(approved) was approved", .over)

@@ -25,8 +25,11 @@ struct RestoreSearch {
         named = isNamed ? listing.manifests.first { $0.id == source.id } : nil
         if isNamed, named == nil { _ = try await BackupArchive(storage: storage).manifest(of: source.id) }
         // A recovery has shown its user the revision up to which the log has no gap.
-        let isRecovery: Bool = cluster.recoveredChoice != nil
-        point = isRecovery ? .revision(try await sources.lastRevision(of: source, for: cluster)) : wanted
+        if let choice = cluster.recoveredChoice {
+            point = .revision(max(choice.revision ?? 0, try await sources.lastRevision(of: source, for: cluster)))
+        } else {
+            point = wanted
+        }
         guard let owner = try await store.find(EtcdCluster.self, named: id.name, in: id.namespace) else { return }
         if let log = owner.status.backup?.log, log.incarnation == id.incarnation,
             log.storage?.isSamePlace(as: source.storage) ?? false || !source.copy.isEmpty, let revision = log.revision,
@@ -87,7 +90,7 @@ extension RestoreSources {
         return try await ClusterKeyring(store: store).all(of: owner.name, in: namespace, and: source.encryption)
     }
 
-    /// The last revision that a backup and its log restore, without the segments that a check has found damaged.
+    /// The last revision that a backup and its log restore, without the segments that a check has found unusable.
     func lastRevision(of source: RestoreSource, for cluster: EtcdCluster) async throws -> Int64 {
         let map: RestoreMapStatus? = cluster.restoreMap(of: source.storage, incarnation: source.id.cluster.incarnation)
         return try await archives.archive(source.storage, with: access.secrets(of: cluster)).lastRevision(

@@ -141,7 +141,8 @@ public struct BackupArchive: Sendable {
         let manifest: BackupManifest = try await manifest(of: id)
         var contents: StorageContents = StorageContents(
             [manifest], segments: try await ChangeLog(of: id.cluster, in: storage).segments())
-        contents.faults = faults.filter { $0.cause == .damaged }
+        // The listing shows what is missing now, and an unreadable segment may be delivered at the next attempt.
+        contents.faults = faults.filter { [.damaged, .archived, .keyMissing].contains($0.cause) }
         return RestoreMap(contents).reach(behind: id.name) ?? manifest.content.revision
     }
 
