@@ -73,7 +73,11 @@ struct StorageChecking: Job {
                 route: CopyRoute(from: check.donor(index), to: order.former), cluster: cluster, store: keeper.store,
                 access: keeper.access, archives: keeper.archives)
             let isFilled: Bool = try await ends.log().fill(after: hole.after, through: hole.through)
-            return isFilled ? .done : .bad(.missing, "the other storage lacks these revisions too")
+            guard isFilled else { return .bad(.missing, "the other storage lacks these revisions too") }
+            // The other storage may have the revisions under other names, so that a damaged segment is not replaced.
+            try await ChangeLog(of: id, in: place.storage, keys: place.keys).setAsideDamaged(
+                after: hole.after, through: hole.through)
+            return .done
         case .refill(let hole):
             try await archive.requireOwnership(of: id, by: cluster.status.clusterID)
             try await refill(hole, in: place)

@@ -85,6 +85,44 @@ struct BackupCopyTests {
         }
     }
 
+    @Test("A lost and a damaged segment come back from a copy, with their times, after etcd has compacted them")
+    func holeFromCopy() async throws {
+        try await ControllerFixture.run { fixture, _ in
+            let policy =
+                "interval: 24h, log: {interval: 1s}, copies: [{name: far, storage: {path: \(fixture.file("far"))}}]"
+            try await fixture.apply(ControllerFixture.manifest("orders", size: 1, more: "  backup: {\(policy)}"))
+            let member = try #require(try await fixture.waitForCluster("orders").status.members.first)
+            try await fixture.succeed("wait", "ec/orders", "--for", "condition=Logged", "--timeout", "120s")
+            let client = EtcdClient(engine: HTTPEngine(), endpoint: try Endpoint(url: member.endpoint))
+            defer { client.close() }
+            let backup = try #require(try await fixture.records(EtcdBackup.self).first)
+            let log = "\(backup.status.location)/../log"
+            func segments() -> [String] {
+                directoryEntries(log).filter { $0.hasPrefix("0") }.sorted().map { "\(log)/\($0)" }
+            }
+            for count in 1...3 {
+                try await client.put("/k", "value \(count)")
+                try await eventually("the change is stored", timeout: .seconds(60)) { segments().count == count }
+            }
+            try await client.compact(at: 4)
+            try await eventually("the changes are copied and promised", timeout: .seconds(120)) {
+                let cluster = try await fixture.record(EtcdCluster.self, "orders")
+                return cluster?.backupCopies.first?.revision == 4 && cluster?.restoreMap?.spans.last?.lastRevision == 4
+            }
+            let (names, bytes) = (segments(), try segments().map { try readFile($0) })
+            try #require(unlink(names[0]) == 0)
+            try damage(names[1])
+            try await fixture.succeed("backup", "verify", backup.name)
+            try await eventually("the log is whole", timeout: .seconds(120)) {
+                guard names.compactMap({ try? readFile($0) }) == bytes else { return false }
+                return try await fixture.record(EtcdCluster.self, "orders")?.restoreMap?.gaps == []
+            }
+            let value = try await fixture.lodestone("value", "orders", "/k", "--at-revision", "2")
+            #expect(value.output.contains("value 1") && !value.errors.contains("the copy"), "\(value)")
+            #expect(try await fixture.records(EtcdBackup.self).count == 1)
+        }
+    }
+
     private func damage(_ path: String) throws {
         var bytes = try readFile(path)
         bytes[bytes.count - 1] ^= 1
