@@ -91,4 +91,53 @@ struct StateSearchTests {
         search.add(entry)
         #expect(search.doubt(besides: [])?.hasPrefix("the changes up to \(received) were") == true)
     }
+
+    /// A search among the backups "b0", "b1" and so on with these revisions, and a log of the revisions 11 to 30.
+    private func search(_ revisions: [Int64], _ edit: (inout BackupManifest) -> Void = { _ in }) throws -> StateSearch {
+        var listing = BackupListing()
+        for (index, revision) in revisions.enumerated() {
+            var backup = BackupManifest()
+            (backup.cluster.namespace, backup.cluster.name) = (orders.namespace, orders.name)
+            (backup.cluster.incarnation, backup.name, backup.content.revision) = (
+                orders.incarnation, "b\(index)", revision
+            )
+            if index == revisions.count - 1 { edit(&backup) }
+            listing.backups.append(backup)
+        }
+        let keys = try BackupKeyring(entries: ["held": [UInt8](repeating: 7, count: 32)], source: "test")
+        let log = ChangeLog(of: orders, in: try DirectoryStorage(path: "/unused"), keys: keys)
+        var search = StateSearch(in: listing, log, subject: "there")
+        search.segments = [LogSegmentName(after: 10, through: 30): try ObjectKey(["unused"])]
+        return search
+    }
+
+    @Test("The latest state of a storage says that another one has held more")
+    func laterElsewhere() async throws {
+        var search = try search([10])
+        search.overallRevision = 30
+        #expect(try await search.find(.latest).note == nil)
+        search.overallRevision = 31
+        #expect(try await search.find(.latest).note?.hasSuffix("30, but another one has held revision 31") == true)
+    }
+
+    @Test(
+        "A backup without its key or in doubt is the last choice",
+        arguments: [(20, "b0"), (40, "b1")] as [(Int64, String)], [false, true])
+    func lastChoice(given: (revision: Int64, backup: String), lacksKey: Bool) async throws {
+        let search = try search([10, given.revision]) {
+            ($0.stored.encryption, $0.doubt) = lacksKey ? (BackupManifest.Encryption(), "") : (nil, "accused")
+            $0.stored.encryption?.keyID = "lost"
+        }
+        let choice = try await search.find(.latest)
+        #expect(choice.backup.name == given.backup && (choice.note != nil) == (lacksKey && given.backup == "b0"))
+    }
+
+    @Test("A named backup of a former history does not give the latest revision of the present one")
+    func formerHistory() async throws {
+        let search = try search([10, 20]) {
+            $0.replaced = BackupManifest.Replaced()
+            $0.replaced?.log = 30
+        }
+        #expect(try await search.find(.latest, from: search.manifests[0]).backup.name == "b1")
+    }
 }

@@ -37,6 +37,7 @@ struct RestoreReader: Sendable {
         var source: RestoreSource = first
         let search: RestoreSearch? = try await RestoreSearch(for: cluster, in: source, sources)
         if let search, !search.readsLog { source.id = try await search.find().backup.id }
+        if let likely = search?.likelyBackup { source.id = likely.id }
         let keys = try await sources.keys(of: source, for: cluster)
         let archive = try await sources.archives.archive(
             source.storage, with: sources.access.secrets(of: cluster), keys: keys)

@@ -37,13 +37,21 @@ struct RestoreSearch {
         {
             search.known = ChangeLogRecorder.Progress(revision: revision, time: time)
         }
-        guard source.copy.isEmpty else { return }
         let records = try await store.list(EtcdBackup.self, in: id.namespace, labels: [EtcdCluster.label: id.name])
+        search.overallRevision = owner.storedRevision(in: nil, of: id.incarnation, among: records)
+        guard source.copy.isEmpty else { return }
         search.storedRevision = owner.storedRevision(in: source.storage, of: id.incarnation, among: records)
     }
 
     /// Whether finding the point reads the change log, which a pass must not wait for.
     var readsLog: Bool { if case .time = point { true } else { false } }
+
+    /// The backup from which a time is restored, as far as the listing shows; nil if the record names it, or none fits.
+    var likelyBackup: BackupManifest? {
+        guard named == nil, case .time(let time) = point, let newest = search.newest(before: time) else { return nil }
+        // `find` reports the error.
+        return try? search.find(newest.content.revision, behind: newest).backup
+    }
 
     /// The backup and the revision.
     ///

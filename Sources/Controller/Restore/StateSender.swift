@@ -102,6 +102,7 @@ package struct StateSender: Sendable {
                 of: query.cluster, in: query.namespace, and: named?.status.encryption))
         (states.sendsNodeFiles, states.sendsNotes) = (query.includesNodeFiles, query.includesWarnings)
         states.verifiesFirst = query.verifiesFirst
+        states.overallRevisions[incarnation] = cluster.storedRevision(in: nil, of: incarnation, among: records)
         if copy == nil {
             states.storedRevisions[incarnation] = cluster.storedRevision(in: place, of: incarnation, among: records)
         } else if let copy {

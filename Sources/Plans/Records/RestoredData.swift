@@ -24,15 +24,17 @@ extension EtcdCluster {
     }
 
     /// The highest revision that the records show to have been in a storage; 0 if they show none.
-    package func storedRevision(in storage: BackupStorageSpec, of incarnation: String, among backups: [EtcdBackup])
+    ///
+    /// Without a `storage`, all storages count.
+    package func storedRevision(in storage: BackupStorageSpec?, of incarnation: String, among backups: [EtcdBackup])
         -> Int64
     {
+        func counts(_ other: BackupStorageSpec?) -> Bool { other.map { $0.isSamePlace(as: storage ?? $0) } ?? false }
         var revisions: [Int64] = backups.filter {
             $0.metadata.deletionTimestamp == nil && $0.status.incarnation == incarnation
-                && $0.status.storage?.isSamePlace(as: storage) ?? false
+                && counts($0.status.storage)
         }.map(\.heldRevision)
-        if let log = status.backup?.log, log.incarnation == incarnation, log.storage?.isSamePlace(as: storage) ?? false
-        {
+        if let log = status.backup?.log, log.incarnation == incarnation, counts(log.storage) {
             revisions.append(log.revision ?? 0)
         }
         return revisions.max() ?? 0

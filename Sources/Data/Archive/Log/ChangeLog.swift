@@ -16,7 +16,7 @@ public struct ChangeLog: Sendable {
     public let cluster: ClusterIncarnation
     private let storage: any BackupStorage
     private let form: StoredForm
-    private let keys: BackupKeyring?
+    let keys: BackupKeyring?
 
     /// Opens the log of one incarnation of a cluster in a storage.
     ///

@@ -27,24 +27,28 @@ package struct StateSearch: Sendable {
         package let backup: BackupManifest
         package let revision: Int64
         /// What the user must know about the choice; nil if there is nothing.
-        package let note: String?
+        package fileprivate(set) var note: String?
+
+        fileprivate mutating func add(_ clause: String) { note = note.map { "\($0); \(clause)" } ?? clause }
     }
 
     /// How many backups may fail without being damaged, before the whole storage counts as failing.
     private static let mostUnreadable: Int = 3
 
-    package let segments: [LogSegmentName: ObjectKey]
+    package var segments: [LogSegmentName: ObjectKey]
     /// The progress of the recorder, which shows up to when no change followed the end of the log.
     package var known: ChangeLogRecorder.Progress?
     /// The highest revision that the records show to be stored here.
     package var storedRevision: Int64 = 0
+    /// The same for all storages; a latest state below it gets a note.
+    package var overallRevision: Int64 = 0
     /// The etcd that must read the data; nil if any version will do.
     package var version: EtcdVersion?
 
     private let log: ChangeLog
     private let subject: String
     /// The backups with a readable manifest, oldest first.
-    private var manifests: [BackupManifest]
+    package private(set) var manifests: [BackupManifest]
     /// The backups whose manifests cannot be read.
     private let unread: [BackupListing.Unusable]
     /// The directories that have data but no manifest.
@@ -131,18 +135,36 @@ package struct StateSearch: Sendable {
                 let note: String = BackupChoice.note(onTaking: shown, for: time)
                 return Choice(backup: shown, revision: shown.content.revision, note: note)
             }
-        case .latest: return try await findLatest(from: named, map)
+        case .latest:
+            var choice: Choice = try await findLatest(from: named, map)
+            if overallRevision > choice.revision, manifests.allSatisfy({ $0.replaced == nil }) {
+                choice.add(
+                    "this storage ends at revision \(choice.revision), but another one has held revision \(overallRevision)"
+                )
+            }
+            return choice
         }
     }
 
+    /// The backup after which the log places a time, even if it cannot be used; nil if all backups are later.
+    package func newest(before time: Timestamp) -> BackupManifest? {
+        BackupChoice.earlier(revision: nil, time: time, among: manifests).last
+    }
+
+    /// Finds a revision that follows a backup in its history, for a caller that reads the times of the log itself.
+    package func find(_ revision: Int64, behind newest: BackupManifest) throws(ArchiveError) -> Choice {
+        try choose(revision, upTo: newest, preferring: nil, map)
+    }
+
     private func find(_ time: Timestamp, from named: BackupManifest?, _ map: RestoreMap) async throws -> Choice {
-        guard let newest = BackupChoice.earlier(revision: nil, time: time, among: manifests).last else {
+        guard let newest = newest(before: time) else {
             throw tooEarly(.time(time))
         }
         let history: [BackupManifest] = manifests.filter { $0.replaced == newest.replaced }
         let revision: Int64 = try await log.revision(
             at: .time(time), newest.content.revision, segments, knownThrough: known, besides: history)
-        return try choose(revision, upTo: newest, preferring: named, map)
+        // A backup of another history would give other data under the same revision.
+        return try choose(revision, upTo: newest, preferring: named?.replaced == newest.replaced ? named : nil, map)
     }
 
     private func findLatest(from named: BackupManifest?, _ map: RestoreMap) async throws -> Choice {
@@ -152,7 +174,8 @@ package struct StateSearch: Sendable {
         let (own, logged): (Int64, Int64) = (newest.content.revision, segments.keys.map(\.through).max() ?? 0)
         // Changes that were stored before the backup was made belong to data that was replaced.
         let end: Int64 = logged > newest.replaced?.log ?? own ? logged : own
-        let choice: Choice = try choose(end, upTo: newest, preferring: named, map)
+        var choice: Choice = try choose(
+            end, upTo: newest, preferring: named?.replaced == newest.replaced ? named : nil, map)
         let remedy: String = "to restore the older state, name revision \(end) or the backup \(choice.backup.name)"
         if storedRevision > end, manifests.allSatisfy({ $0.replaced == nil }) {
             throw ArchiveError(
@@ -170,8 +193,8 @@ package struct StateSearch: Sendable {
             guard end == own, let orphan = orphans.last, BackupChoice.time(in: orphan) ?? created > created else {
                 return choice
             }
-            let note: String = "the newer backup \(orphan) has no manifest: it is not complete, or the manifest is lost"
-            return Choice(backup: choice.backup, revision: end, note: choice.note.map { "\($0); \(note)" } ?? note)
+            choice.add("the newer backup \(orphan) has no manifest: it is not complete, or the manifest is lost")
+            return choice
         }
         let problem: String = "the newer backup \(last.backup.id.name) cannot be read (\(last.backup.error.detail))"
         // Its revision is unknown, so only a log that continues after its time replaces it.
@@ -200,14 +223,18 @@ package struct StateSearch: Sendable {
         let history: [BackupManifest] = manifests.prefix { !newest.isEarlier(than: $0) }.reversed()
             .prefix { $0.replaced == newest.replaced }.map(\.self)
         let usable: [BackupManifest] = history.filter { map.fault(of: $0.name) == nil }
-        let ordered: [BackupManifest] = [named].compactMap(\.self) + usable.filter(\.doubt.isEmpty) + usable
+        let opened: [BackupManifest] = usable.filter { missingKey(of: $0) == nil }
+        let ordered: [BackupManifest] = [named].compactMap(\.self) + opened.filter(\.doubt.isEmpty) + opened + usable
         let found: BackupManifest? = ordered.first { backup in
             map.fault(of: backup.name) == nil && backup.content.revision <= revision
                 && map.reach(behind: backup.name) ?? 0 >= revision
         }
         let passed: RestoreGap? = named.flatMap { map.fault(of: $0.name) } ?? map.fault(of: newest.name)
         if let found {
-            let note: String? = passed.map { "\($0.message), so \(found.name) and the change log after it are used" }
+            let key: String? = found == newest ? nil : missingKey(of: newest)
+            let problem: String? =
+                passed?.message ?? key.map { "the key \"\($0)\" of the backup \(newest.name) is missing" }
+            let note: String? = problem.map { "\($0), so \(found.name) and the change log after it are used" }
             return Choice(backup: found, revision: revision, note: found == named ? nil : note)
         }
         guard let base = usable.first, let reach = map.reach(behind: base.name) else {
@@ -224,6 +251,11 @@ package struct StateSearch: Sendable {
             "revision \(revision) cannot be restored: \(cause.map { "\($0.message); " } ?? "")\(base.name) has "
                 + "revision \(base.content.revision), and \(extent)",
             remedy: "restore revision \(reach) or an earlier one")
+    }
+
+    /// The name of a backup's key if the given keys lack it; a user who has given none must be asked for them instead.
+    private func missingKey(of backup: BackupManifest) -> String? {
+        backup.stored.encryption.flatMap { log.keys?.contains($0.keyID) == false ? $0.keyID : nil }
     }
 
     private func error(of fault: RestoreGap) -> ArchiveError {

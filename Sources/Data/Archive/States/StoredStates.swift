@@ -25,6 +25,8 @@ package struct StoredStates: Sendable {
     package var verifiesFirst: Bool = false
     /// The highest revision that the records show to be stored here, by incarnation.
     package var storedRevisions: [String: Int64] = [:]
+    /// The same for all storages.
+    package var overallRevisions: [String: Int64] = [:]
 
     /// Opens the states of a cluster; encrypted objects need `keys`.
     package init(of cluster: String, namespace: String, in storage: any BackupStorage, keys: BackupKeyring?) {
@@ -67,6 +69,7 @@ package struct StoredStates: Sendable {
         var search = StateSearch(in: listing, ChangeLog(of: id, in: storage, keys: keys), subject: subject)
         search.known = recorded.flatMap { $0.incarnation == incarnation ? $0.progress : nil }
         search.storedRevision = storedRevisions[incarnation] ?? 0
+        search.overallRevision = overallRevisions[incarnation] ?? 0
         let exact = point.revision.map(PointInTime.revision) ?? point.time.map(PointInTime.time)
         let wanted: PointInTime? = exact ?? (named == nil || continuesBackup ? .latest : nil)
         var choice = try await search.find(wanted, from: named)
