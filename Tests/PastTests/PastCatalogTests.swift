@@ -22,15 +22,13 @@ struct PastCatalogTests {
     }
 
     @Test(
-        "A backup in doubt is the last choice",
-        arguments: [(30, 25, "sound", "sound"), (15, 20, "doubted", "doubted"), (15, 12, "sound", "doubted")]
-            as [(Int64, Int64, String, String)])
-    func doubt(logEnd: Int64, revision: Int64, byRevision: String, byTime: String) {
+        "A later backup gives a revision that it has not compacted, and one in doubt is the last choice",
+        arguments: [(17, nil), (18, "doubted"), (19, "sound"), (21, nil)] as [(Int64, String?)])
+    func holder(revision: Int64, expected: String?) {
         let catalog = PastCatalog(
-            backups: [Self.backup("doubted", 20, at: 2, doubt: "accused"), Self.backup("sound", 10, at: 1)],
-            segments: [LogSegmentName(after: 10, through: logEnd)])
-        #expect(catalog.base(forRevision: revision)?.name == byRevision)
-        #expect(catalog.base(forTime: Timestamp(secondsSinceEpoch: 3))?.name == byTime)
+            backups: [Self.backup("doubted", 20, at: 1, doubt: "accused"), Self.backup("sound", 21, at: 2)],
+            segments: [])
+        #expect(catalog.holder(of: revision)?.name == expected)
     }
 
     @Test("After a replacement of the data, no backup is continued with the changes of the other history")
@@ -42,7 +40,7 @@ struct PastCatalogTests {
         let catalog = PastCatalog(
             backups: backups, segments: [LogSegmentName(after: 4, through: 20), LogSegmentName(after: 20, through: 30)])
         #expect(backups.map(catalog.revisions(from:)) == [8...20, 5...5, 23...30])
-        #expect([6, 15, 21, 28].map { catalog.base(forRevision: $0)?.name } == [nil, "former", nil, "later"])
+        #expect([4, 9, 21, 23].map { catalog.holder(of: $0)?.name } == [nil, "former", nil, "later"])
         #expect(catalog.coverage == "revisions 5, 8 to 20, 23 to 30")
         #expect(backups.map { catalog.isReplaced(after: $0, through: backups[2]) } == [true, false, false])
         #expect(!catalog.isReplaced(after: backups[0], through: backups[0]))

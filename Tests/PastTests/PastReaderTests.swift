@@ -247,4 +247,40 @@ struct PastReaderTests {
             await expectRefusal("of the change log") { try await read("b", in: cluster.place) }
         }
     }
+
+    @Test(
+        "A bad newest backup is passed by with a warning if the log replaces it, and gives no older state if not",
+        arguments: ["wrong byte", "cut data", "bad manifest"])
+    func badNewest(harm: String) async throws {
+        try await RecordedCluster.run(isSealed: false) { cluster in
+            // The names have the times of the revisions 2 and 3.
+            let (older, newest) = ("20231114221322-older", "20231114221323-newest")
+            try await cluster.put("a", "old")
+            try await cluster.backUp(as: older)
+            try await cluster.put("a", "new")
+            try await cluster.backUp(as: newest)
+            let file = "\(cluster.stored)/\(newest)/\(harm == "bad manifest" ? "manifest.json" : "snapshot.db")"
+            if harm == "wrong byte" { try flipBit(inTheMiddleOf: file) } else { try writeTextFile(file, "{") }
+            func read(_ point: PastPoint, in place: PastPlace = cluster.place) async throws -> PastContent {
+                try await cluster.reader().content(of: [.key("a")], at: point, in: place, limit: 1 << 20) { _ in true }
+            }
+            let points = [PastPoint(), PastPoint(revision: 3), PastPoint(time: RecordedCluster.time(of: 3))]
+            for point in points { await expectRefusal(newest) { try await read(point) } }
+
+            for _ in 4...5 { try await cluster.put("b", "") }
+            try await cluster.record(after: 2, through: 5)
+            for point in points {
+                let content = try await read(point)
+                #expect(content.keys.map(\.value) == [Array("new".utf8)] && content.source.backup == older)
+                // Without its manifest, the backup is not known to be the one before a revision or a time.
+                #expect(content.source.warning.contains(newest) || harm == "bad manifest" && point != points[0])
+            }
+            await expectRefusal("does not exist at revision 5") {
+                try await cluster.reader().value(RecordedCluster.query("c"), at: PastPoint(), in: cluster.place)
+            }
+            var shortened = cluster.place
+            shortened.storedRevision = 6
+            await expectRefusal("has held revision 6") { try await read(PastPoint(), in: shortened) }
+        }
+    }
 }

@@ -461,13 +461,14 @@ public struct ControllerAssembly: Sendable {
 
     /// Creates a reader of keys, which remembers where the keys of each cluster lie.
     package func makeKeyBrowser() -> KeyBrowser {
-        let past = PastKeys.Access { [access, archives, reach] storage, cluster, backup in
+        var past: PastKeys.Access = PastKeys.Access { [access, archives, reach] storage, cluster, backup in
             if let backup { try await reach.require(backup) } else { try await reach.require(cluster) }
             let secrets = backup.map { access.secrets(of: $0) } ?? access.secrets(of: cluster)
             return try await archives.storage(archives.resolved(storage), with: secrets)
         } keyring: { [store] in
             try await BackupKeys(store: store).keyring($0, in: $1)
         }
+        past.allKeys = { [store] in try await ClusterKeyring(store: store).all(of: $0, in: $1) }
         return KeyBrowser(
             store: store, finder: members, archives: past, scratch: archives.scratchDirectory,
             landmarks: witness.landmarks

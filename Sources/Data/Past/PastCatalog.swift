@@ -1,18 +1,19 @@
 import Archive
 import Model
 
-/// The backups and the segments of one incarnation; it decides which of them give a state, and reads nothing.
+/// The backups and the segments of one incarnation; it says which revisions they have, and reads nothing.
 struct PastCatalog: Sendable {
-    /// The backups, oldest first.
+    /// The usable backups, oldest first.
     let backups: [BackupManifest]
     /// The segments, in order.
     let segments: [LogSegmentName]
     private let map: RestoreMap
 
-    init(backups: [BackupManifest], segments: some Sequence<LogSegmentName>) {
+    /// Creates the catalog; `unusable` backups still show where a history ends.
+    init(backups: [BackupManifest], unusable: [BackupManifest] = [], segments: some Sequence<LogSegmentName>) {
         self.backups = backups.sorted { $0.isEarlier(than: $1) }
         self.segments = segments.sorted()
-        map = RestoreMap(StorageContents(backups, segments: self.segments))
+        map = RestoreMap(StorageContents(backups + unusable, segments: self.segments))
     }
 
     /// The highest stored revision.
@@ -46,23 +47,14 @@ struct PastCatalog: Sendable {
         LogSegmentName.chain(segments, from: start, through: end)
     }
 
-    /// The backup from which a revision is read; nil if none gives it.
+    /// A later backup in which a revision is not compacted yet, from which it can be read but not restored; nil if none.
     ///
-    /// A backup from an accused member is the last choice, because replaying changes does not correct its data.
-    func base(forRevision revision: Int64) -> BackupManifest? {
-        let earlier = backups.filter { $0.content.revision <= revision }.reversed()
-        let ordered = earlier + backups.filter { $0.content.revision > revision }
-        return (ordered.filter(\.doubt.isEmpty) + ordered).first { revisions(from: $0).contains(revision) }
-    }
-
-    /// The backup from which a time is read, or the latest state; nil if all backups are newer.
-    func base(forTime time: Timestamp?) -> BackupManifest? {
-        let earlier = backups.prefix { backup in time.map { backup.finished <= $0 } ?? true }
-        guard let newest = earlier.last else { return nil }
-        guard !newest.doubt.isEmpty, newest.replaced == nil, let sound = earlier.last(where: \.doubt.isEmpty),
-            reach(behind: sound) >= newest.content.revision
-        else { return newest }
-        return sound
+    /// A backup from an accused member is the last choice.
+    func holder(of revision: Int64) -> BackupManifest? {
+        let later: [BackupManifest] = backups.filter {
+            $0.content.revision > revision && revisions(from: $0).contains(revision)
+        }
+        return later.first(where: \.doubt.isEmpty) ?? later.first
     }
 
     /// The first revision of the log after a gap that follows a revision; nil if no segment follows.

@@ -8,6 +8,8 @@ package struct PastPlace: Sendable {
     package let storage: any BackupStorage
     /// The keys of the change log, and of backups without keys of their own.
     package let keys: BackupKeyring?
+    /// The keys of all Secrets that the cluster has used, if they are known.
+    package var allKeys: BackupKeyring?
     /// Reads the keys that the record of a backup names, by the stored name of the backup.
     package var keysOfBackup: @Sendable (String) async throws -> BackupKeyring? = { _ in nil }
     /// The names of the records of backups, by their stored names.
@@ -18,6 +20,8 @@ package struct PastPlace: Sendable {
     package var hasAlternative: Bool = false
     /// The last progress that the recorder has reported.
     package var known: ChangeLogRecorder.Progress?
+    /// The highest revision that the records show to be stored here.
+    package var storedRevision: Int64 = 0
     /// How long the recorder needs to store a change; zero if no changes are recorded.
     package var patience: Duration = .zero
     /// Asks the cluster for its revision; nil if it does not answer or has another history.
@@ -28,7 +32,7 @@ package struct PastPlace: Sendable {
         (self.cluster, self.storage, self.keys) = (cluster, storage, keys)
     }
 
-    var log: ChangeLog { ChangeLog(of: cluster, in: storage, keys: keys) }
+    var log: ChangeLog { ChangeLog(of: cluster, in: storage, keys: allKeys ?? keys) }
 
     /// The name of a backup for people: that of its record, if it has one.
     func name(of backup: BackupManifest) -> String { recordNames[backup.name] ?? backup.name }

@@ -148,7 +148,7 @@ package final class PastReader: Sendable {
             do {
                 return try await read(session)
             } catch  where !(error is CancellationError) {
-                guard session.rejected.count > known, known < 3 else { throw session.rejected.first?.error ?? error }
+                guard session.rejected.count > known, known < 3 else { throw error }
             }
         }
     }

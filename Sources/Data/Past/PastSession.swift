@@ -6,7 +6,8 @@ import Threads
 /// What is kept of one incarnation between requests, so that further pages and values are quick.
 struct PastMemory: Sendable {
     var catalog: PastCatalog = PastCatalog(backups: [], segments: [])
-    var objects: [LogSegmentName: ObjectKey] = [:]
+    /// The search in the last listing; nil if there was none.
+    var search: StateSearch?
     /// When the storage was listed; nil if it was not.
     var listed: ContinuousClock.Instant?
     /// The backups that the listing could not use.
@@ -73,13 +74,26 @@ final class PastSession {
         guard !isListed else { return }
         let listing = try await BackupArchive(storage: place.storage).backups(of: place.cluster)
         memory.unreadable = listing.unusable
-        try await listLog(beside: listing.backups.filter { backup in !rejected.contains { $0.backup == backup } })
+        var search: StateSearch = StateSearch(in: listing, place.log, subject: place.storage.location)
+        for (backup, error) in rejected { try search.reject(backup, because: error) }
+        memory.search = search
+        take(search.segments, beside: listing.backups.filter { backup in !rejected.contains { $0.backup == backup } })
         (isListed, memory.listed) = (true, .now)
     }
 
-    private func listLog(beside backups: [BackupManifest]) async throws {
-        let objects = try await place.log.objects()
-        (memory.objects, memory.catalog) = (objects, PastCatalog(backups: backups, segments: objects.keys))
+    /// The search that restores use too, with what is known about the end of the log.
+    var search: StateSearch {
+        var search: StateSearch =
+            memory.search ?? StateSearch(in: BackupListing(), place.log, subject: place.storage.location)
+        search.known = present?.revision == catalog.end ? present : place.known
+        search.storedRevision = place.storedRevision
+        return search
+    }
+
+    private func take(_ objects: [LogSegmentName: ObjectKey], beside backups: [BackupManifest]) {
+        let unusable: [BackupManifest] = rejected.map(\.backup) + memory.unreadable.compactMap(\.manifest)
+        memory.search?.segments = objects
+        memory.catalog = PastCatalog(backups: backups, unusable: unusable, segments: objects.keys)
         memory.times = memory.times.filter { objects[$0.key] != nil }
     }
 
@@ -93,7 +107,7 @@ final class PastSession {
         let deadline = ContinuousClock.now + place.patience
         while catalog.end < revision, ContinuousClock.now < deadline {
             try await Task.sleep(for: .milliseconds(500))
-            try await listLog(beside: catalog.backups)
+            take(try await place.log.objects(), beside: catalog.backups)
         }
     }
 
@@ -101,7 +115,7 @@ final class PastSession {
 
     /// Reads segments in the given order.
     func queue(_ names: some Sequence<LogSegmentName>, _ selection: LogSegment.Selection = .times) -> SegmentQueue {
-        SegmentQueue(names, of: place.log, objects: memory.objects, selecting: selection)
+        SegmentQueue(names, of: place.log, objects: memory.search?.segments ?? [:], selecting: selection)
     }
 
     /// Begins to open a backup while the log is read.
@@ -111,7 +125,9 @@ final class PastSession {
         // One copy at a time is on the disk.
         memory.backup = nil
         let task = Task { [place, scratch] in
-            let keys = backup.stored.encryption == nil ? nil : try await place.keysOfBackup(backup.name) ?? place.keys
+            let keys =
+                backup.stored.encryption == nil
+                ? nil : try await place.keysOfBackup(backup.name) ?? place.allKeys ?? place.keys
             return try await BlockingTask.run {
                 try await OpenBackup(
                     backup, in: place.storage, keys: keys, scratch: scratch.directory, requireRoom: scratch.requireRoom)

@@ -3,7 +3,12 @@ import Etcd
 import Model
 
 /// Finds the backup, the revision and the segments of a point in the past, or says why it is not stored.
+///
+/// `StateSearch` chooses the backup, as it does for restores, unless the point names one.
 struct StateFinder {
+    /// A backup to read, and what the user must know about its choice.
+    private typealias Base = (backup: BackupManifest, note: String?)
+
     /// How far the log is read beyond a time, to notice that the controller's clock was set back over it.
     private static let lookahead: Duration = .seconds(300)
     /// How long a listing of the storage serves requests that name a revision.
@@ -25,20 +30,21 @@ struct StateFinder {
     /// - Throws: `KeyReadingError`, `ArchiveError`.
     func state(at point: PastPoint) async throws -> PastState {
         if let revision = point.revision, let listed = session.memory.listed, .now - listed < Self.listingAge,
-            let base = try? base(forRevision: revision, named: point.backup)
+            let base = try? await base(forRevision: revision, named: point.backup)
         {
             return try await state(from: base, at: revision, of: point)
         }
         try await session.list()
         guard !catalog.backups.isEmpty else {
-            let unusable = session.memory.unreadable.first.map { "; an unusable backup was found: \($0.error)" } ?? ""
+            if let error = session.rejected.first?.error { throw error }
             let other = await otherIncarnations()
             throw KeyReadingError(
                 .notFound, "\(place.storage.location) has no backup of \(place.cluster)\(unusable)\(other)")
         }
         if let revision = point.revision {
             if revision > catalog.end { try await session.catchUp() }
-            return try await state(from: try base(forRevision: revision, named: point.backup), at: revision, of: point)
+            return try await state(
+                from: try await base(forRevision: revision, named: point.backup), at: revision, of: point)
         }
         let named = try point.backup.map(backup(named:))
         if let time = point.time {
@@ -47,23 +53,24 @@ struct StateFinder {
             } catch let error as KeyReadingError where error.reason == .compacted {
                 let backups: [BackupManifest] = named.map { [$0] } ?? catalog.backups
                 guard let shown = BackupChoice.shown(at: time, among: backups) else { throw error }
-                var state: PastState = try await state(from: shown, at: shown.content.revision)
-                state.source.warn(BackupChoice.note(onTaking: shown, for: time))
-                return state
+                return try await state(
+                    from: (shown, BackupChoice.note(onTaking: shown, for: time)), at: shown.content.revision)
             }
         }
         guard let named else { return try await latest() }
-        return try await state(from: named, at: named.content.revision)
+        return try await state(from: (named, nil), at: named.content.revision)
     }
 
-    private func backup(named name: String) throws(KeyReadingError) -> BackupManifest {
-        if let found = catalog.backups.last(where: { place.name(of: $0) == name || $0.name == name }) { return found }
+    private func backup(named name: String) throws -> BackupManifest {
+        func isNamed(_ backup: BackupManifest) -> Bool { place.name(of: backup) == name || backup.name == name }
+        if let found = catalog.backups.last(where: isNamed) { return found }
+        if let bad = session.rejected.first(where: { isNamed($0.backup) }) { throw bad.error }
         let unusable = session.memory.unreadable.first { $0.id.name.contains(name) }.map { ": \($0.error)" } ?? ""
         throw KeyReadingError(.notFound, "\(place.storage.location) has no usable backup \"\(name)\"\(unusable)")
     }
 
-    private func state(from base: BackupManifest, at revision: Int64, time: Timestamp? = nil) async throws -> PastState
-    {
+    private func state(from chosen: Base, at revision: Int64, time: Timestamp? = nil) async throws -> PastState {
+        let base: BackupManifest = chosen.backup
         if opensBackup { await session.prepare(base) }
         guard let segments = catalog.chain(from: base.content.revision, through: revision) else {
             throw KeyReadingError(.compacted, "the change log does not reach revision \(revision)")
@@ -72,9 +79,7 @@ struct StateFinder {
         (source.backup, source.incarnation) = (place.name(of: base), place.cluster.incarnation)
         (source.revision, source.time) = (revision, time)
         if !base.doubt.isEmpty { source.warning = "the backup \(source.backup) was \(base.doubt)" }
-        if let passed = session.rejected.first {
-            source.warn("the backup \(place.name(of: passed.backup)) is passed by: \(passed.error.detail)")
-        }
+        if let note = chosen.note { source.warn(note) }
         if let copy = place.copy {
             source.warn("the first storage does not give this state, so the copy \(copy) is read")
         }
@@ -87,7 +92,7 @@ struct StateFinder {
     // MARK: Revisions
 
     /// The state at a revision, with a warning if the number alone does not say which state is meant.
-    private func state(from base: BackupManifest, at revision: Int64, of point: PastPoint) async throws -> PastState {
+    private func state(from base: Base, at revision: Int64, of point: PastPoint) async throws -> PastState {
         var state = try await state(from: base, at: revision)
         if point.backup == nil, revision <= catalog.usedTwice {
             state.source.warn(
@@ -97,38 +102,39 @@ struct StateFinder {
         return state
     }
 
-    private func base(forRevision revision: Int64, named name: String?) throws(KeyReadingError) -> BackupManifest {
+    private func base(forRevision revision: Int64, named name: String?) async throws -> Base {
         if let name {
             let named = try backup(named: name)
             let range = catalog.revisions(from: named)
-            guard !range.contains(revision) else { return named }
+            guard !range.contains(revision) else { return (named, nil) }
             throw KeyReadingError(
                 .compacted,
                 "the backup \(name) and the change log after it have \(PastCatalog.text(of: [range])), not \(revision)")
         }
-        if let base = catalog.base(forRevision: revision) { return base }
-        throw KeyReadingError(
-            .compacted, "the backups and the change log have \(catalog.coverage), not revision \(revision)")
+        let holder: BackupManifest? = catalog.holder(of: revision)
+        do {
+            let choice: StateSearch.Choice = try await session.search.find(.revision(revision))
+            if let holder, holder.doubt.isEmpty, !choice.backup.doubt.isEmpty { return (holder, nil) }
+            return (choice.backup, choice.note)
+        } catch let error as ArchiveError {
+            if let holder { return (holder, nil) }
+            guard error.code == .incomplete else { throw error }
+            throw KeyReadingError(
+                .compacted,
+                "the backups and the change log have \(catalog.coverage), not revision \(revision)\(unusable)")
+        }
     }
 
     private func latest() async throws -> PastState {
         try await session.catchUp()
-        guard let base = catalog.base(forTime: nil) else { throw KeyReadingError(.notFound, "there is no backup") }
-        let end = catalog.reach(behind: base)
-        if base.replaced == nil, catalog.resumption(after: end) != nil {
-            throw KeyReadingError(.compacted, "the latest state is not stored: \(try await ending(behind: base))")
+        let choice: StateSearch.Choice
+        do {
+            choice = try await session.search.find(.latest)
+        } catch let error as ArchiveError where error.code == .incomplete {
+            throw KeyReadingError(.compacted, "the latest state is not stored in \(error.subject): \(error.detail)")
         }
-        let later: [BackupManifest] = session.rejected.map(\.backup) + session.memory.unreadable.compactMap(\.manifest)
-        if let lost = later.first(where: { base.isEarlier(than: $0) && $0.content.revision > end }) {
-            throw KeyReadingError(
-                .compacted,
-                "the latest state is in the backup \(place.name(of: lost)), which cannot be used; "
-                    + (try await ending(behind: base)))
-        }
-        var state = try await state(from: base, at: end, time: try await covered(behind: base))
-        if let unread = session.memory.unreadable.last(where: { $0.manifest == nil && $0.id.name > base.name }) {
-            state.source.warn("the newer backup \(unread.id.name) cannot be read: \(unread.error.detail)")
-        }
+        let (base, end): (BackupManifest, Int64) = (choice.backup, choice.revision)
+        var state = try await state(from: (base, choice.note), at: end, time: try await covered(behind: base))
         if session.present.map({ $0.revision > end }) ?? true {
             let now = session.present.map { "has revision \($0.revision)" } ?? "does not confirm its revision"
             let missing = "the stored changes end at revision \(end), and the cluster \(now)"
@@ -144,29 +150,35 @@ struct StateFinder {
             throw KeyReadingError(.invalid, "\(time) is in the future; the controller's clock shows \(Timestamp.now)")
         }
         // The member took the snapshot at an unknown time between the start and the end of the backup.
-        guard let base = named ?? catalog.base(forTime: time), base.finished <= time else {
+        guard let base = named ?? session.search.newest(before: time), base.finished <= time else {
             let first = named ?? catalog.backups[0]
             let other = named == nil ? await otherIncarnations() : ""
             throw KeyReadingError(
                 .compacted,
                 "\(time) is before the \(named == nil ? "oldest " : "")backup \(place.name(of: first)); use "
                     + "\(first.finished.wholeSeconds + .seconds(1)) or later, or its revision \(first.content.revision)"
-                    + other)
+                    + unusable + other)
         }
-        if opensBackup { await session.prepare(base) }
-        let isLast = catalog.reach(behind: base) == catalog.end
+        func choose(_ revision: Int64) throws -> Base {
+            if let named { return (named, nil) }
+            let choice: StateSearch.Choice = try session.search.find(revision, behind: base)
+            return (choice.backup, choice.note)
+        }
+        if opensBackup { await session.prepare(try choose(base.content.revision).backup) }
+        let isLast = catalog.reach(behind: base) >= catalog.end
         // An earlier time does not need the last segment, which may be damaged.
         if isLast, (try? await covered(behind: base)).map({ $0 < time }) ?? true { try await session.catchUp() }
         let end = catalog.reach(behind: base)
         let search = try await search(for: time, from: base.content.revision, through: end)
-        if let doubt = search.doubt(besides: catalog.backups.filter { $0.replaced == base.replaced }) {
+        if let doubt = search.doubt(besides: session.search.manifests.filter { $0.replaced == base.replaced }) {
             throw KeyReadingError(.compacted, "\(doubt); use one of these revisions")
         }
         // Changes after the end of the log are unknown, so an earlier state must not count as a success.
         if search.last == end, try await covered(behind: base).map({ $0 < time }) ?? true {
-            throw KeyReadingError(.compacted, "the state at \(time) is not stored: \(try await ending(behind: base))")
+            throw KeyReadingError(
+                .compacted, "the state at \(time) is not stored: \(try await ending(behind: base))\(unusable)")
         }
-        return try await state(from: base, at: search.last, time: time)
+        return try await state(from: try choose(search.last), at: search.last, time: time)
     }
 
     private func search(for time: Timestamp, from start: Int64, through end: Int64) async throws -> RevisionAtTime {
@@ -204,9 +216,10 @@ struct StateFinder {
     private func covered(behind base: BackupManifest) async throws -> Timestamp? {
         let end = catalog.reach(behind: base)
         // A later backup of the same revision shows that the cluster was idle.
-        var times = catalog.backups.filter { $0.content.revision == end && $0.replaced == base.replaced }.map(\.started)
+        var times = session.search.manifests.filter { $0.content.revision == end && $0.replaced == base.replaced }.map(
+            \.started)
         // The revisions that the cluster reports may belong to the history that replaced this one.
-        if !catalog.backups.contains(where: { base.isEarlier(than: $0) && $0.replaced != base.replaced }) {
+        if !session.search.manifests.contains(where: { base.isEarlier(than: $0) && $0.replaced != base.replaced }) {
             times += [place.known, session.present].compactMap(\.self).filter { $0.revision <= end }.map(\.time)
         }
         if end > base.content.revision, let last = catalog.segments.last(where: { $0.through == end }) {
@@ -219,6 +232,12 @@ struct StateFinder {
     }
 
     // MARK: Reasons
+
+    /// A clause about a backup that may have what seems not to be stored; empty if all can be used.
+    private var unusable: String {
+        let error: ArchiveError? = session.rejected.first?.error ?? session.memory.unreadable.last?.error
+        return error.map { "; an unusable backup was found: \($0)" } ?? ""
+    }
 
     /// Where the log after a backup ends, and what can be read instead.
     private func ending(behind base: BackupManifest) async throws -> String {

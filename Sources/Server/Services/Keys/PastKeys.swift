@@ -17,6 +17,8 @@ public final class PastKeys: Sendable {
         package let storage: @Sendable (BackupStorageSpec, EtcdCluster, EtcdBackup?) async throws -> any BackupStorage
         /// Reads the keys of a Secret in a namespace.
         package let keyring: @Sendable (BackupEncryption?, String) async throws -> BackupKeyring?
+        /// Reads the keys of all Secrets that a cluster has used, by its name and namespace.
+        package var allKeys: @Sendable (String, String) async throws -> BackupKeyring? = { _, _ in nil }
 
         package init(
             storage:
@@ -233,6 +235,11 @@ public final class PastKeys: Sendable {
             ClusterIncarnation(namespace: namespace, name: name, incarnation: incarnation),
             in: try await access.storage(spec, cluster, owner), keys: keys)
         (place.copy, place.hasAlternative) = (copy?.name, policy?.copies.isEmpty == false)
+        place.allKeys = try await access.allKeys(name, namespace)
+        // The records have the storage with its defaults.
+        if copy == nil, let stored = owner?.status.storage ?? cluster.restoreMap?.storage {
+            place.storedRevision = cluster.storedRevision(in: stored, of: incarnation, among: backups)
+        }
         for backup in good { place.recordNames[backup.storedName] = backup.metadata.name }
         place.keysOfBackup = { [access] stored in
             try await access.keyring(good.first { $0.storedName == stored }?.status.encryption, namespace)
