@@ -91,7 +91,14 @@ struct ClusterText {
 
     /// What can be restored: the present span, and then the last earlier spans and gaps, newest first.
     private func rows(ofRecoverable backup: BackupReport) -> [[TextTable.Cell]] {
-        guard let from = backup.recoverableFrom, let to = backup.recoverableTo else { return [] }
+        guard let from = backup.recoverableFrom, let to = backup.recoverableTo else {
+            return backup.gaps.suffix(1).map {
+                [
+                    .init("Recoverable", .bold), .init("Gap", .yellow), .init(""),
+                    .init("nothing from the first storage: \($0.message)"),
+                ]
+            }
+        }
         let logged = backup.isLogged ? backup.loggedFrom : nil
         let before =
             backup.gaps.isEmpty && logged ?? from > from + .seconds(1) ? "; before that the stored backups" : ""

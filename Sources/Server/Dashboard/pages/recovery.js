@@ -143,11 +143,16 @@ export function recovery() {
     for (const node of [picture, choice]) node.hidden = !recoverableTo;
     if (!recoverableTo) {
       some.show(null);
-      fill(sentence, mark("Unknown"), " No backup exists, so nothing can be restored.");
+      const gap = cluster.backup?.gaps?.at(-1);
+      fill(sentence, mark("Unknown"), gap ? ` Nothing can be restored from the first storage: ${gap.message}.`
+        : " No backup exists, so nothing can be restored.");
       how.show(`lodestone backup ${cluster.name}${scope(cluster)}`, false);
       return;
     }
+    const maps = (record?.status?.backup?.maps ?? []).filter((map) => map.role !== "Copy");
+    const unusable = maps.flatMap((map) => map.faults ?? []).map((fault) => fault.backup);
     good = backups.filter((backup) => backup.status?.phase === "Succeeded")
+      .filter((backup) => !unusable.includes(backup.status.location?.split("/").at(-1) ?? null))
       .map((backup) => ({ record: backup, name: backup.metadata.name, time: Date.parse(backup.status.startTime ?? backup.status.completionTime), status: backup.status })).sort((a, b) => a.time - b.time);
     last = Date.parse(recoverableTo);
     first = Math.min(Date.parse(recoverableFrom ?? recoverableTo), good[0]?.time ?? Infinity);
