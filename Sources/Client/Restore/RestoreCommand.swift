@@ -183,6 +183,7 @@ struct RestoreCommand: Command {
             throw CommandFailure("etcdcluster/\(cluster) is not restored: \(reason)")
         }
         for line in RestoreFigures(finished).lines(session.console.paint) { try session.console.print(line) }
+        for warning in await choiceWarnings(of: finished, connection) { try session.warnOnce(warning) }
         for line in CopyNotes(cluster: finished).lines { try session.console.note(line) }
         if finished.spec.backup == nil {
             try session.console.note(
@@ -190,6 +191,14 @@ struct RestoreCommand: Command {
                     + "\(finished.metadata.command("edit ec \(cluster)")) and set spec.backup")
         }
         return .success
+    }
+
+    /// What the controller has said about its choice of the backup; nothing for a user who may not read events.
+    private func choiceWarnings(of record: EtcdCluster, _ connection: Connection) async -> [String] {
+        var query: RecordQuery = RecordQuery.events(about: EtcdCluster.kind, named: cluster, in: connection.namespace)
+        query.fieldSelector? += ",involvedObject.uid=\(record.metadata.uid)"
+        let events: [Event] = (try? await connection.client.records(query)) ?? []
+        return events.filter { $0.reason == "BackupChosen" }.map(\.message)
     }
 
     /// Returns the record when it has settled, or after 15 seconds.

@@ -169,7 +169,7 @@ public struct FindingCode: OpenName {
     public static let backupFailed: FindingCode = "BackupFailed"
     /// The change log does not hold the latest changes.
     public static let logBehind: FindingCode = "LogBehind"
-    /// Stored objects are missing, damaged or unreadable, or etcd was downgraded, so some points in time cannot be restored.
+    /// Stored objects are missing, damaged or unreadable, or need another etcd version, so some times cannot be restored.
     public static let restoreGap: FindingCode = "RestoreGap"
     /// The last check of a storage failed or is more than an hour old, so it is unknown what can be restored.
     public static let storageNotChecked: FindingCode = "StorageNotChecked"

@@ -103,7 +103,9 @@ struct RestoreMapTests {
                     promised += isPromised ? 1 : 0
                 }
                 #expect(promised >= 3, "\(map.spans)")
-                try await fixture.succeed("restore", "copy", "--source-cluster", "orders", "--latest", "--size", "1")
+                let restore = try await fixture.lodestone(
+                    "restore", "copy", "--source-cluster", "orders", "--latest", "--size", "1")
+                #expect(restore.status == 0 && restore.errors.contains("-third-"), "\(restore)")
                 #expect(try await fixture.record(EtcdCluster.self, "copy")?.status.restore?.revision == 7)
             }
         }
