@@ -48,6 +48,9 @@ struct ExitClassifierTests {
             log: [entry("fatal", "invalid downgrade; server version is lower than determined cluster version", "")],
             reason: .invalidDowngrade, word: "invalid downgrade"),
         Case(
+            status: .code(1), log: [entry("fatal", "discovery failed", #"version \"3.7.0\" is not supported"#)],
+            reason: .invalidDowngrade, word: "3.7.0"),
+        Case(
             status: .code(2), log: ["flag provided but not defined: -foo", "Usage:", "  etcd [flags]"],
             reason: .invalidFlag, word: "-foo"),
         Case(

@@ -51,7 +51,8 @@ enum ExitClassifier {
         Rule(
             reason: .removedFromCluster, words: ["the member has been permanently removed from the cluster"],
             includesWarnings: true),
-        Rule(reason: .invalidDowngrade, words: ["invalid downgrade;"]),
+        // From 3.6 on, etcd first checks the storage version: `version "3.7.0" is not supported`.
+        Rule(reason: .invalidDowngrade, words: ["invalid downgrade;", #".0\" is not supported"#]),
         Rule(
             reason: .invalidFlag,
             words: [
