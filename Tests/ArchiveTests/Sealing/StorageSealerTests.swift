@@ -59,7 +59,7 @@ struct StorageSealerTests {
         }
 
         /// Reads everything with these keys.
-        func expectWhole(with names: [String], hasBackup: Bool = true) async throws {
+        func expectWhole(with names: [String]) async throws {
             let keys = try Self.keys(names)
             let log = ChangeLog(of: orders, in: storage, keys: keys)
             #expect(try await log.segments() == Self.segments)
@@ -67,8 +67,8 @@ struct StorageSealerTests {
             #expect(
                 try await UndoArchive(of: orders, in: storage, form: StoredForm(), keys: keys).read("1") == Self.content
             )
-            guard hasBackup else { return }
             let archive = BackupArchive(storage: storage, scratch: scratch, keys: keys)
+            #expect(try await archive.backups(of: orders).backups.count == 1)
             let files = try await archive.nodeFiles(of: archive.verify(Self.id)).sets(keys: keys)
             #expect(files.map(\.node) == (hasNodeFiles ? ["cp1"] : []))
         }
@@ -100,11 +100,7 @@ struct StorageSealerTests {
                 let count = try await shelf.names.count
                 let killed = InterruptedStorage(shelf.storage, after: steps)
                 _ = try await shelf.seal(in: killed, formerKeys: true)
-                // Only this kind of storage is without the manifest for one step.
-                let names = try await shelf.names
-                let hasManifest = names.contains { $0.hasSuffix("/manifest.json") }
-                #expect(hasManifest || names.contains { $0.hasSuffix(BackupSealer.nextManifestName) })
-                try await shelf.expectWhole(with: ["old", "new"], hasBackup: hasManifest)
+                try await shelf.expectWhole(with: ["old", "new"])
                 #expect(try await shelf.seal(formerKeys: true).left == 0)
                 try await shelf.expectWhole(with: ["new"])
                 #expect(try await shelf.names.count == count, "after \(steps) steps")

@@ -67,7 +67,8 @@ public struct BackupArchive: Sendable {
                 guard let id = BackupID(objectKey: object.key), let name = object.key.components.last else { continue }
                 if let segment = LogSegmentName(objectName: name), id.name == ChangeLog.place {
                     newest.log = max(newest.log ?? 0, segment.through)
-                } else if name == BackupID.manifestName, let manifest = try? await Self.manifest(of: id, in: storage) {
+                } else if BackupID.isManifest(object.key), let manifest = try? await Self.manifest(of: id, in: storage)
+                {
                     newest.backups = max(newest.backups ?? 0, manifest.reached)
                 }
             }
@@ -222,7 +223,7 @@ public struct BackupArchive: Sendable {
             }
             if endsLog {
                 let left = try await storage.list(below: try id.cluster.key())
-                if !left.contains(where: { $0.key.components.last == BackupID.manifestName }) {
+                if !left.contains(where: { BackupID.isManifest($0.key) }) {
                     try await ChangeLog(of: id.cluster, in: storage).remove(through: .max)
                     _ = try await UndoArchive.remove(among: left, in: storage)
                 }
@@ -270,8 +271,7 @@ public struct BackupArchive: Sendable {
             let prefix = try cluster.key()
             var count = try await storage.removeLeftovers(below: prefix)
             let objects = try await storage.list(below: prefix)
-            let manifests: [String?] = [BackupID.manifestName, BackupSealer.nextManifestName]
-            let whole = Set(objects.filter { manifests.contains($0.key.components.last) }.map { $0.key.directory })
+            let whole = Set(BackupID.manifests(among: objects).map { $0.key.directory })
             let expired = objects.filter { $0.modified < Timestamp.now - UndoArchive.age }
             count += try await UndoArchive.remove(among: expired, in: storage)
             let oldest = Timestamp.now - Self.orphanAge
@@ -300,7 +300,7 @@ public struct BackupArchive: Sendable {
             let sizes = Dictionary(objects.map { ($0.key, $0.byteCount) }) { first, _ in first }
             var listing = BackupListing()
             listing.objects = objects
-            for object in objects where object.key.components.last == BackupID.manifestName {
+            for object in BackupID.manifests(among: objects) {
                 guard let id = BackupID(objectKey: object.key) else { continue }
                 var found: BackupManifest?
                 do throws(ArchiveError) {
@@ -338,8 +338,7 @@ public struct BackupArchive: Sendable {
     ) async throws(ArchiveError) -> BackupManifest {
         let bytes: [UInt8]
         do {
-            let stream = try await storage.read(try id.key(of: BackupID.manifestName))
-            bytes = try await stream.collect(upTo: manifestLimit, of: id.description)
+            bytes = try await manifestBytes(of: id, in: storage)
         } catch let error as ArchiveError {
             guard error.code == .notFound else { throw error }
             throw ArchiveError(.notFound, id.description, "it does not exist in \(storage.location)")
@@ -353,13 +352,25 @@ public struct BackupArchive: Sendable {
         return manifest
     }
 
+    private static func manifestBytes(of id: BackupID, in storage: any BackupStorage) async throws -> [UInt8] {
+        func read(_ name: String) async throws -> [UInt8] {
+            try await storage.read(try id.key(of: name)).collect(upTo: manifestLimit, of: id.description)
+        }
+        do {
+            return try await read(BackupID.manifestName)
+        } catch let error as ArchiveError where error.code == .notFound && !(storage is S3Storage) {
+            // A sealing through rclone was interrupted. Its files can be read as a directory too.
+            return try await read(BackupID.nextManifestName)
+        }
+    }
+
     private static func delete(_ id: BackupID, in storage: any BackupStorage) async throws {
         let objects = try await storage.list(below: try id.key())
         guard !objects.isEmpty else {
             throw ArchiveError(.notFound, id.description, "it does not exist in \(storage.location)")
         }
-        let manifest = objects.filter { $0.key.components.last == BackupID.manifestName }
-        for object in manifest + objects.filter({ $0.key.components.last != BackupID.manifestName }) {
+        let manifest = objects.filter { BackupID.isManifest($0.key) }
+        for object in manifest + objects.filter({ !BackupID.isManifest($0.key) }) {
             try await storage.delete(object.key)
         }
     }

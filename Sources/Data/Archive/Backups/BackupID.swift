@@ -31,6 +31,16 @@ public struct BackupID: Sendable, Hashable, CustomStringConvertible {
     /// The names of the objects that make up a backup.
     static let snapshotName = "snapshot.db"
     static let manifestName = "manifest.json"
+    /// The name of a manifest that is about to replace the present one; while it is the only one, it counts.
+    static let nextManifestName: String = "manifest.next.json"
+
+    static func isManifest(_ key: ObjectKey) -> Bool { [manifestName, nextManifestName].contains(key.components.last) }
+
+    /// One manifest of each backup in a listing.
+    static func manifests(among objects: [StoredObject]) -> [StoredObject] {
+        var seen: Set<ArraySlice<String>> = []
+        return objects.filter { isManifest($0.key) && seen.insert($0.key.directory).inserted }
+    }
 
     public init(cluster: ClusterIncarnation, name: String) {
         self.cluster = cluster

@@ -68,7 +68,7 @@ package struct BackupCopier: Sendable {
             for object in try await objects.source.list(below: try id.key()) where ![data, last].contains(object.key) {
                 // A sealing may have left the former data beside the backup.
                 let name: String = object.key.components.last ?? ""
-                if name.hasPrefix(BackupID.snapshotName) || name == BackupSealer.nextManifestName { continue }
+                if name.hasPrefix(BackupID.snapshotName) || name == BackupID.nextManifestName { continue }
                 try await objects.copy(object.key)
             }
             // A deletion of the original begins with the manifest, so the listing above was complete if this succeeds.

@@ -17,7 +17,7 @@ package struct CopyInventory: Sendable {
             try await storage.list(below: try cluster.key()).filter { $0.key.directory.last != ChangeLog.place }
         }
         let sizes: [ObjectKey: Int] = Dictionary(objects.map { ($0.key, $0.byteCount) }) { first, _ in first }
-        for object in objects where object.key.components.last == BackupID.manifestName {
+        for object in BackupID.manifests(among: objects) {
             guard let id = BackupID(objectKey: object.key) else { continue }
             do {
                 let manifest: BackupManifest = try await BackupArchive(storage: storage).manifest(of: id)

@@ -22,9 +22,6 @@ extension DirectoryStorage: ReplacingStorage {
 /// The new objects are stored and read back, and then the manifest is replaced. So the backup is whole after each step.
 /// A storage that must delete the manifest first has the next one under another name meanwhile.
 struct BackupSealer: Sendable {
-    /// The name of a manifest that is about to replace the present one.
-    static let nextManifestName: String = "manifest.next.json"
-
     let id: BackupID
     let storage: any BackupStorage
     let sealer: ObjectSealer
@@ -39,7 +36,7 @@ struct BackupSealer: Sendable {
     /// The manifest, after an interrupted replacement is completed or given up; nil if there is none.
     func manifest(among keys: [ObjectKey]) async throws -> BackupManifest? {
         let (present, next): (ObjectKey, ObjectKey) = (
-            try id.key(of: BackupID.manifestName), try id.key(of: Self.nextManifestName)
+            try id.key(of: BackupID.manifestName), try id.key(of: BackupID.nextManifestName)
         )
         guard keys.contains(present) || keys.contains(next) else { return nil }
         if !keys.contains(present) {
@@ -85,7 +82,7 @@ struct BackupSealer: Sendable {
 
     private func replace(_ key: ObjectKey, with bytes: [UInt8]) async throws {
         if let storage = storage as? any ReplacingStorage { return try await storage.replace(key, with: bytes) }
-        let next: ObjectKey = try id.key(of: Self.nextManifestName)
+        let next: ObjectKey = try id.key(of: BackupID.nextManifestName)
         try await FormWriter.store(bytes, as: next, in: storage, form: StoredForm())
         try await storage.delete(key)
         try await FormWriter.store(bytes, as: key, in: storage, form: StoredForm())

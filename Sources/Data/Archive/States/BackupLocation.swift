@@ -24,7 +24,7 @@ package struct BackupLocation: Sendable {
     ) async throws {
         let place = try open(names)
         let keys = try await place.list(below: try ObjectKey([])).map(\.key)
-            .filter { $0.components.last == BackupID.manifestName && $0.components.count <= 5 }
+            .filter { BackupID.isManifest($0) && $0.components.count <= 5 }
         // One readable manifest for each cluster shows the names that the path may have lost.
         let depth = keys.map(\.directory.count).min() ?? 0
         var found: [BackupID] = []

@@ -64,7 +64,8 @@ package struct StateSearch: Sendable {
         orphans = listing.objectsByBackup.filter { _, objects in
             let own: [String] = objects.filter { BackupID(objectKey: $0.key)?.cluster == log.cluster }.compactMap(
                 \.key.components.last)
-            return own.contains { $0.hasPrefix(BackupID.snapshotName) } && !own.contains(BackupID.manifestName)
+            return own.contains { $0.hasPrefix(BackupID.snapshotName) }
+                && !objects.contains { BackupID.isManifest($0.key) }
         }.keys.sorted()
         for backup in unusable {
             if let manifest = backup.manifest {
