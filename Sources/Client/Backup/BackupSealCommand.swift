@@ -30,7 +30,8 @@ struct BackupSealCommand: Command {
         [
             CommandOption(
                 "former-keys", \.includesFormerKeys,
-                "Also give the current key to objects that have an older key of the Secret, node files included"),
+                "Also give the current key to objects that have an older key or that of a former Secret, node files included"
+            ),
             CommandOption("wait", \.waits, "Wait until the storages are sealed; --wait=false returns at once"),
             CommandOption("timeout", \.timeout, "Maximum time to wait"),
             CommandOption("dry-run", \.isDryRun, "Show what the controller has last found, and change nothing"),
@@ -70,11 +71,15 @@ struct BackupSealCommand: Command {
             ).follow(after: record) { latest, _ in SealingRequest(of: latest) == nil }
         }
         let result: Condition? = sealed.status.conditions[.encrypted]
-        guard let result, result.reason == SealingRequest.completeReason else {
+        guard let result, request.isMet(by: result) else {
             let cause: String = result?.message ?? "spec.backup.encryption was removed"
             throw CommandFailure("\(record.reference) is not sealed completely: \(cause)")
         }
         try session.console.show(document, as: output, or: "\(record.reference) is sealed: \(result.message.inert)")
+        if result.reason == SealingRequest.formerKeysReason {
+            try session.console.note(
+                "if others may know a former key, run " + connection.command("backup seal \(cluster) --former-keys"))
+        }
         return .success
     }
 }

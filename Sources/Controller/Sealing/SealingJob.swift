@@ -55,6 +55,8 @@ struct SealingJob: Job {
             places.append(Place(spec: spec, backup: backup))
         }
         var found: [Exposure] = []
+        let keys: BackupKeyring? = try? await BackupKeys(store: store).keyring(
+            policy.encryption, in: cluster.metadata.namespace)
         for place in places {
             var tally: SealingTally = SealingTally()
             var exposure: Exposure = Exposure(in: place.spec.place)
@@ -62,9 +64,10 @@ struct SealingJob: Job {
                 let objects: ClusterObjects = try await open(place, of: cluster, with: backups)
                 if let request {
                     try await awaitRestores(of: cluster, clock)
-                    tally = try await seal(objects, in: place.spec, by: policy, request, backups)
+                    tally = try await seal(objects, of: cluster, in: place.spec, by: policy, request, backups)
                 }
-                exposure = try await keeper.listings.run(place.spec.place) { try await objects.exposure() }
+                exposure = try await keeper.listings.run(place.spec.place) { try await objects.exposure(keys: keys) }
+                if keys == nil { exposure.keyDoubt = "the Secret of spec.backup.encryption is missing or invalid" }
             } catch  where !Task.isCancelled {
                 (exposure.doubt, exposure.isListed) = ("\(error)", false)
             }
@@ -88,9 +91,12 @@ struct SealingJob: Job {
         try await keeper.access.reach.require(cluster)
         var owners: [String: String] = [cluster.status.incarnation: cluster.status.clusterID]
         for backup in backups { owners[backup.status.incarnation] = backup.status.clusterID }
-        return ClusterObjects(
+        var objects: ClusterObjects = ClusterObjects(
             in: try await keeper.archives.storage(place.spec, with: keeper.access.secrets(of: cluster)),
             namespace: cluster.metadata.namespace, name: cluster.metadata.name, owners: owners)
+        objects.foreign = Set(
+            backups.filter { ![nil, cluster.spec.backup?.encryption].contains($0.spec.encryption) }.map(\.storedName))
+        return objects
     }
 
     /// Waits until no restore reads objects that are about to get other names.
@@ -106,28 +112,30 @@ struct SealingJob: Job {
     }
 
     private func seal(
-        _ objects: ClusterObjects, in place: BackupStorageSpec, by policy: BackupPolicy, _ request: SealingRequest,
+        _ objects: ClusterObjects, of cluster: EtcdCluster, in place: BackupStorageSpec, by policy: BackupPolicy,
+        _ request: SealingRequest,
         _ backups: [EtcdBackup]
     ) async throws -> SealingTally {
         var refusal: SealingTally = SealingTally()
         do {
+            guard
+                let keys = try await BackupKeys(store: store).keyring(policy.encryption, in: cluster.metadata.namespace)
+            else { return refusal }
             // The storage may have become append-only after a backup was made.
             if place.isAppendOnly || policy.storages.contains(where: { $1.isAppendOnly && $1.mayBe(place) }) {
-                let exposure: Exposure = try await objects.exposure()
-                guard request.includesFormerKeys || exposure.objects + exposure.versions > 0 else { return refusal }
+                let exposure: Exposure = try await objects.exposure(keys: request.includesFormerKeys ? keys : nil)
+                guard exposure.withFormerKey != nil || exposure.objects + exposure.versions > 0 else { return refusal }
                 throw ArchiveError(
                     .locked, exposure.location, "the storage is append-only",
                     remedy: "let a lifecycle rule of the bucket delete the former objects")
             }
-            guard
-                let keys = try await BackupKeys(store: store).keyring(policy.encryption, in: cluster.metadata.namespace)
-            else { return refusal }
-            var sealer: StorageSealer = StorageSealer(objects, keys: keys)
+            var sealer: StorageSealer = StorageSealer(
+                objects, keys: keys, former: try await formerKeys(of: cluster, backups))
             sealer.includesFormerKeys = request.includesFormerKeys
-            let foreign: [EtcdBackup] = backups.filter {
+            let earlier: [EtcdBackup] = backups.filter {
                 !$0.status.keyID.isEmpty && $0.status.encryption != policy.encryption
             }
-            sealer.foreign = Set(foreign.map(\.storedName))
+            sealer.ofFormerSecrets = Set(earlier.map(\.storedName))
             // A restore finds the keys through the record, which therefore names them first.
             sealer.willSeal = { id in
                 try await change(backups.first { $0.storedID == id }) {
@@ -139,7 +147,7 @@ struct SealingJob: Job {
                     $0.storedID == manifest.id && $0.status.storage?.isSamePlace(as: place) ?? false
                 }
                 try await change(record) {
-                    $0.encryption = $0.encryption ?? policy.encryption
+                    $0.encryption = record?.spec.encryption ?? policy.encryption
                     $0.noteSealing(key: manifest.stored.encryption?.keyID ?? "", size: manifest.stored.size)
                 }
             }
@@ -148,6 +156,18 @@ struct SealingJob: Job {
             refusal.leave(0, because: "\(error)")
             return refusal
         }
+    }
+
+    /// The keys of the other Secrets that backups and copies name; an object that needs a missing one reports that.
+    private func formerKeys(of cluster: EtcdCluster, _ backups: [EtcdBackup]) async throws -> [BackupKeyring] {
+        let names: Set<String> = Set(
+            backups.compactMap(\.status.encryption?.secretRef.name) + cluster.backupCopies.flatMap(\.keySecrets))
+        var found: [BackupKeyring] = []
+        for name in names.sorted() where name != cluster.spec.backup?.encryption?.secretRef.name {
+            let secret: Secret? = try await store.find(Secret.self, named: name, in: cluster.metadata.namespace)
+            if let secret, let keys = try? BackupKeyring(secret) { found.append(keys) }
+        }
+        return found
     }
 
     /// Changes the status of a backup, whose own passes leave its form alone once it has succeeded.

@@ -14,6 +14,10 @@ package struct Exposure: Sendable, Equatable {
     package var doubt: String?
     /// Whether at least the objects were listed.
     package var isListed: Bool = true
+    /// An object or a deleted version that the current key does not open; nil if none was found.
+    package var withFormerKey: String?
+    /// Why the key of an object is unknown.
+    package var keyDoubt: String?
     /// What a sealing has done here.
     package var sealing: SealingTally = SealingTally()
 

@@ -18,11 +18,21 @@ package struct SealingRequest: Sendable, Equatable {
         self.text = text
     }
 
-    /// Whether objects with another key of the Secret get the current one too.
+    /// Whether objects with a former key get the current one too.
     package var includesFormerKeys: Bool { text.hasSuffix(Self.formerKeysWord) }
 
     /// The reason of the condition `Encrypted` if nothing is left to do.
     package static let completeReason: String = "Encrypted"
+    /// Its reason if all is encrypted, but not all with the current key.
+    package static let formerKeysReason: String = "FormerKeys"
+    /// Its reason if all is encrypted, but an object cannot be read to learn its key.
+    package static let unknownKeysReason: String = "KeysUnknown"
+
+    /// Whether the condition `Encrypted` shows all that this request asks for.
+    package func isMet(by condition: Condition) -> Bool {
+        condition.reason == Self.completeReason
+            || !includesFormerKeys && [Self.formerKeysReason, Self.unknownKeysReason].contains(condition.reason)
+    }
 
     /// Why a cluster cannot be sealed now; nil if it can.
     package static func obstacle(in cluster: EtcdCluster) -> String? {

@@ -16,8 +16,10 @@ package struct SealingResult: Sendable {
     ///
     /// Nothing is stored without the encryption that a record asks for, so only retention and people change the result.
     package var pause: Duration {
-        if storages.contains(where: { $0.objects + $0.versions > 0 }) { return .seconds(3600) }
-        return .seconds(storages.contains { $0.doubt != nil } ? 900 : 86_400)
+        if storages.contains(where: { $0.objects + $0.versions > 0 || $0.withFormerKey != nil }) {
+            return .seconds(3600)
+        }
+        return .seconds(storages.contains { $0.doubt != nil || $0.keyDoubt != nil } ? 900 : 86_400)
     }
 
     var condition: Condition {
@@ -33,14 +35,24 @@ package struct SealingResult: Sendable {
         }
         if let doubt { parts.append("the rest is unknown: \(doubt)") }
         if exposed.isEmpty, doubt == nil { parts.append("nothing in the storages can be read without a key") }
+        let former: [String] = storages.compactMap { storage in
+            storage.withFormerKey.map { "\(storage.location) has objects with a former key, such as \($0)" }
+        }
+        let keyDoubt: String? = storages.lazy.compactMap(\.keyDoubt).first
+        parts += former
+        if let keyDoubt { parts.append("not all keys are known: \(keyDoubt)") }
         if let obstacle = tally.obstacle { parts.append("could not seal all: \(obstacle)") }
         let (status, reason): (ConditionStatus, String) =
             if !exposed.isEmpty {
                 (.false, "PlainObjects")
             } else if doubt != nil {
                 (.unknown, "StorageUnavailable")
+            } else if !former.isEmpty {
+                (.true, SealingRequest.formerKeysReason)
+            } else if tally.obstacle != nil {
+                (.true, "SealingIncomplete")
             } else {
-                (.true, tally.obstacle == nil ? SealingRequest.completeReason : "SealingIncomplete")
+                (.true, keyDoubt == nil ? SealingRequest.completeReason : SealingRequest.unknownKeysReason)
             }
         return Condition(.encrypted, status, reason: reason, message: parts.joined(separator: "; "))
     }
@@ -102,14 +114,18 @@ package enum SealingStage: ClusterStage {
     private static func take(_ result: SealingResult, _ step: inout Step<EtcdCluster, Effect>, at now: Timestamp) {
         let (condition, generation): (Condition, Int64?) = (result.condition, step.record.metadata.generation)
         // A storage that does not answer has not become better.
+        let known: Condition? = step.record.status.conditions[.encrypted]
         let isKnownBad: Bool =
-            step.record.status.conditions[.encrypted]?.status == .false && result.request == nil
-            && result.storages.contains { !$0.isListed }
+            result.request == nil
+            && result.storages.contains {
+                known?.reason == SealingRequest.formerKeysReason
+                    ? !$0.isListed || $0.keyDoubt != nil : known?.status == .false && !$0.isListed
+            }
         guard condition.status == .false || !isKnownBad else { return }
         step.record.status.conditions.set(condition, at: now, generation: generation)
-        guard result.request != nil else { return }
+        guard let request = result.request else { return }
         step.record.metadata.annotations[SealingRequest.key] = nil
-        if condition.reason == SealingRequest.completeReason {
+        if request.isMet(by: condition) {
             step.normal("BackupsSealed", condition.message)
         } else {
             step.warning("SealingIncomplete", condition.message)

@@ -54,6 +54,10 @@ struct StorageSealerTests {
             return try await sealer.run()
         }
 
+        var showsFormerKey: Bool {
+            get async throws { try await objects().exposure(keys: Self.keys(["new"])).withFormerKey != nil }
+        }
+
         var names: [String] {
             get async throws { try await storage.list(below: orders.key()).map(\.key.description) }
         }
@@ -81,6 +85,7 @@ struct StorageSealerTests {
             let shelf = try await Shelf(DirectoryStorage(path: "\(directory)/backups"), key: key, scratch: directory)
             #expect(try await shelf.objects().exposure().objects == (key == nil ? 4 : 0))
             #expect(try await shelf.seal().sealed == (key == nil ? 4 : 0))
+            #expect(try await shelf.showsFormerKey == (key != nil))
             #expect(try await shelf.seal(formerKeys: true).sealed == (key == nil ? 0 : 5))
             #expect(try await shelf.seal(formerKeys: true) == SealingTally())
             try await shelf.expectWhole(with: ["new"])
@@ -101,6 +106,7 @@ struct StorageSealerTests {
                 let killed = InterruptedStorage(shelf.storage, after: steps)
                 _ = try await shelf.seal(in: killed, formerKeys: true)
                 try await shelf.expectWhole(with: ["old", "new"])
+                #expect(try await shelf.showsFormerKey == (key != nil && killed.wasKilled), "after \(steps) steps")
                 #expect(try await shelf.seal(formerKeys: true).left == 0)
                 try await shelf.expectWhole(with: ["new"])
                 #expect(try await shelf.names.count == count, "after \(steps) steps")
@@ -151,6 +157,17 @@ struct StorageSealerTests {
                 #expect(try await former.seal(formerKeys: true).removed == 5)
                 try await former.expectWhole(with: ["new"])
 
+                #expect(try await !former.showsFormerKey)
+
+                let holed = try await shelf(retentionDays: nil, key: "old")
+                let segment = try #require(
+                    try await ChangeLog(of: orders, in: holed.storage).objects()[Shelf.segments[1]])
+                try await holed.storage.delete(segment)
+                let careful = try await holed.seal(formerKeys: true)
+                #expect(careful.left == 1 && careful.obstacle?.contains("fill a gap") == true, "\(careful)")
+                #expect(try await holed.objects().formerVersions().map(\.object.key) == [segment])
+                #expect(try await holed.showsFormerKey)
+
                 let locked = try await shelf(retentionDays: 1)
                 let names = try await locked.names
                 let refused = try await locked.seal()
@@ -182,6 +199,38 @@ struct StorageSealerTests {
             let copied = ChangeLog(of: orders, in: target, keys: keys)
             let (name, key) = try #require(try await copied.objects().first)
             #expect(try await copied.read(name, at: key).entries.count == 1)
+        }
+    }
+
+    @Test(
+        "The key of a former Secret is replaced, also if it has the name of the current one", arguments: ["old", "new"])
+    func formerSecret(name: String) async throws {
+        try await withTemporaryDirectory { directory in
+            let shelf = try await Shelf(MemoryStorage(), key: name, scratch: directory)
+            let keys = try BackupKeyring(
+                entries: ["new": SHA256.hash("other"), "current": Array("new".utf8)], source: "next")
+            for (former, left) in [([], 5), ([try Shelf.keys([name])], 0)] {
+                var sealer = StorageSealer(shelf.objects(), keys: keys, former: former)
+                sealer.includesFormerKeys = true
+                let tally = try await sealer.run()
+                #expect(tally.left == left && tally.sealed == 5 - left, "\(tally)")
+                #expect(try await (shelf.objects().exposure(keys: keys).withFormerKey == nil) == (left == 0))
+            }
+            try await BackupArchive(storage: shelf.storage, scratch: directory, keys: keys).verify(Shelf.id)
+        }
+    }
+
+    @Test("A copy that has got a new key does not get the segments with the former one again")
+    func sealedCopy() async throws {
+        try await withTemporaryDirectory { directory in
+            let first = try await Shelf(DirectoryStorage(path: "\(directory)/first"), key: "old", scratch: directory)
+            let copy = try await Shelf(DirectoryStorage(path: "\(directory)/copy"), key: "old", scratch: directory)
+            _ = try await copy.seal(formerKeys: true)
+            let batch = try await LogCopier(
+                of: orders, from: first.storage, to: copy.storage, keys: nil, isEncrypted: true
+            )
+            .complete(after: 0, newest: 0, comparesBytes: true)
+            #expect(batch.copied.isEmpty && batch.damaged.isEmpty)
         }
     }
 }

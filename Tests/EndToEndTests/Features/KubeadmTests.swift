@@ -95,6 +95,8 @@ struct KubeadmTests {
         #expect(!storages.plain.isEmpty && storages.plain.isSubset(of: storages.earlier))
         #expect(Set(storages.keys.values) == [nil, "k1", "k2"])
         #expect(try await controller.lodestone("report", "prod").output.contains("BackupsNotEncrypted"))
+        #expect(try await controller.succeed("backup", "seal", "prod").contains("objects with a former key"))
+        #expect(try await controller.lodestone("report", "prod").output.contains("BackupsHaveFormerKey"))
         try await controller.succeed("backup", "seal", "prod", "--former-keys")
         #expect(Set(storages.keys.values) == ["k2"])
         #expect(try await !controller.lodestone("report", "prod").output.contains("BackupsNotEncrypted"))

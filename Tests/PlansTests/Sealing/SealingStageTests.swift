@@ -63,4 +63,17 @@ struct SealingStageTests {
         let effects = take(.running(nil))
         #expect(effects == [.end] && cluster.status.conditions.isEmpty && SealingRequest(of: cluster) == nil)
     }
+
+    @Test("A former key shows until all objects are read without one, and fails only the request that is about it")
+    mutating func formerKeys() throws {
+        let found = [
+            take { $0.keyDoubt = "denied" }, take { $0.withFormerKey = "/a/b" }, take { $0.keyDoubt = "denied" },
+        ]
+        #expect(found == ["True KeysUnknown", "True FormerKeys", "True FormerKeys"])
+        let condition = try #require(cluster.status.conditions[.encrypted])
+        #expect(Self.request.isMet(by: condition))
+        #expect(!SealingRequest(at: Self.now, includesFormerKeys: true).isMet(by: condition))
+        let last = take { _ in }
+        #expect(last == "True Encrypted")
+    }
 }

@@ -56,17 +56,20 @@ package struct LogCopier: Sendable {
     package func complete(after revision: Int64, newest: Int64, comparesBytes: Bool) async throws -> Batch {
         try await BlockingTask.run {
             let all: [Segment] = try await segments(in: objects.source, after: revision)
-            let sizes: [ObjectKey: Int] = Dictionary(
-                try await segments(in: objects.target, after: revision).map { ($0.object.key, $0.object.byteCount) }
+            let held: [ObjectKey: StoredObject] = Dictionary(
+                try await segments(in: objects.target, after: revision).map { ($0.object.key, $0.object) }
             ) { first, _ in first }
             let late: [Segment] = all.filter { $0.name.through > newest }
             let early: [Segment] = all.reversed().filter { $0.name.through <= newest }
             let open: [Segment] = try (late + early).filter { segment in
                 let key: ObjectKey = segment.object.key
-                guard sizes[key] != segment.object.byteCount else { return false }
-                return try !needsSealing(key) || sizes[ObjectSealer.successor(of: key)] == nil
+                guard held[key]?.byteCount != segment.object.byteCount else { return false }
+                guard let successor = try held[ObjectSealer.successor(of: key)] else { return true }
+                guard ObjectSealer.isSealed(key) else { return !needsSealing(key) }
+                // A copy that has got a new key must not get the former one back.
+                return successor.modified < segment.object.modified
             }
-            for segment in late where comparesBytes && sizes[segment.object.key] == segment.object.byteCount {
+            for segment in late where comparesBytes && held[segment.object.key]?.byteCount == segment.object.byteCount {
                 // Two encryptions of the same segment differ.
                 if ObjectSealer.isSealed(segment.object.key),
                     (try? await sealer?.verify(segment.object.key, in: objects.target)) != nil

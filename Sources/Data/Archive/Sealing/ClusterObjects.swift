@@ -8,6 +8,8 @@ package struct ClusterObjects: Sendable {
     private let name: String
     /// The etcd cluster ID of each incarnation.
     private let owners: [String: String]
+    /// The backups whose own spec names another Secret, by name; they keep their keys.
+    package var foreign: Set<String> = []
 
     /// Describes the objects of the incarnations in `owners`, and of the histories that have followed them.
     ///
@@ -16,18 +18,20 @@ package struct ClusterObjects: Sendable {
         (self.storage, self.namespace, self.name, self.owners) = (storage, namespace, name, owners)
     }
 
-    /// Finds what can be read without a key; it reads no object.
+    /// Finds what can be read without a key, and with `keys` also an object that has a former one.
     ///
     /// - Throws: `ArchiveError` if the storage cannot be listed.
-    package func exposure() async throws -> Exposure {
+    package func exposure(keys: BackupKeyring? = nil) async throws -> Exposure {
         try await BlockingTask.run {
             var exposure: Exposure = Exposure(in: storage.location)
-            let plain: [StoredObject] = try await all().filter { Self.isPlain($0.key) }
-            var versions: [FormerVersion] = []
+            let present: [StoredObject] = try await all()
+            let plain: [StoredObject] = present.filter { Self.isPlain($0.key) }
+            var (deleted, versions): ([FormerVersion], [FormerVersion]) = ([], [])
             do {
                 // A listing shows a deleted object while its lock holds.
                 let listed: Set<ObjectKey> = Set(plain.map(\.key))
-                versions = try await formerVersions().filter {
+                deleted = try await formerVersions()
+                versions = deleted.filter {
                     Self.isPlain($0.object.key) && !listed.contains($0.object.key)
                 }
             } catch let error as ArchiveError {
@@ -42,6 +46,7 @@ package struct ClusterObjects: Sendable {
                 exposure.newest = storage.address(of: newest.object.key)
                 exposure.lockedUntil = try? await (storage as? any VersionedStorage)?.keptUntil(newest)
             }
+            if let keys { try await FormerKeySearch(self, keys: keys).run(present, deleted, into: &exposure) }
             return exposure
         }
     }
@@ -56,6 +61,11 @@ package struct ClusterObjects: Sendable {
     }
 
     static func isPlain(_ key: ObjectKey) -> Bool { hasData(key) && !ObjectSealer.isSealed(key) }
+
+    /// Whether an object is encrypted, and should have the current key.
+    func followsKey(_ key: ObjectKey) -> Bool {
+        Self.hasData(key) && ObjectSealer.isSealed(key) && !foreign.contains(key.directory.last ?? "")
+    }
 
     /// All objects, also manifests and claims.
     func all() async throws -> [StoredObject] {

@@ -23,18 +23,16 @@ package struct ObjectSealer: Sendable {
         let content: [UInt8]
     }
 
-    private struct Header: Error {
-        let keyID: String
-    }
-
     private static let suffix: String = ".sealed"
     /// The part of a name that distinguishes two encryptions of one object.
     private static let second: String = ".2"
 
     private let keys: BackupKeyring?
+    /// The keys of Secrets that the record has named before; their names can be those of other keys.
+    private let former: [BackupKeyring]
 
     /// Creates a sealer; without keys, every object that needs one fails.
-    package init(keys: BackupKeyring?) { self.keys = keys }
+    package init(keys: BackupKeyring?, former: [BackupKeyring] = []) { (self.keys, self.former) = (keys, former) }
 
     static func isSealed(_ key: ObjectKey) -> Bool { key.components.last?.hasSuffix(suffix) ?? false }
 
@@ -60,20 +58,27 @@ package struct ObjectSealer: Sendable {
             remedy: "seal it after the lock ends")
     }
 
-    /// Whether a key is in the Secret, and is not the current one.
-    func isFormer(_ keyID: String) -> Bool { keys?.contains(keyID) == true && (try? keys?.current().id) != keyID }
-
-    /// Whether an encrypted stream has such a key; only its first bytes are read.
+    /// Whether an encrypted stream has another key than the current one; only its first bytes are read.
+    ///
+    /// The header's commitment decides, because two Secrets can have keys of the same name.
     func hasFormerKey(_ bytes: ByteStream) async throws -> Bool {
-        let opener: StreamOpener = StreamOpener(findKey: { throw Header(keyID: $0.keyID) }, output: { _ in })
+        guard let current = try keys?.current() else { return false }
+        var name: String?
+        let opener: StreamOpener = StreamOpener(
+            findKey: { header in
+                name = header.keyID
+                return current
+            }, output: { _ in })
         do {
-            for try await piece in bytes { try piece.withUnsafeBytes { try opener.write($0) } }
-        } catch let header as Header {
-            return isFormer(header.keyID)
-        } catch is SealingError {
-            // No key opens it.
+            for try await piece in bytes {
+                try piece.withUnsafeBytes { try opener.write($0) }
+                if name != nil { break }
+            }
+        } catch let error as SealingError {
+            if case .wrongKey = error { return true }
         }
-        return false
+        // No key opens a stream without a header.
+        return name.map { $0 != current.id } ?? false
     }
 
     /// Checks that an encrypted object can be read, and is complete and unchanged.
@@ -101,7 +106,9 @@ package struct ObjectSealer: Sendable {
             }
             if let found, sha256 == nil { return sealed(next, found) }
             let original: Reading = try await read(key, in: source, expecting: sha256)
-            if let found, found.content == original.content, !isFormer(found.keyID ?? "") { return sealed(next, found) }
+            if let found, found.content == original.content, try await !hasFormerKey(target.read(next)) {
+                return sealed(next, found)
+            }
             try await target.clear(next)
             return try await write(key, in: source, as: next, in: target, sha256: sha256)
         }
@@ -136,6 +143,21 @@ package struct ObjectSealer: Sendable {
     private func read(
         _ key: ObjectKey, in storage: any BackupStorage, expecting sha256: String? = nil,
         output: @escaping (UnsafeRawBufferPointer) throws -> Void = { _ in }
+    ) async throws -> Reading {
+        // A wrong key fails at the header, before any output.
+        var (keyring, others): (BackupKeyring?, ArraySlice<BackupKeyring>) = (keys, former[...])
+        while true {
+            do {
+                return try await read(key, in: storage, with: keyring, expecting: sha256, output: output)
+            } catch let error as ArchiveError where [.keyMissing, .wrongKey].contains(error.code) && !others.isEmpty {
+                keyring = others.popFirst()
+            }
+        }
+    }
+
+    private func read(
+        _ key: ObjectKey, in storage: any BackupStorage, with keys: BackupKeyring?, expecting sha256: String?,
+        output: @escaping (UnsafeRawBufferPointer) throws -> Void
     ) async throws -> Reading {
         var expected: FormReader.Expectation = FormReader.Expectation(head: [], nil)
         (expected.isSealed, expected.compression) = (Self.isSealed(key), BackupCompression.none)

@@ -6,13 +6,15 @@ import Threads
 /// An object is deleted only after its successor was read back. So a run can be interrupted at any step, and the next
 /// one continues it. What is locked or damaged stays as it is.
 package struct StorageSealer: Sendable {
-    /// Whether objects with another key of the Secret get the current one too.
+    /// Whether objects with a former key get the current one too.
     package var includesFormerKeys: Bool = false
-    /// The backups whose keys are in another Secret, by name; they keep their keys.
-    package var foreign: Set<String> = []
+    /// The backups whose keys are in a former Secret, by name.
+    ///
+    /// Only their records lead a restore to that Secret, so they keep it while the log may need it.
+    package var ofFormerSecrets: Set<String> = []
     /// Is called before a backup needs the current key.
     package var willSeal: @Sendable (BackupID) async throws -> Void = { _ in }
-    /// Is called with the manifest of each encrypted backup, also of one that an interrupted run has sealed.
+    /// Is called with the manifest of each backup that has the current key, also of one that an interrupted run has sealed.
     package var didSeal: @Sendable (BackupManifest) async throws -> Void = { _ in }
 
     /// What has happened to some objects.
@@ -20,12 +22,12 @@ package struct StorageSealer: Sendable {
         var tally: SealingTally = SealingTally()
         /// The objects that may still be needed, whose versions must stay too.
         var kept: Set<ObjectKey> = []
-        var hasSealedBackup: Bool = false
+        var sealedBackups: [BackupID] = []
 
         mutating func add(_ other: Result) {
             tally.add(other.tally)
             kept.formUnion(other.kept)
-            hasSealedBackup = hasSealedBackup || other.hasSealedBackup
+            sealedBackups += other.sealedBackups
         }
 
         mutating func keep(_ keys: [ObjectKey], because error: any Error) throws {
@@ -44,8 +46,8 @@ package struct StorageSealer: Sendable {
     private let sealer: ObjectSealer
     private var storage: any BackupStorage { objects.storage }
 
-    package init(_ objects: ClusterObjects, keys: BackupKeyring) {
-        (self.objects, sealer) = (objects, ObjectSealer(keys: keys))
+    package init(_ objects: ClusterObjects, keys: BackupKeyring, former: [BackupKeyring] = []) {
+        (self.objects, sealer) = (objects, ObjectSealer(keys: keys, former: former))
     }
 
     /// Seals all that can be sealed.
@@ -60,44 +62,61 @@ package struct StorageSealer: Sendable {
                 // The staging file of an interrupted backup has data too.
                 _ = try? await storage.removeLeftovers(below: try incarnation.key())
             }
-            var result: Result = Result()
-            var (backups, others): ([BackupID: [ObjectKey]], [String: [ObjectKey]]) = ([:], [:])
+            var (backups, others): (Set<BackupID>, [String: [ObjectKey]]) = ([], [:])
             for key in keys {
                 if let id = BackupID(objectKey: key), id.name != ChangeLog.place {
-                    backups[id, default: []].append(key)
+                    backups.insert(id)
                 } else if ClusterObjects.hasData(key), isSuspect(key) {
                     // The forms of one object are successors of each other, so they must take turns.
                     let stem: Substring = key.components.last?.prefix { $0 != "." } ?? ""
                     others["\(key.components[2])/\(stem)", default: []].append(key)
                 }
             }
-            for (id, keys) in backups.sorted(by: { $0.key.name > $1.key.name }) {
-                result.add(try await seal(backup: id, keys))
+            var result: Result = try await each(Array(others.values)) { try await seal(single: $0) }
+            let waiting: Set<String> = result.tally.left > 0 ? ofFormerSecrets : []
+            for id in backups.sorted(by: { $0.name > $1.name }) {
+                result.add(try await seal(backup: id, changesKey: includesFormerKeys && !waiting.contains(id.name)))
             }
-            result.add(try await each(Array(others.values)) { try await seal(single: $0) })
             result.add(try await removeVersions(after: result))
             return result.tally
         }
     }
 
-    private func seal(backup id: BackupID, _ keys: [ObjectKey]) async throws -> Result {
+    private func seal(backup id: BackupID, changesKey: Bool) async throws -> Result {
+        // The first listing can be hours old, and a backup that was being stored then has its manifest now.
+        let stored: [StoredObject] = try await storage.list(below: try id.key())
+        let keys: [ObjectKey] = stored.map(\.key)
         let backup: BackupSealer = BackupSealer(id: id, storage: storage, sealer: sealer)
         let data: [ObjectKey] = keys.filter(ClusterObjects.hasData)
         var result: Result = Result()
-        var open: [ObjectKey] = data.filter(ClusterObjects.isPlain)
+        var open: [ObjectKey] = data.filter(isSuspect)
         do {
-            // Data without a manifest may be all that is left of a backup, or belong to one that is being stored.
-            guard var manifest = try await backup.manifest(among: keys) else { return try await seal(single: open) }
+            guard var manifest = try await backup.manifest(among: keys) else {
+                // This may be all that is left of a backup. If it is encrypted and new, its manifest may follow.
+                let isNew: Bool = stored.contains { $0.modified > Timestamp.now - BackupArchive.orphanAge }
+                return try await seal(single: isNew ? open.filter(ClusterObjects.isPlain) : open)
+            }
+            let database: ObjectKey = try id.key(of: manifest.stored.name)
+            let lost: [ObjectKey] = try backup.parts(of: manifest).filter { !keys.contains($0) && isSuspect($0) }
+            if let first = lost.first {
+                open += lost
+                throw ArchiveError(
+                    .contradiction, storage.address(of: first), "it is missing", remedy: "delete the backup")
+            }
+            let isOutdated: Bool =
+                if ObjectSealer.isSealed(database) { try await sealer.hasFormerKey(storage.read(database)) } else {
+                    true
+                }
             var superseded: [ObjectKey] = []
-            if manifest.stored.encryption.map({ isOutdated($0.keyID, of: id) }) ?? true {
+            if !ObjectSealer.isSealed(database) || isOutdated && changesKey && objects.followsKey(database) {
                 superseded = try backup.parts(of: manifest)
                 open = Array(Set(open + superseded))
                 manifest = try await backup.seal(manifest) { try await willSeal(id) }
-                for key in superseded { try await storage.delete(key) }
-                result.tally.sealed += superseded.count
             }
-            result.hasSealedBackup = true
-            try await didSeal(manifest)
+            result.sealedBackups = [id]
+            if !isOutdated || !superseded.isEmpty { try await didSeal(manifest) }
+            for key in superseded { try await storage.delete(key) }
+            result.tally.sealed += superseded.count
             let parts: [ObjectKey] = try backup.parts(of: manifest)
             // An interrupted run or attempt has left these beside the backup.
             open = data.filter { !(parts + superseded).contains($0) && isSuspect($0) }
@@ -115,11 +134,7 @@ package struct StorageSealer: Sendable {
 
     /// Whether an object is not encrypted, or may have a key that it is to lose.
     private func isSuspect(_ key: ObjectKey) -> Bool {
-        !ObjectSealer.isSealed(key) || includesFormerKeys && !foreign.contains(key.directory.last ?? "")
-    }
-
-    private func isOutdated(_ keyID: String, of id: BackupID) -> Bool {
-        includesFormerKeys && sealer.isFormer(keyID) && !foreign.contains(id.name)
+        !ObjectSealer.isSealed(key) || includesFormerKeys && objects.followsKey(key)
     }
 
     /// Seals objects that no manifest names, one after the other.
@@ -145,15 +160,24 @@ package struct StorageSealer: Sendable {
         let versions: [FormerVersion] = ((try? await objects.formerVersions()) ?? []).filter {
             !done.kept.contains($0.object.key) && isSuspect($0.object.key)
         }
+        guard !versions.isEmpty else { return Result() }
+        let hasBackup: Bool = await hasWhole(among: done.sealedBackups)
+        let missed: Set<ObjectKey> = Self.missed(versions.map(\.object.key), among: try await objects.all().map(\.key))
         return try await each(versions) { version in
             let key: ObjectKey = version.object.key
             var result: Result = Result()
             do {
                 if ObjectSealer.isSealed(key), try await !sealer.hasFormerKey(bucket.read(version)) { return result }
-                guard done.hasSealedBackup else {
+                guard !missed.contains(key) else {
                     throw ArchiveError(
                         .incomplete, bucket.address(of: key),
-                        "its deleted version may be needed, because the storage has no encrypted backup",
+                        "only its deleted version can fill a gap in the change log",
+                        remedy: "remove its delete marker, or seal it after retention has removed the older changes")
+                }
+                guard hasBackup else {
+                    throw ArchiveError(
+                        .incomplete, bucket.address(of: key),
+                        "its deleted version may be needed, because the storage has no whole encrypted backup",
                         remedy: "seal it after the next backup")
                 }
                 try ObjectSealer.requireUnlocked(key, in: bucket, until: await bucket.keptUntil(version))
@@ -164,6 +188,30 @@ package struct StorageSealer: Sendable {
             }
             return result
         }
+    }
+
+    private func hasWhole(among backups: [BackupID]) async -> Bool {
+        for id in backups where (try? await BackupArchive(storage: storage).verifyStoredBytes(of: id)) != nil {
+            return true
+        }
+        return false
+    }
+
+    /// The deleted segments whose revisions the present ones lack; retention deletes only the beginning of a log.
+    private static func missed(_ deleted: [ObjectKey], among present: [ObjectKey]) -> Set<ObjectKey> {
+        func name(_ key: ObjectKey) -> LogSegmentName? {
+            key.directory.last == ChangeLog.place ? LogSegmentName(objectName: key.components.last ?? "") : nil
+        }
+        var missed: Set<ObjectKey> = []
+        for (directory, keys) in Dictionary(grouping: deleted.filter { name($0) != nil }, by: \.directory) {
+            let segments: [LogSegmentName] = present.filter { $0.directory == directory }.compactMap(name).sorted()
+            let (known, start): (Set<LogSegmentName>, Int64) = (Set(segments), segments.map(\.after).min() ?? .max)
+            for key in keys {
+                guard let own = name(key), own.after >= start, !known.contains(own) else { continue }
+                if LogSegmentName.reach(segments, from: own.after) < own.through { missed.insert(key) }
+            }
+        }
+        return missed
     }
 
     private func each<Item: Sendable>(_ items: [Item], _ work: @escaping @Sendable (Item) async throws -> Result)
