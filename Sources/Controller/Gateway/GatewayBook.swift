@@ -14,6 +14,8 @@ struct GatewayBook: Equatable {
     var isKept: Bool = false
     /// The certificate that clients see; nil without TLS.
     var server: IssuedCertificate?
+    /// The names that `spec.tls.hosts` had at the last update.
+    var hosts: [String] = []
     /// The authority that signs it; nil if its key is not known.
     var signer: IssuedCertificate?
     /// The authorities that verify clients; none if clients need no certificate.
@@ -26,6 +28,7 @@ struct GatewayBook: Equatable {
     init(_ secret: Secret) {
         (cluster, isKept) = (secret.text("cluster") ?? "", secret.text("kept") == "true")
         (server, signer) = (IssuedCertificate(in: secret), IssuedCertificate(in: secret, named: "authority"))
+        hosts = secret.text("hosts")?.split(separator: ",").map(String.init) ?? []
         clientAuthorities = PEM.certificates(secret.text("clients.crt") ?? "")
         for key in secret.data.keys where key.hasPrefix("user-") && key.hasSuffix(".crt") {
             guard let pair = IssuedCertificate(in: secret, named: String(key.dropLast(4))) else { continue }
@@ -44,6 +47,7 @@ struct GatewayBook: Equatable {
             (texts["\(name).crt"], texts["\(name).key"]) = (pair?.certificatePEM, pair?.privateKeyPEM)
         }
         if !clientAuthorities.isEmpty { texts["clients.crt"] = clientAuthorities.joined() }
+        if !hosts.isEmpty { texts["hosts"] = hosts.joined(separator: ",") }
         return texts
     }
 }

@@ -55,6 +55,7 @@ struct GatewayIssuer {
         if tls?.secretRef != nil || book.isKept || gateway.followsTLS(of: cluster) {
             if !book.isKept { book.signer = credentials.signer }
             book.server = try server(book)
+            book.hosts = tls?.hosts ?? []
             book.clientAuthorities = try clientAuthorities(book)
         } else if tls?.clientCASecretRef != nil {
             throw Self.missing("spec.tls.clientCASecretRef: clients can show certificates only with TLS; set secretRef")
@@ -114,7 +115,7 @@ struct GatewayIssuer {
                     + "name a Secret with the gateway's tls.crt and tls.key, or add ca.key to the cluster's Secret")
         }
         if let old = book.server, isCurrent(old, signer), KnownCertificates.covers(old.certificatePEM, hosts),
-            old.commonName == Self.serverName
+            book.hosts.allSatisfy(hosts.contains), old.commonName == Self.serverName
         {
             return old
         }

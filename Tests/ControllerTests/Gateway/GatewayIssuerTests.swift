@@ -141,4 +141,19 @@ struct GatewayIssuerTests {
         #expect(problem?.description.hasPrefix("spec.tls.clientCASecretRef") == true)
         #expect(book == GatewayBook())
     }
+
+    @Test("A name that is removed from spec.tls.hosts leaves the certificate")
+    func removedName() throws {
+        var (credentials, secret) = (try Self.credentials(), Secret())
+        for hosts in [["a.example", "b.example"], ["a.example"], []] {
+            var book = GatewayBook(secret)
+            try Self.issuer(credentials) {
+                $0.spec.tls = GatewayTLS()
+                $0.spec.tls?.hosts = hosts
+            }.updateFront(&book)
+            let pem = book.server?.certificatePEM ?? ""
+            #expect(["a.example", "b.example"].filter { KnownCertificates.covers(pem, [$0]) } == hosts)
+            secret.data = book.texts.mapValues { Base64.encode(Array($0.utf8)) }
+        }
+    }
 }
