@@ -56,6 +56,11 @@ struct EndpointsCommand: Command {
         }
         let record = try EtcdCluster(answer: document)
         let gateways = ofMembers ? [] : try await connection.client.gateways(in: connection.namespace)
+        if let away = EtcdGateway.switched(from: record, among: gateways), !away.isOpen {
+            throw CommandFailure(
+                "gateway \(away.metadata.name) has taken the clients to \(away.clusterName), and has no endpoints now; "
+                    + "to reach the data of \(cluster), add --members")
+        }
         let gateway = EtcdGateway.forClients(of: record, among: gateways)
         let access = ClientAccess(record, through: gateway)
         guard !access.endpoints.isEmpty else {

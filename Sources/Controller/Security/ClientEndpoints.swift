@@ -9,7 +9,8 @@ struct ClientEndpoints {
 
     /// The URLs of the gateway; empty if there is none, or if the Secrets' authorities do not verify its certificate.
     ///
-    /// A gateway that has got another authority at a switch stays: a client that fails is better than one with old data.
+    /// A gateway that was switched stays, also with another authority or without any instance: a client that fails is
+    /// better than one with old data.
     func ofGateway(for cluster: EtcdCluster, trusted: String) async throws -> [String] {
         let gateways: [EtcdGateway]
         do throws(StoreError) {
@@ -17,6 +18,9 @@ struct ClientEndpoints {
         } catch {
             guard case .invalid = error else { throw error }
             // A record that cannot be read must neither stop the renewal of certificates nor move the clients.
+            return try await present(of: cluster)
+        }
+        if EtcdGateway.switched(from: cluster, among: gateways)?.isOpen == false {
             return try await present(of: cluster)
         }
         guard let gateway = EtcdGateway.forClients(of: cluster, among: gateways) else { return [] }

@@ -7,11 +7,26 @@ extension EtcdGateway {
     /// Released commands would reject a new field of the status.
     package static let servedKey: String = "lodestone.dev/served"
 
+    /// The annotation whose value "false" permits the deletion of a gateway that keeps clients from former data.
+    package static let deletionProtection: String = Secret.deletionProtection
+
     /// The gateway at which the clients of a cluster connect; nil if none has endpoints.
     ///
     /// That is the first one that has served the cluster, also if it has taken the clients to another cluster since.
     public static func forClients(of cluster: EtcdCluster, among gateways: [EtcdGateway]) -> EtcdGateway? {
-        gateways.filter(\.isOpen).compactMap { gateway in
+        first(at: cluster, among: gateways.filter(\.isOpen))
+    }
+
+    /// The gateway that has taken the clients of a cluster to another one, also while it has no endpoints.
+    package static func switched(from cluster: EtcdCluster, among gateways: [EtcdGateway]) -> EtcdGateway? {
+        func isAway(_ gateway: EtcdGateway) -> Bool {
+            gateway.metadata.deletionTimestamp == nil && gateway.clusterName != cluster.metadata.name
+        }
+        return first(at: cluster, among: gateways.filter { $0.isOpen || isAway($0) }).flatMap { isAway($0) ? $0 : nil }
+    }
+
+    private static func first(at cluster: EtcdCluster, among gateways: [EtcdGateway]) -> EtcdGateway? {
+        gateways.compactMap { gateway in
             gateway.arrival(at: cluster).map { (order: ($0, gateway.birth, gateway.metadata.name), gateway: gateway) }
         }.min { $0.order < $1.order }?.gateway
     }

@@ -1,4 +1,5 @@
 import Model
+import Plans
 import Store
 
 struct GatewayRules {
@@ -71,6 +72,30 @@ struct GatewayRules {
                     + "a prefix has no wildcards, and spaces count")
         }
         return warnings
+    }
+
+    /// Why a gateway may not be deleted: a client Secret would lead to former data again; nil if it may.
+    func objection(toRemoving record: Value) async throws(StoreError) -> String? {
+        // After the deletion of a custom resource, the mirror protects the record and the Secrets in Kubernetes.
+        guard let gateway = try? EtcdGateway(document: record), RecordOrigin(of: record)?.isDeleted != true,
+            gateway.metadata.annotations[EtcdGateway.deletionProtection] != "false",
+            let former = gateway.route?.formerClusters, !former.isEmpty
+        else { return nil }
+        let (name, namespace): (String, String) = (gateway.metadata.name, gateway.metadata.namespace)
+        let gateways: [EtcdGateway] = try await store.list(EtcdGateway.self, in: namespace)
+        for left in former.reversed() {
+            guard let cluster = try await store.find(EtcdCluster.self, named: left, in: namespace),
+                cluster.metadata.deletionTimestamp == nil,
+                EtcdGateway.switched(from: cluster, among: gateways)?.metadata.name == name,
+                let secret = try await store.find(Secret.self, named: cluster.clientSecret, in: namespace),
+                secret.data["memberEndpoints"] != nil
+            else { continue }
+            return
+                "it has taken the clients of \(left) to \(gateway.clusterName), and Secret \"\(cluster.clientSecret)\" "
+                + "would lead to the former data again; give the clients the Secret of \(gateway.clusterName), then run "
+                + "\(gateway.metadata.command("delete eg \(name) --unprotect"))"
+        }
+        return nil
     }
 
     /// Why the record of a machine may not be deleted, as far as gateways are concerned; nil if it may.

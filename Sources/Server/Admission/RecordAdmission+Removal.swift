@@ -14,6 +14,7 @@ extension RecordAdmission {
         do throws(StoreError) {
             switch kind {
             case EtcdCluster.kind: return protection(of: record)
+            case EtcdGateway.kind: return try await GatewayRules(store: store).objection(toRemoving: record)
             case EtcdHost.kind: return try await residents(of: record)
             case EtcdHostPool.kind: return try await PoolRules(store: store).objection(toRemoving: record)
             case EtcdRelease.kind: return try await ReleaseRules(store: store).objection(toRemoving: record)

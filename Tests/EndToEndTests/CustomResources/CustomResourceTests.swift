@@ -63,6 +63,34 @@ struct CustomResourceTests {
         #expect(answer.contains("hello"))
     }
 
+    @Test("After the loss of a switched gateway, the Secret returns to the former data only on request")
+    func lostGateway() async throws {
+        try await ResourceRig.run { shop, _ in
+            for name in ["old", "new"] {
+                _ = try await shop.apply(ControllerFixture.manifest(name, size: 1, version: "3.5.30"))
+            }
+            let gateway: Value = [
+                "apiVersion": "lodestone.dev/v1alpha1", "kind": "EtcdGateway",
+                "metadata": ["name": "front", "annotations": ["lodestone.dev/unprotect": "true"]],
+                "spec": ["clusterRef": ["name": "old"], "replicas": 1],
+            ]
+            _ = try await shop.apply(gateway.json)
+            for name in ["ec/old", "ec/new", "eg/front"] { try await shop.wait(name) }
+            try await shop.patch("eg/front", ["spec": ["clusterRef": ["name": "new"]]])
+            try await shop.wait("ec/old", for: "condition=ClientsMoved")
+            try await shop.rig.kubectl("-n", "shop", "delete", "eg/front")
+            let message = try await shop.message(of: "ec/old", for: "GatewayLost")
+            #expect(
+                try await shop.access("old-client").endpoints == [
+                    "https://shop-front-gateway.etcd.svc.cluster.local:2379"
+                ])
+            let command = try #require(message.firstMatch(of: /`kubectl (.*)`/)?.1)
+            try await shop.rig.kubectl(all: command.split(separator: " ").map(String.init))
+            try await shop.wait("ec/old")
+            #expect(try await shop.access("old-client").endpoints == ["https://shop-old.etcd.svc.cluster.local:2379"])
+        }
+    }
+
     /// A backup returns as Velero restores it, without its status, and is not made again.
     private static func restoreNamespace(of shop: ResourceRig) async throws {
         var manifest: Value = [

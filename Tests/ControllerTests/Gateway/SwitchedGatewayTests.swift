@@ -1,0 +1,43 @@
+import Admission
+import Model
+import Plans
+import Store
+import Testing
+
+@testable import Controller
+
+/// The client Secret of a cluster whose gateway serves another one.
+struct SwitchedGatewayTests {
+    @Test(
+        "A switched gateway keeps the Secret also without endpoints, and only a person removes it",
+        arguments: [false, true])
+    func kept(isSwitched: Bool) async throws {
+        try await ControllerParts.run { parts in
+            let cluster = try await parts.importCluster("orders", at: ["http://127.0.0.1:1"])
+            var gateway = GatewayRecords.gateway(on: ["a"])
+            let route = gateway.status.route
+            gateway.noteServing(cluster, since: .now)
+            gateway.spec.clusterRef.name = isSwitched ? "restored" : "orders"
+            gateway = try await parts.store.create(gateway)
+            gateway.status = EtcdGatewayStatus()
+            gateway.status.route =
+                isSwitched ? route?.next(to: "restored", continuesHistory: false, cause: GatewayRoute.byUser) : route
+            gateway = try await parts.store.updateStatus(gateway)
+            func objection(_ gateway: EtcdGateway) async -> String? {
+                await RecordAdmission(store: parts.store).objection(toRemoving: gateway.document, of: EtcdGateway.kind)
+            }
+            #expect(await objection(gateway) == nil, "no Secret names it")
+
+            var secret = Secret()
+            secret.metadata = ObjectMeta(name: cluster.clientSecret)
+            secret.stringData = ["endpoints": "http://127.0.0.1:2", "memberEndpoints": "http://127.0.0.1:1"]
+            secret.applyDefaults()
+            try await parts.store.create(secret)
+            let endpoints = try await ClientEndpoints(store: parts.store).ofGateway(for: cluster, trusted: "")
+            #expect(endpoints == (isSwitched ? ["http://127.0.0.1:2"] : []))
+            #expect(await objection(gateway)?.contains("delete eg orders --unprotect") == (isSwitched ? true : nil))
+            gateway.metadata.annotations[EtcdGateway.deletionProtection] = "false"
+            #expect(await objection(gateway) == nil)
+        }
+    }
+}
