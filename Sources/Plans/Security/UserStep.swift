@@ -1,5 +1,24 @@
 package import Model
 
+extension ConditionType {
+    /// Exists, and is false, until the users are applied for the first time; later failures leave the cluster protected.
+    package static let usersRequired: ConditionType = "UsersRequired"
+}
+
+extension EtcdCluster {
+    fileprivate static let pendingUsers: String = "spec.auth is not applied yet"
+
+    /// The condition Ready of a serving cluster that may still accept clients without the login that its record asks for.
+    var lackOfUsers: Condition? {
+        guard spec.provider == .local, spec.auth?.enabled ?? false else { return nil }
+        let users: Condition? = status.conditions[.usersReady]
+        guard users == nil || status.conditions[.usersRequired] != nil else { return nil }
+        return Condition(
+            .ready, .false, reason: "UsersPending", message: Self.pendingUsers + (users.map { ": \($0.message)" } ?? "")
+        )
+    }
+}
+
 /// The passwords in the Secrets that a record names.
 package struct UserPasswords: Equatable, Sendable {
     package var root: String
@@ -105,6 +124,26 @@ package struct UserStep {
     /// Takes the next step.
     package init(_ cluster: EtcdCluster, _ facts: UserFacts, now: Timestamp) {
         (step, self.now) = (Step(cluster), now)
+        proceed(cluster, facts)
+        if !facts.job.isUnderway { noteFirstTime(facts) }
+    }
+
+    private mutating func noteFirstTime(_ facts: UserFacts) {
+        let cluster: EtcdCluster = step.record
+        if cluster.spec.auth?.enabled ?? false, (facts.applied ?? "").isEmpty,
+            let users = cluster.status.conditions[.usersReady], users.status != .true
+        {
+            step.record.status.conditions.set(
+                Condition(.usersRequired, .false, reason: "Preparing", message: EtcdCluster.pendingUsers), at: now,
+                generation: cluster.metadata.generation)
+        } else if cluster.status.conditions[.usersRequired] != nil {
+            step.record.status.conditions.removeAll { $0.type == .usersRequired }
+            // That pass sets Ready.
+            if sequel == .later { sequel = .nextPass }
+        }
+    }
+
+    private mutating func proceed(_ cluster: EtcdCluster, _ facts: UserFacts) {
         guard Self.isFree(facts) else {
             report(facts.job)
             return

@@ -204,6 +204,7 @@ package struct ClusterStatusBuilder {
         case .standby:
             return Condition(.ready, .false, reason: "Restoring", message: cluster.status.restore?.message ?? "")
         case .running:
+            if let lack = cluster.lackOfUsers { return lack }
             // The process of a member that has left the cluster does not matter.
             return Condition(.ready, .true, reason: "AllMembersServe", message: judgement?.message ?? message)
         case .pending where cluster.spec.paused, .creating where cluster.spec.paused:

@@ -79,4 +79,21 @@ struct UserKeeperTests {
             #expect(cluster.status.conditions[.usersReady]?.reason == reason)
         }
     }
+
+    @Test(
+        "Ready waits for the first users, also after a failure, and not for later ones",
+        arguments: [nil, "", "earlier"])
+    func firstUsers(applied: String?) async throws {
+        try await ControllerParts.run { parts in
+            var (cluster, facts) = (try await Self.cluster(in: parts), UserFacts())
+            #expect(cluster.lackOfUsers?.reason == "UsersPending")
+            facts.applied = applied
+            facts.passwords = .invalid(AccessProblem(reason: "SecretIncomplete", description: "it needs a password"))
+            cluster = UserStep(cluster, facts, now: .now).step.record
+            #expect((cluster.lackOfUsers == nil) == (applied == "earlier"))
+            (facts.applied, facts.fingerprint) = ("present", "present")
+            facts.passwords = .complete(UserPasswords(root: "word"))
+            #expect(UserStep(cluster, facts, now: .now).step.record.lackOfUsers == nil)
+        }
+    }
 }

@@ -35,7 +35,9 @@ struct ProtectedCopyTests {
                 "{apiVersion: v1, kind: Secret, metadata: {name: root}, stringData: {username: root, password: secret}}"
             )
             try await fixture.apply(ControllerFixture.manifest("orders", size: 1, more: Self.protections))
-            try await fixture.succeed("wait", "ec/orders", "--for", "condition=UsersReady", "--timeout", "90s")
+            try await fixture.succeed("wait", "ec/orders", "--for", "condition=Ready", "--timeout", "90s")
+            #expect(
+                try await fixture.record(EtcdCluster.self, "orders")?.status.conditions["UsersReady"]?.status == .true)
             let source = try await fixture.waitForCluster("orders")
             let client = try await Client(of: "orders", fixture)
             _ = try await client.run(source, "put", "/registry/pods/a", "1")
