@@ -182,15 +182,17 @@ public enum ControllerLoops {
         ) { record in parts.migrationBoard.migrations(from: record.id) }
     }
 
-    /// The endpoints of a gateway concern the client Secrets of its cluster.
+    /// The endpoints of a gateway concern the client Secrets of its cluster, and of those that it has left.
     private static let gateways: RelatedRecords = RelatedRecords(
         EtcdGateway.kind,
         when: ChangeFilter { old, new in
             ["endpoints", "route"].contains { old[path: "status", $0] != new[path: "status", $0] }
         }
     ) { record in
-        guard let name = record.document[path: "status", "route", "cluster"]?.string else { return [] }
-        return [RecordID(EtcdCluster.kind, namespace: record.id.namespace, name: name)]
+        let route: Value = record.document[path: "status", "route"] ?? [:]
+        return ([route["cluster"] ?? .null] + (route["formerClusters"]?.array ?? [])).compactMap(\.string).map {
+            RecordID(EtcdCluster.kind, namespace: record.id.namespace, name: $0)
+        }
     }
 
     /// A release of etcd that is added or removed concerns all hosts.
