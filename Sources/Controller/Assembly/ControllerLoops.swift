@@ -70,7 +70,8 @@ public enum ControllerLoops {
                 options: inspections, clock: ContinuousClock(), logger: logger, metrics: metrics),
             ControllerLoop(
                 parts.makeBackupReconciler(), store: parts.store, wakeups: parts.wakeups,
-                related: [secrets(parts, of: EtcdBackup.kind)], clock: ContinuousClock(), logger: logger,
+                related: [secrets(parts, of: EtcdBackup.kind), buckets(parts)], clock: ContinuousClock(),
+                logger: logger,
                 metrics: metrics),
             ControllerLoop(
                 parts.migrationReconciler, store: parts.store, wakeups: parts.wakeups,
@@ -226,6 +227,17 @@ public enum ControllerLoops {
     ) { record in
         guard let name = record.document[path: "spec", "clusterRef", "name"]?.string else { return [] }
         return [RecordID(EtcdCluster.kind, namespace: record.id.namespace, name: name)]
+    }
+
+    /// The settings of a cluster's bucket concern the backups in it.
+    private static func buckets(_ parts: ControllerAssembly) -> RelatedRecords {
+        RelatedRecords(
+            EtcdCluster.kind,
+            when: ChangeFilter { $0[path: "spec", "backup", "storage"] != $1[path: "spec", "backup", "storage"] }
+        ) {
+            parts.secretUsers.records(
+                of: EtcdBackup.kind, using: BackupReader.bucketLogin(of: $0.id.name), in: $0.id.namespace)
+        }
     }
 
     /// A Secret that is created, changed or deleted wakes the records that use it or wait for it.

@@ -21,6 +21,7 @@ struct BackupReader: Sendable {
     let boards: BackupBoards
 
     func facts(of backup: EtcdBackup) async -> BackupFacts {
+        if let storage = await newSettings(for: backup) { return .newSettings(storage) }
         guard backup.metadata.deletionTimestamp == nil else { return await deleted(backup) }
         do {
             switch backup.status.phase {
@@ -35,6 +36,16 @@ struct BackupReader: Sendable {
         } catch {
             return .unreadable(error)
         }
+    }
+
+    /// The name under which ``SecretUsers`` has the backups that use the bucket of a cluster; no Secret can have it.
+    static func bucketLogin(of cluster: String) -> String { "\(cluster)/bucket" }
+
+    private func newSettings(for backup: EtcdBackup) async -> BackupStorageSpec? {
+        guard BackupStep.followsBucket(backup) else { return nil }
+        access.secretUsers.note(RecordID(of: backup), uses: Self.bucketLogin(of: backup.spec.clusterRef.name))
+        // If the store does not answer, the next pass asks again.
+        return (try? await cluster(of: backup)).flatMap { BackupStep.newSettings(for: backup, $0) }
     }
 
     private func pending(_ backup: EtcdBackup) async throws -> BackupFacts {

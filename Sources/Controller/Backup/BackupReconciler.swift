@@ -63,22 +63,26 @@ struct BackupReconciler: StageReconciler {
 
     /// Opens the storage and starts the job; returns the location of the backup.
     private func startTransfer(of backup: EtcdBackup, from cluster: EtcdCluster) async throws -> String {
-        // Other settings do not end a transfer, which can take longer than temporary keys of a bucket stay the same.
+        // New keys of a bucket do not end a transfer, because each request reads them.
         let source: JobSource<EtcdCluster> = JobSource(record: cluster, keepsSecrets: true) {
             BackupStep.wantedEncryption(of: backup, $0)?.encoded ?? .null
         }
         let spec: BackupStorageSpec = BackupStep.storage(of: backup, cluster)
         let storage: any BackupStorage = try await archives.storage(spec, with: access.secrets(of: backup))
-        let keyring: BackupKeyring? = try await keys.keyring(backup.status.encryption, in: backup.metadata.namespace)
-        // A backup that started before its format was recorded is stored as the member sends it.
-        let form: StoredForm = StoredForm(compression: backup.status.compression ?? .none, key: try keyring?.current())
-        let archive: BackupArchive = BackupArchive(storage: storage, keys: keyring)
-        let destination: BackupTransfer.Destination = BackupTransfer.Destination(
-            cluster: cluster, place: spec.place, archive: archive,
-            pipeline: archives.pipeline(into: storage, form: form), encryption: backup.status.encryption)
-        let transfer: BackupTransfer = BackupTransfer(
-            id: backup.storedID, to: destination, origins: origins, settings: settings)
-        await boards.transfers.start(try await renewals.bound(transfer, to: source), for: backup)
-        return (try? archive.location(of: backup.storedID)) ?? ""
+        let transfer: BoundJob<BackupTransfer> = try await renewals.bound(to: source) {
+            let keyring: BackupKeyring? = try await keys.keyring(
+                backup.status.encryption, in: backup.metadata.namespace)
+            // A backup that started before its format was recorded is stored as the member sends it.
+            let form: StoredForm = StoredForm(
+                compression: backup.status.compression ?? .none, key: try keyring?.current())
+            let archive: BackupArchive = BackupArchive(storage: storage, keys: keyring)
+            let destination: BackupTransfer.Destination = BackupTransfer.Destination(
+                cluster: cluster, place: spec.place, archive: archive,
+                pipeline: archives.pipeline(into: storage, form: form), encryption: backup.status.encryption)
+            return BackupTransfer(
+                id: backup.storedID, to: destination, origins: origins, settings: settings)
+        }
+        await boards.transfers.start(transfer, for: backup)
+        return (try? BackupArchive(storage: storage).location(of: backup.storedID)) ?? ""
     }
 }

@@ -20,6 +20,8 @@ struct S3Access {
             region: spec.region, usesPathStyle: spec.pathStyle, credentials: keys ?? RenewedCredentials.placeholder,
             proxy: spec.proxy.map { .at($0) } ?? .ofEnvironment)
         if keys == nil { place.renewal = grants.credentials[spec.bucket] }
+        // The next job reports a Secret that has become unusable.
+        if spec.credentialsSecretRef != nil { place.storedCredentials = { try? await credentials() } }
         (place.lock, place.isAppendOnly) = (spec.lock, spec.appendOnly ?? false)
         place.encryption = grants.encryptions[spec.bucket]
         return place

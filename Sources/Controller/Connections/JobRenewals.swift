@@ -57,7 +57,15 @@ final class JobRenewals: Sendable {
 
     /// A job that ends as cancelled when its inputs change, also while it waits; its step then decides again.
     func bound<Work: Job, Object: Resource>(_ job: Work, to source: JobSource<Object>) async throws -> BoundJob<Work> {
+        try await bound(to: source) { job }
+    }
+
+    /// The same for a job that `make` gives the data of Secrets; it reads them after the inputs, so no change is missed.
+    func bound<Work: Job, Object: Resource>(to source: JobSource<Object>, make: () async throws -> Work) async throws
+        -> BoundJob<Work>
+    {
         let inputs: JobInputs = try await inputs(of: source.record, source)
+        let job: Work = try await make()
         return BoundJob(job: job) { [self] handle in
             guard let output = try await attempt(source, with: inputs, { try await job.run(handle) }) else {
                 throw CancellationError()

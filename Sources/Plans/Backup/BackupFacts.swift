@@ -10,6 +10,8 @@ package enum BackupFacts: Sendable {
     case noCluster
     /// The cluster of a pending backup, the storage with all defaults, and why it cannot be used.
     case pending(EtcdCluster, BackupStorageSpec, obstacle: (any Error)? = nil)
+    /// The cluster has other settings for the bucket of this backup, such as another Secret.
+    case newSettings(BackupStorageSpec)
     /// The cluster of a running backup that has no job.
     case startable(EtcdCluster)
     /// The answer to ``BackupEffect/transfer(_:)``: where the job writes, or why the storage cannot be opened.
@@ -28,7 +30,7 @@ package enum BackupFacts: Sendable {
         case .transfer(let job): job.hasEnded ? .transfer : nil
         case .finished(let facts): facts.check.hasEnded ? .check : nil
         case .deleted(let job, _, _): job.hasEnded ? .removal : nil
-        case .none, .unreadable, .noCluster, .pending, .startable, .started, .busy: nil
+        case .none, .unreadable, .noCluster, .pending, .newSettings, .startable, .started, .busy: nil
         }
     }
 }

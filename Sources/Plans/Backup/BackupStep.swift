@@ -57,6 +57,10 @@ package struct BackupStep: TimedStage {
                 ? "does not exist in namespace \"\(backup.metadata.namespace)\"" : "was deleted while it was backed up"
             return fail("EtcdCluster \"\(backup.spec.clusterRef.name)\" \(cause)")
         case .pending(let cluster, let storage, let obstacle): return begin(cluster, storage, obstacle)
+        case .newSettings(let storage):
+            status.storage = storage
+            if status.phase == .running { step.effects.append(.cancelJobs) }
+            return .again(after: .zero, because: "the new settings of the bucket are stored before they are used")
         case .startable(let cluster): return start(cluster)
         case .started(.failure(let error)): return stop(at: error)
         case .started(.success(let location)):
@@ -90,6 +94,24 @@ package struct BackupStep: TimedStage {
 
     package static func storage(of backup: EtcdBackup, _ cluster: EtcdCluster?) -> BackupStorageSpec {
         backup.status.storage ?? wantedStorage(of: backup, cluster)
+    }
+
+    /// Whether a backup is in a bucket whose settings came from its cluster.
+    package static func followsBucket(_ backup: EtcdBackup) -> Bool {
+        backup.spec.storage == nil && backup.status.storage?.s3 != nil && backup.status.phase != .pending
+    }
+
+    /// The cluster's present settings for that bucket; nil if the backup has them, or if the cluster has left it.
+    package static func newSettings(for backup: EtcdBackup, _ cluster: EtcdCluster) -> BackupStorageSpec? {
+        guard let own = backup.status.storage, var present = cluster.spec.backup?.storage,
+            present.isSamePlace(as: own), present.s3?.endpoint == own.s3?.endpoint
+        else { return nil }
+        // A finished backup keeps the protection with which it was stored.
+        if backup.status.phase != .running {
+            present.s3?.lock = own.s3?.lock
+            present.s3?.appendOnly = own.s3?.appendOnly
+        }
+        return present == own ? nil : present
     }
 
     /// The encryption that a backup is to have; one that has begun encrypted stays so.

@@ -1,5 +1,8 @@
+import Archive
 import Model
 import Observers
+import Store
+import TestSupport
 import Testing
 
 @testable import Controller
@@ -37,5 +40,48 @@ struct S3AccessTests {
             try grants.place(RcloneStorageSpec(text: text), in: namespace)
         }
         #expect(problem?.reason == reason)
+    }
+
+    @Test(
+        "An open storage follows the data of its Secret, and stored backups follow its name",
+        .enabled(if: RealMinIO.isInstalled, "put micromamba on the PATH and run scripts/fetch-companions"))
+    func newKeys() async throws {
+        try await RealMinIO.with { minio in
+            try await withRealEtcd { etcd in
+                let spec: Value = [
+                    "provider": "Imported", "endpoints": etcd.endpoints.encoded, "backup": ["interval": "1h"],
+                ]
+                try await RunningCluster.run(spec) { try await changeKeys(of: $0, minio) }
+            }
+        }
+    }
+
+    private func changeKeys(of cluster: RunningCluster, _ minio: RealMinIO) async throws {
+        let (store, services, bucket) = (cluster.parts.store, cluster.parts.services, try await minio.makeBucket())
+        var secret = Secret()
+        secret.stringData = ["accessKeyID": minio.accessKeyID, "secretAccessKey": minio.secretAccessKey]
+        secret.applyDefaults()
+        for name in ["first", "second"] {
+            secret.metadata = ObjectMeta(name: name)
+            secret = try await store.create(secret)
+            let s3: Value = [
+                "endpoint": .string(minio.url), "bucket": .string(bucket),
+                "credentialsSecretRef": ["name": .string(name)],
+            ]
+            try await cluster.change(["backup": ["storage": ["type": "S3", "s3": s3]]])
+            try await cluster.wait("all backups in the bucket use \(name)") { _ in
+                let done = try await store.list(EtcdBackup.self).filter { $0.status.phase == .succeeded }
+                return Set(done.compactMap(\.status.storage?.s3?.credentialsSecretRef?.name)) == [name]
+            }
+        }
+        let record = try await cluster.record
+        let archive = try await services.archives.archive(
+            try #require(record.spec.backup?.storage), with: services.access.secrets(of: record))
+        for key in ["wrong", minio.secretAccessKey] {
+            secret.data["secretAccessKey"] = Base64.encode(Array(key.utf8))
+            secret = try await store.update(secret)
+            let listing = try? await archive.backups(namespace: "default", cluster: "orders")
+            #expect((listing == nil) == (key == "wrong"))
+        }
     }
 }

@@ -106,7 +106,7 @@ package struct S3Client: Sendable {
         var hasRenewed: Bool = false
         while true {
             let advised: Duration
-            var credentials: S3Credentials = place.credentials
+            var credentials: S3Credentials = await place.storedCredentials?() ?? place.credentials
             do {
                 credentials = try await place.renewal?.current() ?? credentials
                 return try await body(credentials)

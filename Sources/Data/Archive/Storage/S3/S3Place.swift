@@ -15,6 +15,8 @@ public struct S3Place: Sendable {
     package let credentials: S3Credentials
     /// Provides the current credentials for each request.
     package var renewal: RenewedCredentials?
+    /// Reads the keys from their Secret for each request, so that a long transfer follows it; nil keeps `credentials`.
+    package var storedCredentials: (@Sendable () async -> S3Credentials?)?
     /// The lock for new objects; nil for the default of the bucket.
     public var lock: S3Lock?
     /// Whether nothing is deleted.
