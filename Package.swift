@@ -234,7 +234,7 @@ let package = Package(
                 "TestSupport", "Model", "System", "Threads", "Store", "ControllerRuntime", "Hosts", "Observers",
                 "Inspectors", "Telemetry", "Transport", "Etcd", "Archive", "Crypto", "Report", "Plans", "Members",
                 "Admission", "Services",
-                "Kubernetes", "KeyRestore",
+                "Kubernetes", "KeyRestore", "API",
             ]),
         .testTarget(
             name: "EndToEndTests",

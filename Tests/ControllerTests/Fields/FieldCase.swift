@@ -65,12 +65,9 @@ struct FieldScene<Object: Resource>: Sendable {
             SpecField.all(of: Object.kind).filter { $0.isBelow(prefix) && !except.contains(where: $0.isBelow) }.map {
                 field in
                 FieldCase(kind: Object.kind, path: field.path) { parts in
-                    let document = field.set(
-                        nil,
-                        in: [
-                            "metadata": ["name": "orders", "namespace": Object.kind.isNamespaced ? "default" : ""],
-                            "spec": spec,
-                        ])
+                    var start: Value = Object.kind == Secret.kind ? spec : ["spec": spec]
+                    start["metadata"] = ["name": "orders", "namespace": Object.kind.isNamespaced ? "default" : ""]
+                    let document = field.set(nil, in: start)
                     var decoding = Decoding()
                     guard let old = record(document, &decoding) else { throw TestSupportError("\(decoding.problems)") }
                     let changed = (value == .null ? field.samples : [value]).compactMap { value in

@@ -12,12 +12,10 @@ import Testing
 struct FieldTests {
     private static let cases =
         ClusterFields.cases + BackupFields.cases + RecordFields.cases + GatewayFields.cases + NotifierFields.cases
-        + FleetFields.cases
+        + FleetFields.cases + RolloutFields.cases + AccessFields.cases
 
-    /// The kinds without cases: no job keeps their spec, and their own suites change it.
-    private static let otherKinds: Set<Kind> = [
-        Namespace.kind, Secret.kind, Event.kind, Role.kind, RoleBinding.kind, AccessToken.kind, EtcdRollout.kind,
-    ]
+    /// The kinds that set nothing: events, and namespaces, whose spec exists only for clients of Kubernetes.
+    private static let otherKinds: Set<Kind> = [Namespace.kind, Event.kind]
 
     @Test("Each field has a case", arguments: RegisteredKind.all.map(\.kind).filter { !otherKinds.contains($0) })
     func complete(kind: Kind) {

@@ -8,18 +8,20 @@ struct SpecField {
     /// The schemas of the fields on the path, the last one included.
     private let steps: [Schema.Property]
 
-    /// All fields of a kind's spec, from its lists of fields.
+    /// All fields of a kind's spec, from its lists of fields; a Secret has them beside its metadata.
     static func all(of kind: Kind) -> [SpecField] {
         func fields(_ steps: [Schema.Property]) -> [SpecField] {
             guard let last = steps.last else { return [] }
             guard let inner = last.schema.properties else {
-                let path = steps.dropFirst().map(\.name).joined(separator: ".")
+                let path = steps.drop { $0.name == "spec" }.map(\.name).joined(separator: ".")
                 return [SpecField(path: path, schema: last.schema, steps: steps)]
             }
             return inner.flatMap { fields(steps + [$0]) }
         }
         let record = RegisteredKind.all.first { $0.kind == kind }?.schema.properties ?? []
-        return fields(record.filter { $0.name == "spec" })
+        return record.filter { !["apiVersion", "kind", "metadata", "status"].contains($0.name) }.flatMap {
+            fields([$0])
+        }
     }
 
     func isBelow(_ prefix: String) -> Bool { prefix.isEmpty || "\(path).".hasPrefix("\(prefix).") }

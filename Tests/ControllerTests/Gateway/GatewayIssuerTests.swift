@@ -144,7 +144,8 @@ struct GatewayIssuerTests {
 
     @Test("A name that is removed from spec.tls.hosts leaves the certificate")
     func removedName() throws {
-        var (credentials, secret) = (try Self.credentials(), Secret())
+        let credentials = try Self.credentials()
+        var secret = Secret()
         for hosts in [["a.example", "b.example"], ["a.example"], []] {
             var book = GatewayBook(secret)
             try Self.issuer(credentials) {
