@@ -226,8 +226,15 @@ struct MapPlan {
     /// The holes in the log whose revisions the storage had; it never had those of the other holes.
     private func missingSegments(in contents: StorageContents) -> [RestoreGap] {
         guard let oldest = contents.backups.map(\.revision).min() else { return [] }
+        /// A log that has lost its backup is of use only together with the changes since the backup before.
+        func start(of span: RestoreSpan) -> Int64 {
+            guard span.lastRevision > span.firstRevision,
+                contents.faults.contains(where: { $0.backup == span.backup && $0.cause == .missing })
+            else { return span.firstRevision }
+            return contents.backups.map(\.revision).filter { $0 <= span.firstRevision }.max() ?? span.firstRevision
+        }
         let had: [StorageContents.Segment] =
-            map.spans.map { StorageContents.Segment(after: $0.firstRevision, through: $0.lastRevision) }
+            map.spans.map { StorageContents.Segment(after: start(of: $0), through: $0.lastRevision) }
             + map.faults.filter(\.backup.isEmpty).map {
                 StorageContents.Segment(after: $0.afterRevision, through: $0.throughRevision)
             }

@@ -208,7 +208,8 @@ package struct StorageCheck: Sendable {
         faults.append(fault)
         queue = queue.drop { $0.segment.map { $0.after >= fault.afterRevision } ?? false }
         if let before = listing.contents.segments.first(where: { $0.through == fault.afterRevision }),
-            queue.first != .readSegment(before), cause.isLoss || fault.afterRevision < segment.after
+            queue.first != .readSegment(before),
+            cause.isLoss || fault.afterRevision < segment.after || listing.archivedSegments.contains(segment)
         {
             queue.insert(.readSegment(before), at: queue.startIndex)
         }

@@ -55,15 +55,15 @@ struct StorageCheckTests {
         }
     }
 
-    @Test("Archived segments cost one request, and the log is read up to them")
-    func archived() {
+    @Test("Archived segments cost one request, and the log is read up to them", arguments: [10, 29] as [Int64])
+    func archived(after: Int64) {
         var listing = Self.listing
-        listing.archivedSegments = Set(listing.contents.segments[10..<30])
+        listing.archivedSegments = Set(listing.contents.segments[Int(after)..<30])
         let (check, actions) = Self.run(after: Self.checked, at: Self.start, listing) { action in
             listing.archivedSegments.contains { action == .readSegment($0) } ? .bad(.archived, "archived") : nil
         }
-        #expect(check.contents.faults == [RestoreGap(.archived, "archived", after: 10, through: 30)])
-        #expect(actions == [.list] + [49, 29, 9].map { .readSegment(Segment(after: $0, through: $0 + 1)) })
+        #expect(check.contents.faults == [RestoreGap(.archived, "archived", after: after, through: 30)])
+        #expect(actions == [.list] + [49, 29, after - 1].map { .readSegment(Segment(after: $0, through: $0 + 1)) })
     }
 
     @Test("A storage that fails again and again gives no map")
@@ -173,5 +173,29 @@ struct StorageCheckTests {
         away.contents.segments.removeFirst(40)
         map.checks.readAfter = Self.run(after: map, at: Self.start, away).check.covered?.after
         #expect(Self.run(after: map, at: Self.start).actions.contains(.readSegment(Segment(after: 5, through: 6))))
+    }
+
+    @Test("When a returning mount hides a backup and its log, the hole begins at the end of the older log")
+    func hiddenBackup() {
+        let backups = [1, 5].map { (revision: Int64) -> EtcdBackup in
+            var backup = BackupPlanTests.backup(.succeeded, minutes: revision, revision: revision, incarnation: "")
+            backup.status.storage = BackupStorageSpec()
+            return backup
+        }
+        let (cluster, now) = (EtcdCluster(), BackupPlanTests.now)
+        var (map, span, listing) = (RestoreMapStatus(), RestoreSpan(), StorageCheck.Listing())
+        (span.backup, span.firstRevision, span.lastRevision) = (backups[1].storedName, 5, 8)
+        map.spans = [span]
+        listing.contents.backups = [
+            StorageContents.Backup(backups[0].storedName, revision: 1, started: Self.start, finished: Self.start)
+        ]
+        listing.contents.segments = [Segment(after: 1, through: 4)]
+        var check = StorageCheck(CheckOrder(former: map, time: now, expected: Set(backups.map(\.storedName))))
+        check.take(.success(.listed(listing)))
+        var facts = RestoreMapFacts(backups, of: cluster, defaultDirectory: "/backups", recording: .absent, at: now)
+        facts.jobs[map.job] = .succeeded(check)
+        var (plan, step) = (MapPlan(map, of: cluster, facts, donors: [], at: now), MapPlan.Draft(cluster))
+        _ = plan.advance(&step)
+        #expect(plan.map.holes.map(\.revisionText) == ["revisions 5 to 8"])
     }
 }
