@@ -5,7 +5,7 @@ public enum CostlyCall: Sendable, Equatable {
     /// A Range or a count. It stops writes while it walks the index to the end of the range, also beyond its limit.
     case range(keys: Int64)
     /// A watch from the past. Every 100 ms, it stops writes while it reads all missing revisions (etcd#22264).
-    case watch(revisionsBehind: Int64)
+    case watch(revisionsBehind: Int64, like: RevisionWeight = RevisionWeight())
     /// The list of leases. It stops grants, and writes with a lease, while it copies them.
     case leases(count: Int64)
     /// A snapshot. It takes no lock that writes need, but it reads the whole database from the disk.
@@ -20,8 +20,8 @@ public enum CostlyCall: Sendable, Equatable {
     public var longestHold: Duration {
         switch self {
         case .hash(let bytes): .nanoseconds(14) * Int(max(0, bytes))
-        case .range(let keys): .nanoseconds(300) * Int(max(0, keys))
-        case .watch(let revisions): .microseconds(5) * Int(max(0, revisions))
+        case .range(let keys): .nanoseconds(400) * Int(max(0, keys))
+        case .watch(let revisions, let sample): sample.hold * Int(min(max(0, revisions), 1 << 40))
         case .leases(let count): .nanoseconds(100) * Int(max(0, count))
         case .snapshot: .zero
         }
@@ -38,7 +38,7 @@ public enum CostlyCall: Sendable, Equatable {
         switch self {
         case .hash(let bytes): "a hash of \(ByteCount(max(0, bytes)).rounded)"
         case .range(let keys): "a range of up to \(keys) keys"
-        case .watch(let revisions): "a watch that is \(revisions) revisions behind"
+        case .watch(let revisions, _): "a watch that is \(revisions) revisions behind"
         case .leases(let count): "a list of \(count) leases"
         case .snapshot: "a snapshot"
         }

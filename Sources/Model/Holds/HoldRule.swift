@@ -39,9 +39,6 @@ public struct HoldRule: Sendable, Equatable {
     /// The rule that allows only negligible holds.
     public var withoutCostlyCalls: HoldRule { HoldRule(limit: min(limit, Self.negligible), trouble: trouble) }
 
-    /// The most missing revisions with which a watch may start.
-    public var mostRevisionsBehind: Int64 { Int64(budget / CostlyCall.watch(revisionsBehind: 1).longestHold) }
-
     /// The most keys between the start and the end of a range.
     public var mostKeysInRange: Int64 { Int64(budget / CostlyCall.range(keys: 1).longestHold) }
 

@@ -68,6 +68,28 @@ struct ChangeFeedTests {
         }
     }
 
+    @Test(
+        "Few revisions come from a snapshot if they have many keys or large values",
+        arguments: versions, [(keys: 1, size: 500, snapshots: 0), (20, 10, 1), (1, 20_000, 1)])
+    func largeRevisions(version: RealEtcd.Version, each: (keys: Int, size: Int, snapshots: Int)) async throws {
+        try await withLogSource(version: version) { source in
+            let value = [UInt8](repeating: 1, count: each.size)
+            for _ in 0..<300 {
+                try await source.client.commit(
+                    Transaction(then: (0..<each.keys).map { .put(PutRequest([47, UInt8($0)], value)) }))
+            }
+            try await eventually("the file has grown") { try await source.client.status().databaseSize > 100_000 }
+            let before = try await MemberWork(of: source.etcd.members[0])
+            let found = try await ChangeFeed.with(
+                EtcdEndpoints(source.client), after: source.base, care: Self.care(source)
+            ) { try await Self.read($0, through: source.base + 300) }
+            #expect(found.count == 300 * each.keys)
+            let work = try await MemberWork(of: source.etcd.members[0])
+            #expect(work.snapshots - before.snapshots == each.snapshots)
+            if each.snapshots > 0 { #expect(work.events == 16 * each.keys) }
+        }
+    }
+
     @Test("Compacted changes are reported without a snapshot, and few changes need none")
     func withoutSnapshot() async throws {
         try await withLogSource { source in

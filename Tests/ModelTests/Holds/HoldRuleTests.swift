@@ -7,8 +7,8 @@ struct HoldRuleTests {
         arguments: [
             (.hash(bytesInUse: 20_000), true, false), (.hash(bytesInUse: 6 << 20), true, false),
             (.hash(bytesInUse: 8 << 20), false, false), (.hash(bytesInUse: .max), false, false),
-            (.range(keys: 30_000), true, true), (.range(keys: 300_000), true, false),
-            (.range(keys: 400_000), false, false), (.range(keys: .min), true, true),
+            (.range(keys: 25_000), true, true), (.range(keys: 250_000), true, false),
+            (.range(keys: 300_000), false, false), (.range(keys: .min), true, true),
             (.watch(revisionsBehind: 1000), true, true), (.watch(revisionsBehind: 300_000), false, false),
             (.leases(count: 5000), true, true), (.leases(count: 500_000), true, false), (.snapshot, true, false),
         ] as [(CostlyCall, Bool, Bool)])
@@ -34,8 +34,17 @@ struct HoldRuleTests {
     func sizes(trouble: String?) {
         let rule = HoldRule(trouble: trouble)
         #expect(rule.allows(.range(keys: rule.mostKeysInRange)) && !rule.allows(.range(keys: rule.mostKeysInRange + 2)))
-        #expect(rule.allows(.watch(revisionsBehind: rule.mostRevisionsBehind)))
-        #expect(!rule.allows(.watch(revisionsBehind: rule.mostRevisionsBehind + 2)))
+    }
+
+    @Test(
+        "A watch counts with the keys and bytes of its revisions",
+        arguments: [
+            (20_000, 1, 300, true), (20_001, 1, 300, false), (3000, 100, 12_000, false), (300, 100, 12_000, true),
+            (2000, 1, 50_000, false), (900, 1, 50_000, true), (.max, 1_000_000, 1 << 30, false),
+        ] as [(Int64, Int, Int, Bool)])
+    func largeRevisions(missing: Int64, changes: Int, bytes: Int, isAllowed: Bool) {
+        let sample = RevisionWeight().adding(revisions: 10, changes: 10 * changes, bytes: 10 * bytes)
+        #expect(HoldRule().allows(.watch(revisionsBehind: missing, like: sample)) == isAllowed)
     }
 
     @Test("After a start of the controller, each minute gets about a tenth of a fleet")

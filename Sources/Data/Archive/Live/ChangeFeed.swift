@@ -9,7 +9,7 @@ import Transport
 /// The feed avoids that in two ways:
 ///
 /// - It always reads its watch. Changes for a slow reader wait in a `ChangeBacklog`; when that is full, the watch ends.
-/// - Before each connection, it asks `MemberCare` whether a watch may begin there. If not, the watch begins at the
+/// - Before each connection, it asks `WatchSurvey` whether a watch may begin there. If not, the watch begins at the
 ///   newest revision, and the changes before come from a snapshot, which has all history since the last compaction.
 ///
 /// One task can read a feed. The reader checks that the revisions have no gap and belong to its cluster.
@@ -188,13 +188,15 @@ public final class ChangeFeed: Sendable {
                     guard batch.eventCount > 0 else { continue }
                     // A slow network, or a process that was stopped, also leaves a watch behind.
                     let missing: Int64 = batch.header.revision - batch.revision
+                    let sample: RevisionWeight = RevisionWeight().adding(
+                        batch, after: state.withLock { $0.position.received })
                     let caughtUp: Int64 = state.withLock { state in
                         state.position.received = batch.revision
                         if missing > 0 { state.position.caughtUpThrough = batch.header.revision }
                         return state.position.caughtUpThrough
                     }
                     guard await backlog.add(ChangeBatch(batch, time: .now, caughtUpThrough: caughtUp)),
-                        await care.allows(.watch(revisionsBehind: missing))
+                        await care.allows(.watch(revisionsBehind: missing, like: sample))
                     else { return }
                 }
             }
@@ -212,9 +214,10 @@ public final class ChangeFeed: Sendable {
             return state.position.received
         }
         let missing: Int64 = head.header.revision - received
-        if await care.allows(.watch(revisionsBehind: missing)) {
+        let survey: WatchSurvey = WatchSurvey(member: member, care: care, head: head.header.revision)
+        if let sample = await survey.sample(ofLast: missing) {
             for rest in stride(from: missing, to: 0, by: -Self.revisionsPerAnswer) {
-                member.noteHold?(CostlyCall.watch(revisionsBehind: rest).longestHold)
+                member.noteHold?(CostlyCall.watch(revisionsBehind: rest, like: sample).longestHold)
             }
             return true
         }
