@@ -19,11 +19,12 @@ public struct HoldRule: Sendable, Equatable {
         (self.limit, self.trouble) = (limit, trouble)
     }
 
-    /// The rule for a cluster by its record: its limit, and whether a voting member does not serve.
+    /// The rule for a cluster by its record: its limit, and whether a voting member is slow or does not serve.
     public init(of cluster: EtcdCluster) {
         let down: MemberStatus? = cluster.status.members.first { $0.isVoter && $0.phase != .running }
         self.init(
-            limit: cluster.spec.holdLimit ?? Self.standardLimit, trouble: down.map { "\($0.name) does not serve" })
+            limit: cluster.spec.holdLimit ?? Self.standardLimit,
+            trouble: down.map { "\($0.name) does not serve" } ?? cluster.status.conditions[.slow]?.message)
     }
 
     /// Why a call must not be made; nil if it may.

@@ -51,6 +51,8 @@ public struct ConditionType: OpenName {
     public static let storageApplied: ConditionType = "StorageApplied"
     /// The users and roles in etcd match the record.
     package static let usersReady: ConditionType = "UsersReady"
+    /// A member reads more slowly than `slowProbe`, so the cluster gets no costly call; present only while it is true.
+    public static let slow: ConditionType = "Slow"
     /// The controller makes no changes, because `spec.paused` is set.
     public static let paused: ConditionType = "Paused"
 }

@@ -18,7 +18,7 @@ package struct QuietHealth: Sendable {
         guard Self.mayBegin(after: inspection), let interval = inspection.spec.interval,
             let timeout = inspection.spec.timeout, interval == cluster.lookInterval,
             inspection.metadata.ownerReferences.contains(where: { $0.uid == cluster.metadata.uid }),
-            cluster.status.phase == .running,
+            cluster.status.phase == .running, cluster.status.conditions[.slow] == nil,
             cluster.status.observedGeneration == cluster.metadata.generation, cluster.status.action == nil,
             cluster.status.learners.isEmpty, cluster.status.conditions[.progressing]?.status != .true,
             !seen.members.contains(where: \.isLearner)

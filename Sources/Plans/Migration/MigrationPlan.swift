@@ -381,6 +381,20 @@ package enum MigrationPlan {
         return now - time > (isBlocking ? min(longestBlock, spec.verification.interval) : spec.verification.interval)
     }
 
+    /// Why a comparison is left out to spare the source; nil if it is made.
+    ///
+    /// The first comparison and those that a cut-over waits for are always made: people also migrate to leave a slow cluster.
+    package static func deferral(ofComparison migration: EtcdMigration, by rule: HoldRule) -> String? {
+        let isAwaited: Bool =
+            switch migration.spec.cutover.mode {
+            case .automatic: true
+            case .manual: migration.spec.cutover.approved
+            case .never: false
+            }
+        guard !isAwaited, let last = migration.status.proof, last.verdict != .different else { return nil }
+        return rule.objection(to: .snapshot).map { "the comparison waits, because \($0)" }
+    }
+
     /// Whether source and destination are equal or differ only in accepted ways.
     package static func allows(_ proof: MigrationProof, _ spec: EtcdMigrationSpec) -> Bool {
         proof.verdict == .equal || spec.accepts(proof)

@@ -45,6 +45,12 @@ package struct ClusterStatusBuilder {
         cluster.status.conditions.set(ready(cluster), at: now, generation: generation)
         cluster.status.conditions.set(available(cluster, quorum: quorum), at: now, generation: generation)
         cluster.status.conditions.set(consistent(cluster), at: now, generation: generation)
+        if let name = judgement?.findings.first(where: { $0.code == .slowProbe })?.members.first {
+            let slow: Condition = Condition(.slow, .true, reason: "SlowProbe", message: "\(name) is slow")
+            cluster.status.conditions.set(slow, at: now, generation: generation)
+        } else {
+            cluster.status.conditions.removeAll { $0.type == .slow }
+        }
         if cluster.spec.paused {
             cluster.status.conditions.set(paused(cluster), at: now, generation: generation)
         } else {

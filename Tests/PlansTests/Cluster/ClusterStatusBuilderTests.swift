@@ -44,6 +44,27 @@ struct ClusterStatusBuilderTests {
         #expect(condition?.status == .unknown && condition?.message == message)
     }
 
+    @Test("A cluster gets no costly call while one of its members is slow")
+    func slowMember() throws {
+        let situation = ClusterPlanTests.situation()
+        var cluster = EtcdCluster()
+        cluster.status = situation.status
+        cluster.status.clusterID = "9"
+        for (read, objection) in [(Duration.seconds(2), "m-1 is slow"), (.milliseconds(2), nil)] {
+            var health = try #require(situation.health)
+            for index in health.members.indices {
+                health.members[index].connection = .answered(.zero)
+                health.members[index].serializableRead = .answered(.zero)
+            }
+            health.members[1].linearizableRead = .answered(read)
+            var builder = ClusterStatusBuilder(now: situation.now)
+            builder.health = health
+            builder.judgement = HealthInspector(thresholds: InspectionThresholds()).inspect(health)
+            builder.update(&cluster)
+            #expect(HoldRule(of: cluster).objection(to: .snapshot) == objection)
+        }
+    }
+
     @Test("That a member has served is noted for its present process only")
     func servingTime() {
         var situation = ClusterPlanTests.situation()

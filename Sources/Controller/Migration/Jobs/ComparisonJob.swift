@@ -18,6 +18,9 @@ struct ComparisonJob: MigrationJob {
         let source = try await work.source()
         let destination = try await work.destination()
         let start = clock.instant
+        if let reason = MigrationPlan.deferral(ofComparison: migration, by: HoldRule(of: source.cluster)) {
+            return .proof(unknown(reason))
+        }
         do {
             // Most revisions are added here, while the source still accepts writes.
             if migration.spec.padRevisions {
@@ -26,10 +29,7 @@ struct ComparisonJob: MigrationJob {
             return .proof(try await compare(source, destination, at: nil, since: start))
         } catch let error as ReplicationError where error.isRetryable || error.code == .compacted {
             // A compaction or restart during the comparison proves nothing about the data.
-            var proof = MigrationProof()
-            proof.message = "\(error)"
-            proof.time = clock.now
-            return .proof(proof)
+            return .proof(unknown("\(error)"))
         }
     }
 
@@ -91,8 +91,12 @@ struct ComparisonJob: MigrationJob {
     func silence(_ source: MigrationEnd, _ destination: MigrationEnd) -> MigrationProof? {
         let silent = source.silent + destination.silent
         guard !silent.isEmpty else { return nil }
-        var proof = MigrationProof()
-        proof.message = "the comparison needs every member, but \(silent.joined(separator: ", ")) does not serve now"
+        return unknown("the comparison needs every member, but \(silent.joined(separator: ", ")) does not serve now")
+    }
+
+    private func unknown(_ reason: String) -> MigrationProof {
+        var proof: MigrationProof = MigrationProof()
+        proof.message = reason
         proof.time = clock.now
         return proof
     }
