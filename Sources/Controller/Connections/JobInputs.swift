@@ -14,6 +14,7 @@ struct JobInputs: Equatable, Sendable {
             target = ClusterTarget(
                 endpoints: full.endpoints, endpointMap: full.endpointMap, tls: full.tls, credentials: full.credentials)
             target.expectedClusterID = full.expectedClusterID
+            target.holdLimit = full.holdLimit
             members = Set(cluster.status.members.map(\.endpoint))
         }
     }

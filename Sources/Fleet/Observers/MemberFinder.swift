@@ -85,6 +85,7 @@ public final class MemberFinder: Sendable {
         var client = try sharedClient(for: url, of: target)
         client.isBarred = target.barred.containsCluster
         client.noteHold = { [holds, name = target.name] in holds.add($0, at: url, of: name) }
+        client.leaseLists = holds.leaseLists(at: url, of: target.name, limit: target.holdLimit)
         return client
     }
 

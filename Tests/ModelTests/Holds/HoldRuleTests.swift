@@ -47,6 +47,14 @@ struct HoldRuleTests {
         #expect(HoldRule().allows(.watch(revisionsBehind: missing, like: sample)) == isAllowed)
     }
 
+    @Test("Too many leases are listed again only after an hour")
+    func leases() {
+        let start = ContinuousClock.now
+        let count = LeaseCount(2_000_000, at: start)
+        #expect(!HoldRule().allows(count.nextList(at: start + .seconds(3599))))
+        #expect(HoldRule().allows(count.nextList(at: start + .seconds(3600))))
+    }
+
     @Test("After a start of the controller, each minute gets about a tenth of a fleet")
     func spread() {
         let start = Timestamp(secondsSinceEpoch: 1_800_000_000)

@@ -93,6 +93,22 @@ struct HarmlessComparisonTests {
         }
     }
 
+    @Test("Leases beyond the limit are listed once, and again when the limit is raised")
+    func manyLeases() async throws {
+        try await withRealEtcd(members: 3) { etcd in
+            var comparer = try Comparer(etcd)
+            _ = try await comparer.client.leaseGrant(timeToLive: .seconds(3600))
+            #expect(await comparer.judge().verdict == .consistent)
+            let spared = await comparer.judge()
+            #expect(spared.verdict == .unknown)
+            #expect(spared.findings.contains { $0.message.contains("a list of 1 leases could hold") }, "\(spared)")
+            #expect(try await MemberWork(of: etcd.members[0]).leaseLists == 1)
+            comparer.target.holdLimit = .milliseconds(1)
+            #expect(await comparer.judge().verdict == .consistent)
+            #expect(try await MemberWork(of: etcd.members[0]).leaseLists == 2)
+        }
+    }
+
     @Test("A single member is neither hashed nor read")
     func single() async throws {
         try await withRealEtcd { etcd in

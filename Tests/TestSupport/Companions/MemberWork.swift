@@ -8,6 +8,8 @@ public struct MemberWork: Sendable, Equatable {
     public let openSnapshots: Int
     /// The events that it has sent to watchers.
     public let events: Int
+    /// The lists of leases that it has sent.
+    public let leaseLists: Int
 
     public init(of member: RealEtcd.Member) async throws {
         let lines = try await LoopbackHTTP.get(port: member.healthPort, path: "/metrics").body.split(separator: "\n")
@@ -20,6 +22,7 @@ public struct MemberWork: Sendable, Equatable {
         hashes = try sum("etcd_mvcc_hash_rev_duration_seconds_count")
         snapshots = try sum("grpc_server_started_total", "grpc_method=\"Snapshot\"")
         openSnapshots = try snapshots - sum("grpc_server_handled_total", "grpc_method=\"Snapshot\"")
+        leaseLists = try sum("grpc_server_started_total", "grpc_method=\"LeaseLeases\"")
         events = try sum("etcd_debugging_mvcc_events_total")
     }
 }

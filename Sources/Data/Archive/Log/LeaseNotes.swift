@@ -15,8 +15,7 @@ struct LeaseNotes {
     private static let againLimit = 50
 
     private let care: MemberCare
-    /// The number of leases in the last list.
-    private var count: Int64 = 0
+    private var count: LeaseCount = LeaseCount()
     private var known: [Int64: Int64] = [:]
     private var askedLast = Int64.min
     private var isFirst = true
@@ -27,13 +26,13 @@ struct LeaseNotes {
     ///
     /// The list is empty if no member answers. The next call then finds the missed changes.
     mutating func changes(of members: EtcdEndpoints) async -> [LogSegment.LeaseNote] {
-        guard await care.allows(.leases(count: count)) else { return [] }
+        guard await care.allows(count.nextList()) else { return [] }
         let asked = try? await members.perform { (client) throws(EtcdError) in
             try await client.leaseList(timeout: .seconds(5))
         }
         guard let asked else { return [] }
         let (now, revision) = (Set(asked.ids), asked.header.revision)
-        count = Int64(now.count)
+        count = LeaseCount(now.count)
         var notes = known.keys.filter { !now.contains($0) }.sorted().map { id in
             LogSegment.LeaseNote(id: id, revision: revision, timeToLive: nil)
         }

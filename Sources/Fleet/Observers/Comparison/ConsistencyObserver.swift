@@ -48,16 +48,17 @@ public struct ConsistencyObserver: Sendable {
         // If no member answers, further requests would only take time.
         if !observation.answering.isEmpty {
             await compareRevisions(&observation, probe)
-            observation.inventories = await InventoryReader(finder: finder, probe: probe).rounds(after: observation)
             observation.trouble = observation.trouble(lagLimit: target.lagLimit)
             if observation.trouble == nil, let slow = await probe.slowMember(observation) {
                 observation.trouble = "\(slow) is slow"
             }
+            let rule: HoldRule = HoldRule(limit: target.holdLimit, trouble: observation.trouble)
+            observation.inventories = await InventoryReader(finder: finder, probe: probe, rule: rule)
+                .rounds(after: observation)
             let learners: Probe = Probe(
                 target: target, members: membership.learners, clusterID: membership.clusterID, deadline: deadline)
             let sparing: SparingComparer = SparingComparer(
-                finder: finder, probe: probe, learners: learners,
-                rule: HoldRule(limit: target.holdLimit, trouble: observation.trouble), pause: pause)
+                finder: finder, probe: probe, learners: learners, rule: rule, pause: pause)
             await compareData(&observation, named: name, order, sparing, timeout: timeout, &budget)
         }
         for (index, member) in observation.members.enumerated() {

@@ -7,6 +7,7 @@ import Model
 struct InventoryReader: Sendable {
     let finder: MemberFinder
     let probe: Probe
+    let rule: HoldRule
 
     /// With more users and roles than this, their names and the auth revision stand for their rights.
     private static let mostDetails: Int = 64
@@ -56,7 +57,9 @@ struct InventoryReader: Sendable {
             await .asking { () async throws(EtcdError) in
                 // After this read, the member has applied everything that another one showed in the round before.
                 _ = try await client.range(RangeRequest(.key("health"), content: .countOnly), timeout: timeout)
-                var items = Set(try await client.leases(timeout: timeout).map(InventoryItem.lease))
+                var sparing: EtcdClient = client
+                sparing.leaseLists?.rule = rule
+                var items = Set(try await sparing.leases(timeout: timeout).map(InventoryItem.lease))
                 let page = await finder.metrics(of: probe.members[index], probe.target, timeout: timeout).answer
                 var revision = page.flatMap { Self.metrics.read($0)[Self.authRevision] }.flatMap(UInt64.init(exactly:))
                 if revision == nil, knowsStatus {

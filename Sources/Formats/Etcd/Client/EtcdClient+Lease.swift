@@ -171,7 +171,12 @@ extension EtcdClient {
     package func leaseList(
         timeout: Duration? = nil
     ) async throws(EtcdError) -> (header: ResponseHeader, ids: [Int64]) {
+        if let leaseLists, let objection = leaseLists.rule.objection(to: leaseLists.lastCount().nextList()) {
+            throw EtcdError(.spared, objection, endpoint: endpoint.url, wasSent: .no, isIdempotent: true)
+        }
         let list: LeaseList = try await call(.leaseLeases, timeout: timeout)
+        leaseLists?.note(LeaseCount(list.ids.count))
+        noteHold?(CostlyCall.leases(count: Int64(list.ids.count)).longestHold)
         return (list.header, list.ids)
     }
 }

@@ -31,6 +31,8 @@ public struct EtcdClient: Sendable {
     public var isBarred: (@Sendable (_ clusterID: ClusterID) -> Bool)?
     /// Records how long a hash or a range has held the member; callers report their watches from the past.
     public var noteHold: (@Sendable (Duration) -> Void)?
+    /// Refuses lists of leases that are too long; nil allows all.
+    package var leaseLists: LeaseListGuard?
 
     /// Whether all small idempotent calls use one connection.
     private let sharesConnection: Bool

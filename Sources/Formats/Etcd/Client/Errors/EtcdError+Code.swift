@@ -27,6 +27,8 @@ extension EtcdError {
         case tooManyRequests
         /// Another resource is exhausted.
         case resourceExhausted
+        /// The call was not sent, because `HoldRule` objects to it.
+        case spared
 
         // Leases
         /// The lease does not exist.
@@ -107,7 +109,7 @@ extension EtcdError.Code {
     /// Whether the error may disappear without any action.
     var isTransient: Bool {
         switch self {
-        case .tooManyRequests, .noLeader, .leaderChanged, .timeout, .unavailable, .untrusted, .futureRevision:
+        case .tooManyRequests, .noLeader, .leaderChanged, .timeout, .unavailable, .untrusted, .futureRevision, .spared:
             true
         default:
             false
@@ -162,6 +164,7 @@ extension EtcdError.Code {
         case .noSpace: "the database has reached its quota"
         case .tooManyRequests: "the member is overloaded"
         case .resourceExhausted: "a resource is exhausted"
+        case .spared: "the call would hold up the member"
         case .leaseNotFound: "the lease does not exist"
         case .leaseExists: "the lease already exists"
         case .leaseTooLong: "the TTL of the lease is too long"
@@ -203,6 +206,7 @@ extension EtcdError.Code {
         case .noSpace: "Compact, defragment and disarm the alarm NOSPACE, or raise --quota-backend-bytes."
         case .tooManyOperations: "Split the transaction or raise --max-txn-ops."
         case .requestTooLarge: "Split the request or raise --max-request-bytes."
+        case .spared: "Raise spec.holdLimit of the EtcdCluster."
         case .compacted: "Start again from the newest revision."
         case .unauthenticated: "Set a user name and password."
         case .learnerNotReady: "Wait until the learner has caught up."
