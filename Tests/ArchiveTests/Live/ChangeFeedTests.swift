@@ -257,6 +257,15 @@ struct ChangeFeedTests {
             }
             storage.release()
             await #expect(throws: ArchiveError.self) { try await backup.value }
+
+            // A reader without a scratch file stops reading instead.
+            var pieces = try await source.client.snapshot(readerTimeout: .seconds(2)).makeAsyncIterator()
+            try await eventually("that snapshot has ended too", timeout: .seconds(20)) {
+                let work = try await MemberWork(of: member)
+                return work.snapshots == before.snapshots + 2 && work.openSnapshots == 0
+            }
+            let error = await #expect(throws: EtcdError.self) { _ = try await pieces.next() }
+            #expect(error?.message.contains("could not be stored for 2s") == true)
         }
     }
 }

@@ -94,10 +94,15 @@ extension EtcdClient {
     ///
     /// This is the cheapest way to read all data. The stream fails after `idleTimeout` without a byte, and when the
     /// server sends messages without progress, which etcd does after an error of its disk.
-    public func snapshot(idleTimeout: Duration = .seconds(30)) async throws(EtcdError) -> SnapshotStream {
+    ///
+    /// A member reuses no free page while a snapshot is open. The stream therefore also ends when its reader takes
+    /// nothing for `readerTimeout`.
+    public func snapshot(
+        idleTimeout: Duration = .seconds(30), readerTimeout: Duration = .seconds(60)
+    ) async throws(EtcdError) -> SnapshotStream {
         await confirmToken()
         let (stream, _) = try await open(.snapshot, sending: [], idleTimeout: idleTimeout)
-        return SnapshotStream(stream, endpoint: endpoint.url)
+        return SnapshotStream(stream, endpoint: endpoint.url, readerTimeout: readerTimeout)
     }
 
     /// Transfers the leadership to another member.

@@ -1,3 +1,4 @@
+import Model
 import Transport
 
 /// The database file of a member, delivered in pieces.
@@ -12,23 +13,27 @@ public struct SnapshotStream: AsyncSequence, Sendable {
 
     private let stream: GRPCStream
     private let endpoint: String
+    private let watchdog: ReaderWatchdog
 
-    init(_ stream: GRPCStream, endpoint: String) {
+    init(_ stream: GRPCStream, endpoint: String, readerTimeout: Duration) {
         self.stream = stream
         self.endpoint = endpoint
+        watchdog = ReaderWatchdog(patience: readerTimeout) { stream.cancel() }
     }
 
     public func cancel() { stream.cancel() }
 
-    public func makeAsyncIterator() -> Iterator { Iterator(stream, endpoint) }
+    public func makeAsyncIterator() -> Iterator { Iterator(stream, endpoint, watchdog) }
 
     /// Reads the pieces of a snapshot.
     public struct Iterator: AsyncIteratorProtocol {
         private let stream: GRPCStream
         private let endpoint: String
+        private let watchdog: ReaderWatchdog
         private var progress = SnapshotProgress()
 
-        init(_ stream: GRPCStream, _ endpoint: String) {
+        init(_ stream: GRPCStream, _ endpoint: String, _ watchdog: ReaderWatchdog) {
+            self.watchdog = watchdog
             self.stream = stream
             self.endpoint = endpoint
         }
@@ -37,6 +42,13 @@ public struct SnapshotStream: AsyncSequence, Sendable {
         ///
         /// - Throws: `EtcdError`, also when the server ends the stream before the file is complete.
         public mutating func next() async throws(EtcdError) -> SnapshotChunk? {
+            guard watchdog.readerReturns() else {
+                throw EtcdError(
+                    .timeout,
+                    "the snapshot could not be stored for \(watchdog.patience.goText), so Lodestone closed it; check "
+                        + "the disk that receives it", endpoint: endpoint, isIdempotent: true)
+            }
+            defer { watchdog.readerLeaves() }
             while let message = try await receive() {
                 let chunk = try decode(message)
                 switch progress.take(chunk.byteCount, remaining: chunk.remainingBytes) {
