@@ -92,6 +92,8 @@ struct HarmBenchmark {
         if options.rows.contains(.down) {
             try await withMemberDown { for cache in caches { degraded[cache] = try await measure(cache) } }
         }
+        guard let first = caches.first, let firstBase = whole[first] else { throw BenchError("eviction needs root") }
+        add("etcdctl snapshot save, \(first)", try await measure(first, atLeast: .zero) { try await save() }, firstBase)
         let ports = try FreePort.range(of: 20)
         let arguments = [
             "--member-ports", "\(ports.lowerBound)-\(ports.upperBound)", "--etcd-dir",
@@ -99,7 +101,8 @@ struct HarmBenchmark {
         ]
         var controller = try await Controller.start(in: data, options, arguments: arguments)
         defer { controller.process.signal(SIGKILL) }
-        try await controller.client(["import", "prod", "--endpoints", etcd.endpoints.joined(separator: ",")])
+        try await settle()
+        add("import, \(first)", try await measure(first) { try await importCluster(controller) }, firstBase)
         for cache in caches {
             guard let base = whole[cache] else { continue }
             add("without Lodestone, \(cache)", base, base)
@@ -150,14 +153,33 @@ struct HarmBenchmark {
         case .migration:
             let name = "copy-\(cache)"
             let window = try await measure(cache) {
-                try await controller.client([
-                    "migrate", "prod", name, "--name", name, "--automatic", "--release-source", "--size", "1",
-                ])
+                try await controller.client(
+                    [
+                        "migrate", "prod", name, "--name", name, "--automatic", "--release-source", "--size", "1",
+                    ], interval: .milliseconds(100))
             }
             try await controller.client(["delete", "em", name])
             try await controller.client(["delete", "ec", name, "--unprotect"])
             removeTree("\(data)/members/quarantine")
             return window
+        }
+    }
+
+    /// What the stock tool does for a backup.
+    private func save() async throws {
+        let file = "\(options.directory)/stock.db"
+        defer { unlink(file) }
+        var command = MeasuredCommand.etcdctl(etcd.endpoints[0], "snapshot", "save", file)
+        command.interval = .milliseconds(100)
+        _ = try await command.run(in: options.directory)
+    }
+
+    /// Imports the cluster, and waits for its first backup, comparison and trial restore.
+    private func importCluster(_ controller: Controller) async throws {
+        try await controller.client(
+            ["import", "prod", "--endpoints", etcd.endpoints.joined(separator: ",")], interval: .milliseconds(100))
+        try await awaitStatus("the first work is done", controller) {
+            $0.drill?.proof != nil && $0.drill?.running == nil && $0.conditions[.consistent]?.status == .true
         }
     }
 
@@ -222,9 +244,17 @@ struct HarmBenchmark {
     }
 
     private func awaitLog(_ revision: Int64, _ controller: Controller) async throws {
-        try await eventually("the log has revision \(revision)", timeout: .seconds(900), poll: .seconds(1)) {
+        try await awaitStatus("the log has revision \(revision)", controller) {
+            $0.backup?.log?.revision ?? 0 >= revision
+        }
+    }
+
+    private func awaitStatus(
+        _ what: String, _ controller: Controller, _ isReached: (EtcdClusterStatus) -> Bool
+    ) async throws {
+        try await eventually(what, timeout: .seconds(900), poll: .seconds(1)) {
             let record = try await controller.get("/apis/lodestone.dev/v1alpha1/namespaces/default/etcdclusters/prod")
-            return try EtcdCluster(document: try Value(json: record.body)).status.backup?.log?.revision ?? 0 >= revision
+            return isReached(try EtcdCluster(document: try Value(json: record.body)).status)
         }
     }
 

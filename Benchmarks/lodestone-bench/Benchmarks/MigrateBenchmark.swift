@@ -94,9 +94,10 @@ struct MigrateBenchmark {
         let writing = Task { () -> Writer in if let url { try await Self.write(to: url) } else { Writer() } }
         defer { writing.cancel() }
         let start = ContinuousClock.now
-        try await controller.client([
-            "migrate", "source", name, "--name", name, "--automatic", "--release-source", "--size", "1",
-        ])
+        try await controller.client(
+            [
+                "migrate", "source", name, "--name", name, "--automatic", "--release-source", "--size", "1",
+            ], interval: .milliseconds(20))
         let total = (ContinuousClock.now - start).seconds
         writing.cancel()
         let records = try await controller.records("em")

@@ -66,12 +66,15 @@ struct Controller: Sendable {
     /// Its processor time and memory until now.
     func figures() throws -> ProcessFigures { try ProcessFigures(of: process.pid) }
 
-    /// Runs a client command against it and returns what that took.
+    /// Runs a client command against it and returns what that took; a longer `interval` disturbs less.
     @discardableResult
-    func client(_ arguments: [String], output: String = "/dev/null") async throws -> Usage {
+    func client(_ arguments: [String], output: String = "/dev/null", interval: Duration = .milliseconds(1)) async throws
+        -> Usage
+    {
         var command = MeasuredCommand(
             command: [options.lodestone] + arguments + ["--kubeconfig", "\(directory)/kubeconfig"])
         command.output = output
+        command.interval = interval
         return try await command.run(in: options.directory)
     }
 
