@@ -14,6 +14,22 @@ struct FilesTests {
         return stat(path, &status) == 0 ? status.st_mode & 0o777 : nil
     }
 
+    @Test("Paced writing keeps all bytes, asks the disk once for each portion, and passes its error on")
+    func paced() throws {
+        let path = "\(directory.path)/large"
+        let descriptor = try File.open(path, O_WRONLY | O_CREAT)
+        defer { close(descriptor) }
+        let pieces = [1, 2].map { [UInt8](repeating: $0, count: 5 << 20) }
+        for (index, piece) in pieces.enumerated() {
+            #expect(piece.withUnsafeBytes { PacedWriting.write($0, to: descriptor, at: index * piece.count) } == 0)
+        }
+        let (found, expected) = (try readFile(path), pieces[0] + pieces[1])
+        let isSame = found.count == expected.count && memcmp(found, expected, found.count) == 0
+        #expect(isSame)
+        #expect(PacedWriting.pace(-1, after: 0..<PacedWriting.portion - 1) == 0)
+        #expect(PacedWriting.pace(-1, after: 1..<PacedWriting.portion) == EBADF)
+    }
+
     @Test(
         "The parent of a path",
         arguments: [("/a/b", "/a"), ("/a", "/"), ("/", "/"), ("a/b", "a"), ("a", ".")])

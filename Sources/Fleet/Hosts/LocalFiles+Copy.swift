@@ -34,13 +34,15 @@ extension LocalFiles {
         defer { close(target) }
         if ioctl(target, clone, source) == 0 { return }
         var piece = [UInt8](repeating: 0, count: 1 << 20)
+        var position: Int = 0
         while true {
             guard !Task.isCancelled else { throw .system(call: "copy", path: path, code: ECANCELED) }
             let count = Glibc.read(source, &piece, piece.count)
             if count < 0 && errno == EINTR { continue }
             guard count >= 0 else { throw NodeError.failed("read", path) }
             if count == 0 { return }
-            let code = piece[..<count].withUnsafeBytes { write($0, to: target) }
+            let code = piece[..<count].withUnsafeBytes { PacedWriting.write($0, to: target, at: position) }
+            position += count
             guard code == 0 else { throw .system(call: "write", path: copy, code: code) }
         }
     }

@@ -100,8 +100,9 @@ static inline int lodestone_reserve(int descriptor, int64_t size) {
     return (int)syscall(SYS_fallocate, descriptor, 1 /* FALLOC_FL_KEEP_SIZE */, (int64_t)0, size);
 }
 
-/// Has the kernel begin to write a range of a file to the disk, without waiting for it.
-static inline int lodestone_begin_writing(int descriptor, int64_t offset, int64_t size) {
-    return (int)syscall(SYS_sync_file_range, descriptor, offset, size, 2 /* SYNC_FILE_RANGE_WRITE */);
+/// Waits for the pages of a file that are on their way to the disk, and sends the other ones without waiting for them.
+static inline int lodestone_begin_writing(int descriptor) {
+    return (int)syscall(
+        SYS_sync_file_range, descriptor, (int64_t)0, (int64_t)0, 3 /* SYNC_FILE_RANGE_WAIT_BEFORE and _WRITE */);
 }
 #endif

@@ -31,6 +31,7 @@ package struct OpenBackup: Sendable {
             }
             try requireRoom(size)
             let copy = try ScratchFile(in: scratch)
+            try copy.reserve(Int(manifest.file.size))
             let reader = try FormReader(
                 FormReader.Expectation(manifest.stored, at: key.description), keys: keys, subject: subject
             ) { bytes in

@@ -33,7 +33,7 @@ public struct SentSnapshot: Sendable {
             let descriptor = open(path, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0o600)
             guard descriptor >= 0 else { throw ArchiveError.system("creating a file", path, errno: errno) }
             defer { close(descriptor) }
-            let code = bytes.withUnsafeBytes { File.write($0, to: descriptor, at: Int(offset)) }
+            let code = bytes.withUnsafeBytes { PacedWriting.write($0, to: descriptor, at: Int(offset)) }
             guard code == 0 else { throw ArchiveError.system("writing \(bytes.count) bytes", path, errno: code) }
             return offset + Int64(bytes.count)
         }

@@ -44,7 +44,7 @@ public struct SnapshotDownload: Sendable {
             guard descriptor >= 0 else { throw ArchiveError.system("creating a file", draft, errno: errno) }
             defer { close(descriptor) }
             try await SnapshotDigest.receive(pieces, from: subject, patience: patience) { bytes, received, expected in
-                let code = File.write(bytes, to: descriptor)
+                let code = PacedWriting.write(bytes, to: descriptor, at: received - bytes.count)
                 guard code == 0 else { throw ArchiveError.system("writing \(bytes.count) bytes", draft, errno: code) }
                 progress(received, expected)
             }

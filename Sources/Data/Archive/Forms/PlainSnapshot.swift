@@ -69,8 +69,8 @@ public struct PlainSnapshot: Sendable {
             while true {
                 let piece = try reader.bytes(at: position, 1 << 20)
                 guard !piece.isEmpty else { break }
+                let code = piece.withUnsafeBytes { PacedWriting.write($0, to: descriptor, at: position) }
                 position += piece.count
-                let code = piece.withUnsafeBytes { File.write($0, to: descriptor) }
                 guard code == 0 else { throw ArchiveError.system("writing", path, errno: code) }
                 try Task.checkCancellation()
             }

@@ -5,13 +5,17 @@ import System
 
 /// A temporary file without a name, which disappears with the process in any case.
 ///
-/// It is never flushed. Most scratch files exist for seconds, so their bytes rarely reach the disk.
+/// It is never synced. Most scratch files exist for seconds, so their bytes rarely reach the disk.
 final class ScratchFile: Sendable {
+    /// A file that reserves more lives long enough for the kernel to write it, so it goes to the disk in portions.
+    private static let largestInMemory: Int = 512 << 20
+
     /// A path under which this process can open the file again while this object exists.
     let path: String
     private let descriptor: Int32
     private let directory: String
     private let count = Mutex(0)
+    private let reserved: Mutex<Int> = Mutex(0)
 
     /// Creates the file in a directory, which is created if it does not exist.
     ///
@@ -58,6 +62,7 @@ final class ScratchFile: Sendable {
     /// - Throws: `ArchiveError` with the code `storageFull` if there is no space. A file system without reservation
     ///   causes no error.
     func reserve(_ byteCount: Int) throws(ArchiveError) {
+        reserved.withLock { $0 = byteCount }
         guard byteCount > 0, lodestone_reserve(descriptor, Int64(byteCount)) != 0 else { return }
         guard errno == ENOSPC || errno == EDQUOT else { return }
         throw ArchiveError(.storageFull, directory, "there is no space to check a database of \(byteCount) bytes")
@@ -67,7 +72,11 @@ final class ScratchFile: Sendable {
     ///
     /// - Throws: `ArchiveError` with the code `storageFull` if there is no space.
     func append(_ bytes: UnsafeRawBufferPointer) throws(ArchiveError) {
-        let code = File.write(bytes, to: descriptor)
+        let isLarge: Bool = reserved.withLock { $0 } > Self.largestInMemory
+        let code: Int32 =
+            isLarge
+            ? PacedWriting.write(bytes, to: descriptor, at: byteCount)
+            : File.write(bytes, to: descriptor, at: byteCount)
         guard code == 0 else { throw .system("writing \(bytes.count) bytes", directory, errno: code) }
         count.withLock { $0 += bytes.count }
     }

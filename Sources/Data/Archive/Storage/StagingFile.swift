@@ -11,16 +11,10 @@ public final class StagingFile: Sendable {
     private struct State {
         var descriptor: Int32
         var written = 0
-        /// The offset up to which the system was asked to start writing to disk.
-        var flushed = 0
     }
 
     /// The first characters of the names of all staging files.
     static let prefix = ".partial-"
-    /// How many bytes are collected before the disk starts to write them.
-    ///
-    /// This keeps the final `fsync` short.
-    private static let flushInterval = 8 << 20
 
     /// The absolute path, for reading the file before it is published.
     public let path: String
@@ -102,13 +96,7 @@ public final class StagingFile: Sendable {
             let code = File.write(bytes, to: state.descriptor)
             guard code == 0 else { return code }
             state.written += bytes.count
-            if state.written - state.flushed >= Self.flushInterval {
-                // This only starts the writing early. The final fsync waits for all bytes and reports errors.
-                _ = lodestone_begin_writing(
-                    state.descriptor, Int64(state.flushed), Int64(state.written - state.flushed))
-                state.flushed = state.written
-            }
-            return Int32(0)
+            return PacedWriting.pace(state.descriptor, after: state.written - bytes.count..<state.written)
         }
         guard code == 0 else { throw .system("writing \(bytes.count) bytes", path, errno: code) }
     }

@@ -1,5 +1,6 @@
 import Crypto
 import Glibc
+import System
 
 /// Writes the pages of a database file in order, starting with page 2.
 ///
@@ -142,18 +143,8 @@ final class PageOutput {
     }
 
     private func write(_ bytes: [UInt8], at start: Int) throws(DatabaseError) {
-        try bytes.span.withUnsafeBytes { (bytes) throws(DatabaseError) in
-            var done = 0
-            while done < bytes.count {
-                let rest = UnsafeRawBufferPointer(rebasing: bytes[done...])
-                let count = pwrite(descriptor, rest.baseAddress, rest.count, off_t(start + done))
-                if count < 0, errno == EINTR { continue }
-                guard count > 0 else {
-                    throw .unreadable(path: path, doing: "writing \(rest.count) bytes", errno: errno)
-                }
-                done += count
-            }
-        }
+        let code: Int32 = bytes.withUnsafeBytes { PacedWriting.write($0, to: descriptor, at: start) }
+        guard code == 0 else { throw .unreadable(path: path, doing: "writing \(bytes.count) bytes", errno: code) }
     }
 
     private func append<Number: FixedWidthInteger>(_ number: Number) {
