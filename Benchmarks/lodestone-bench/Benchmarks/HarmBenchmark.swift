@@ -57,11 +57,12 @@ struct HarmBenchmark {
             }
         }
         return
-            "Three members of \(Text.fixed(size, 0)) MiB with `fsync`, and 200 writes a second. The controller misses "
-            + "\(Text.grouped(options.revisions / 6)) revisions in its restart, and the storage "
+            "Three members of \(Text.fixed(size, 0)) MiB with `fsync`, and \(WriteTimes.rate) writes a second. "
+            + "The controller misses \(Text.grouped(options.revisions / 6)) revisions in its restart, and the storage "
             + "\(Text.grouped(options.revisions)). \"Bystander\" is a cluster on the same processors and disk that "
             + "Lodestone does not know. \"Own pause\" is the longest wait of a write beyond the wait of the bystander at "
-            + "that time. Hashes and snapshots are etcd's own counts."
+            + "that time. \"Longest hold\" is the controller's metric, since its start. "
+            + "Hashes and snapshots are etcd's own counts."
             + (PageCache.canEvict ? "" : " The rows with an evicted cache are missing, because they need root.")
             + "\n\n\(table)"
     }
@@ -73,13 +74,14 @@ struct HarmBenchmark {
         }
         var table = Table(
             "", "in the cache", "time", "p99", "to that without Lodestone", "the same ratio of the bystander",
-            "slowest write", "own pause", "failed", "hashes", "snapshots")
-        func add(_ name: String, _ window: Window, _ base: Window) {
+            "slowest write", "own pause", "longest hold", "failed", "hashes", "snapshots")
+        func add(_ name: String, _ window: Window, _ base: Window, hold: Double? = nil) {
             let cells = [
                 name, "\(Text.fixed(window.cached * 100, 0)) %", Text.seconds(window.seconds),
                 Text.seconds(window.watched.p99), Text.ratio(window.watched.p99 / base.watched.p99),
                 Text.ratio(window.bystander.p99 / base.bystander.p99), Text.seconds(window.watched.longest),
-                Text.seconds(window.watched.longestPause(beyond: window.bystander)), "\(window.watched.failures)",
+                Text.seconds(window.watched.longestPause(beyond: window.bystander)), hold.map(Text.seconds) ?? "",
+                "\(window.watched.failures)",
                 "\(window.hashes)", "\(window.snapshots)",
             ]
             options.say(cells.joined(separator: " | "))
@@ -102,7 +104,8 @@ struct HarmBenchmark {
         var controller = try await Controller.start(in: data, options, arguments: arguments)
         defer { controller.process.signal(SIGKILL) }
         try await settle()
-        add("import, \(first)", try await measure(first) { try await importCluster(controller) }, firstBase)
+        let importing = try await measure(first) { try await importCluster(controller) }
+        add("import, \(first)", importing, firstBase, hold: try await longestHold(controller))
         for cache in caches {
             guard let base = whole[cache] else { continue }
             add("without Lodestone, \(cache)", base, base)
@@ -110,7 +113,9 @@ struct HarmBenchmark {
             for row in options.rows {
                 try await settle()
                 let window = try await measure(row, cache, &controller, arguments)
-                add("\(row), \(cache)", window, row == .down ? degraded[cache] ?? base : base)
+                add(
+                    "\(row), \(cache)", window, row == .down ? degraded[cache] ?? base : base,
+                    hold: row == .check ? nil : try await longestHold(controller))
             }
         }
         try await controller.stop()
@@ -163,6 +168,12 @@ struct HarmBenchmark {
             removeTree("\(data)/members/quarantine")
             return window
         }
+    }
+
+    private func longestHold(_ controller: Controller) async throws -> Double? {
+        try await controller.get("/metrics").body.split(separator: "\n")
+            .filter { $0.hasPrefix("lodestone_member_longest_hold_seconds{") && $0.contains("\"prod\"") }
+            .compactMap { $0.split(separator: " ").last.flatMap { Double($0) } }.max()
     }
 
     /// What the stock tool does for a backup.

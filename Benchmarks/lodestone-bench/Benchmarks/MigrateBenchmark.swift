@@ -35,8 +35,8 @@ struct MigrateBenchmark {
             try await controller.importSource([database.endpoint])
             var routes: [[Round]] = options.isBrief ? [[], []] : [[], [], []]
             for round in 1...options.rounds {
-                routes[0].append(try await migrate("idle\(round)", writingTo: nil, controller))
                 routes[1].append(try await migrate("direct\(round)", writingTo: database.endpoint, controller))
+                routes[0].append(try await migrate("idle\(round)", writingTo: nil, controller))
                 guard !options.isBrief else { continue }
                 routes[2].append(try await migrateBehindGateway("gateway\(round)", controller))
             }
@@ -108,6 +108,7 @@ struct MigrateBenchmark {
         let round = Round(
             total: total, pause: pause.seconds, writer: try await writing.value,
             memory: Double(try controller.figures().peakMemory))
+        options.say("\(round)")
         try await controller.client(["delete", "em", name])
         try await beforeDeletion()
         try await controller.client(["delete", "ec", name, "--unprotect"])

@@ -1,8 +1,11 @@
 import Etcd
 import Transport
 
-/// The writes of clients that write 200 times a second to some members in turn, also while earlier writes wait.
+/// The writes of clients that write at a steady rate to some members in turn, also while earlier writes wait.
 struct WriteTimes: Sendable {
+    /// The writes in a second; with 200, two clusters with `fsync` alone nearly fill two slow cores.
+    static let rate = 50
+
     struct Write: Sendable {
         let start: ContinuousClock.Instant
         let end: ContinuousClock.Instant
@@ -33,7 +36,7 @@ struct WriteTimes: Sendable {
                     let answer = try? await client.put(key, value, timeout: .seconds(60))
                     return Write(start: start, end: .now, hasFailed: answer == nil)
                 })
-            due += .milliseconds(5)
+            due += .seconds(1) / rate
         }
         var writes: [Write] = []
         for write in sent { writes.append(await write.value) }
