@@ -14,9 +14,9 @@ package enum PacedWriting {
         return code == 0 ? pace(descriptor, after: offset..<offset + bytes.count) : code
     }
 
-    /// Follows a write; if that has completed a portion, it waits for the portion before. Returns 0, or the error number.
+    /// Follows a write; if that has completed a portion, it waits for the portion before.
     ///
-    /// A later `fsync` does not report that error again.
+    /// - Returns: 0, or the error number, which a later `fsync` does not report again.
     package static func pace(_ descriptor: Int32, after written: Range<Int>) -> Int32 {
         guard written.lowerBound / portion != written.upperBound / portion, lodestone_begin_writing(descriptor) != 0
         else { return 0 }

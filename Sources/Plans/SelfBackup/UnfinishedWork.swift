@@ -27,7 +27,7 @@ package enum UnfinishedWork {
 
     /// An Imported cluster without the operation and the step that were under way; nil if there were none.
     ///
-    /// They have probably ended since, and a second `disarm` would end an alarm that nobody has judged.
+    /// They have probably ended since, and a second `disarm` would end an alarm that no user has judged.
     package static func withoutOperation(_ cluster: EtcdCluster, at now: Timestamp) -> EtcdCluster? {
         let isRunning: Bool = cluster.status.operation?.state == .running
         guard ClusterMode(of: cluster) == .imported, isRunning || cluster.status.action != nil else { return nil }

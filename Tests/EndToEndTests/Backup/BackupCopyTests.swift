@@ -85,7 +85,7 @@ struct BackupCopyTests {
         }
     }
 
-    @Test("A lost and a damaged segment come back from a copy, with their times, after etcd has compacted them")
+    @Test("A lost and a damaged segment are restored from a copy, with their times, after etcd has compacted them")
     func holeFromCopy() async throws {
         try await ControllerFixture.run { fixture, _ in
             let policy =

@@ -18,7 +18,7 @@ final class ReaderWatchdog: Sendable {
     init(patience: Duration, end: @escaping @Sendable () -> Void) {
         self.patience = patience
         self.end = end
-        let task: Task<Void, any Error> = Task.detached { [weak self] in
+        let task: Task<Void, any Error> = Task { [weak self] in
             while let deadline = self?.check() { try await Task.sleep(until: deadline, clock: .continuous) }
         }
         state.withLock { $0.task = task }
