@@ -87,17 +87,16 @@ package struct RestoreMap: Sendable {
     private static func objection(to backup: Backup, _ contents: StorageContents) -> RestoreGap? {
         guard let own = EtcdVersion(backup.etcdVersion) else { return nil }
         func reads(_ reader: EtcdVersion) -> Bool { (reader.major, reader.minor) >= (own.major, own.minor) }
-        let (cause, problem): (GapCause, String)
-        if let reader = contents.version, !reads(reader) {
-            (cause, problem) = (.newerVersion, "etcd \(reader) cannot read")
-        } else if let installed = contents.installed, !installed.contains(where: reads) {
-            (cause, problem) = (.versionMissing, "no installed etcd can read")
-        } else {
-            return nil
+        func gap(_ problem: String) -> RestoreGap {
+            RestoreGap(
+                .newerVersion, "the backup \(backup.name) was taken from etcd \(own), whose data \(problem)",
+                ofBackup: backup.name, revision: backup.revision)
         }
-        return RestoreGap(
-            cause, "the backup \(backup.name) was taken from etcd \(own), whose data \(problem)",
-            ofBackup: backup.name, revision: backup.revision)
+        if let reader = contents.version, !reads(reader) { return gap("etcd \(reader) cannot read") }
+        guard let installed = contents.installed, !installed.contains(where: reads) else { return nil }
+        var missing: RestoreGap = gap("no installed etcd can read")
+        missing.missingVersion = backup.etcdVersion
+        return missing
     }
 
     // MARK: Revisions

@@ -33,20 +33,15 @@ public enum GapCause: String, Choice {
     case archived = "Archived"
     /// No Secret has the key of the object.
     case keyMissing = "KeyMissing"
-    /// The backup is from a newer minor version of etcd than the cluster runs.
+    /// The backup is from a newer minor version of etcd than the cluster runs, or than any host has.
     case newerVersion = "NewerVersion"
-    /// No host has an etcd that reads the backup of a cluster which Lodestone runs.
-    case versionMissing = "VersionMissing"
     /// The change log was off, or etcd compacted the changes before they were recorded.
     case notRecorded = "NotRecorded"
     /// The changes are stored and their revisions can be restored, but their times are unknown.
     case timesUnknown = "TimesUnknown"
 
     /// Whether the storage or the keys have lost something.
-    package var isHarm: Bool { !isOfVersion && ![.notRecorded, .timesUnknown].contains(self) }
-
-    /// Whether the backup is whole, but needs another version of etcd.
-    package var isOfVersion: Bool { self == .newerVersion || self == .versionMissing }
+    package var isHarm: Bool { ![.newerVersion, .notRecorded, .timesUnknown].contains(self) }
 
     /// Whether a new object can take the place of the lost one.
     package var isLoss: Bool { self == .missing || self == .damaged }
@@ -55,6 +50,8 @@ public enum GapCause: String, Choice {
 /// What cannot be restored, and why: a gap between two spans, or the stored objects that cause one.
 public struct RestoreGap: Structure {
     public var cause: GapCause = .notRecorded
+    /// This is no cause of its own, because released commands reject a record with an unknown cause.
+    public var missingVersion: String?
     public var message: String = ""
     /// The name of the backup in the storage; empty if the change log is the cause.
     public var backup: String = ""
@@ -79,8 +76,8 @@ public struct RestoreGap: Structure {
     public static let fields: [Field<RestoreGap>] = [
         Field(
             "cause", \.cause,
-            "Missing, Damaged, Unreadable, Archived, KeyMissing, NewerVersion, VersionMissing, NotRecorded or "
-                + "TimesUnknown."),
+            "Missing, Damaged, Unreadable, Archived, KeyMissing, NewerVersion, NotRecorded or TimesUnknown."),
+        Field("missingVersion", \.missingVersion, "The backup's version of etcd, if no installed etcd can read it."),
         Field("message", \.message, "The cause, with the object and the error."),
         Field("backup", \.backup, "The backup, by its name in the storage; empty if the change log is the cause."),
         Field("afterRevision", \.afterRevision, "The revision before the first one that is affected."),

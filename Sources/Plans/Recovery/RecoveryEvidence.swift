@@ -246,10 +246,9 @@ extension RecoveryEvidence {
             // An archived or unreadable backup, and one from before a downgrade, have a good record.
             return all.first { backup in
                 let map = cluster.restoreMap(of: backup.status.storage, incarnation: incarnation)
-                let cause: GapCause? = map?.fault(of: backup.storedName)?.cause
+                guard let fault = map?.fault(of: backup.storedName) else { return true }
                 // The recovery waits for a missing version, which loses no data.
-                return cause == nil || cause == .versionMissing
-                    || cause != .newerVersion && copied.contains(backup.storedName)
+                return fault.missingVersion != nil || fault.cause != .newerVersion && copied.contains(backup.storedName)
             } ?? all.first
         }.first
         guard let good, let revision = good.status.revision else { return }

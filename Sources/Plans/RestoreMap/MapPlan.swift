@@ -93,7 +93,7 @@ struct MapPlan {
             !policy.suspend, !cluster.spec.paused, !cluster.spec.hibernated,
             cluster.backupIncarnation == map.incarnation, !facts.plan.isRunning,
             // A new backup would need the same version.
-            !map.faults.contains(where: { $0.cause == .versionMissing })
+            !map.faults.contains(where: { $0.missingVersion != nil })
         else { return nil }
         let last: Timestamp? = map.checks.newBackupTime.flatMap { $0 <= now && now - $0 < .seconds(7200) ? $0 : nil }
         let count: Int = last == nil ? 0 : map.checks.newBackups
@@ -168,7 +168,7 @@ struct MapPlan {
         (map.message, map.failures, map.checkedTime) = ("", 0, order.time)
         map.show(drawn, at: order.time)
         // The storage may deliver an object at the next attempt, and a user may install etcd.
-        let isUnsure: Bool = map.faults.contains { [.unreadable, .versionMissing].contains($0.cause) }
+        let isUnsure: Bool = map.faults.contains { $0.cause == .unreadable || $0.missingVersion != nil }
         map.nextTime = order.time + (isUnsure ? BackupPresence.retryDelay : RestoreMapStatus.interval)
         (map.checks.readAfter, map.checks.readThrough) = (check.covered?.after, check.covered?.through)
         (map.checks.keys, map.checks.checkedRecordings) = (check.listing.keys, order.former.checks.recordings)

@@ -223,7 +223,7 @@ extension BackupReport {
             return span.from < span.to ? span : nil
         }
         gaps = map.gaps.filter { gap in
-            gap.cause.isHarm || gap.cause.isOfVersion || earlierSpans.contains { $0.to <= gap.from ?? $0.from }
+            gap.cause.isHarm || gap.cause == .newerVersion || earlierSpans.contains { $0.to <= gap.from ?? $0.from }
         }
     }
 }

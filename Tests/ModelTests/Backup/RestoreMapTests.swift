@@ -80,12 +80,13 @@ struct RestoreMapTests {
     @Test(
         "Nothing is promised that no installed etcd reads",
         arguments: [
-            (nil, "11-60"), ([4, 5], "11-60"), ([6], "11-60"), ([4], "VersionMissing 9-"), ([], "VersionMissing 9-"),
+            (nil, "11-60"), ([4, 5], "11-60"), ([6], "11-60"), ([4], "NewerVersion 9-"), ([], "NewerVersion 9-"),
         ] as [([Int]?, String)])
     func installed(minors: [Int]?, expected: String) {
         var contents = Self.contents()
         for index in contents.backups.indices { contents.backups[index].etcdVersion = "3.5.30" }
         (contents.version, contents.installed) = (EtcdVersion(3, 5, 30), minors?.map { EtcdVersion(3, $0, 0) })
         #expect(Self.text(contents) == expected)
+        #expect(RestoreMap(contents).faults.first?.missingVersion == (expected == "11-60" ? nil : "3.5.30"))
     }
 }

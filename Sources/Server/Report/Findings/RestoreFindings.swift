@@ -45,7 +45,7 @@ struct RestoreFindings {
     private var gaps: [Finding] { (cluster.status.backup?.maps ?? []).compactMap(gapFinding) }
 
     private func gapFinding(in map: RestoreMapStatus) -> Finding? {
-        let lost: [RestoreGap] = map.gaps.filter { $0.cause.isHarm || $0.cause.isOfVersion && map.role == .first }
+        let lost: [RestoreGap] = map.gaps.filter { $0.cause.isHarm || $0.cause == .newerVersion && map.role == .first }
         // An older backup and the log may replace a backup. BackupLost and BackupKeyMissing report the other causes.
         let bridged: RestoreGap? = map.faults.last {
             !$0.backup.isEmpty && [.unreadable, .archived].contains($0.cause)
@@ -64,7 +64,7 @@ struct RestoreFindings {
         let what: String = lost.contains(gap) ? Self.extent(of: gap) : "a backup"
         var finding: Finding = Finding(
             .restoreGap, isUrgent ? .warning : .info, "\(what) cannot be restored\(place): \(gap.message)\(more)",
-            remedy: remedy(for: gap.cause))
+            remedy: remedy(for: gap))
         finding.since = gap.foundTime
         return finding
     }
@@ -83,15 +83,15 @@ struct RestoreFindings {
         return gap.to.map { "the times between \(from) and \($0)" } ?? "the changes after \(from)"
     }
 
-    private func remedy(for cause: GapCause) -> Remedy {
+    private func remedy(for gap: RestoreGap) -> Remedy {
         let report: ShellCommand = cluster.metadata.command("report \(name)")
-        return switch cause {
+        return switch gap.cause {
         case .archived: "Retrieve the objects from the archive class, and change the lifecycle rule of the bucket."
         case .unreadable: "Give the controller the right to read these objects, also that to the key of the bucket."
         case .keyMissing: "Add the missing key to the Secret of spec.backup.encryption, from your copy of the keys."
-        case .newerVersion:
+        case .newerVersion where gap.missingVersion == nil:
             "To restore these times into a new cluster, name the version of the backup in --etcd-version. That version must be installed."
-        case .versionMissing:
+        case .newerVersion:
             "Install that version of etcd again, for example in the controller's --etcd-dir. The controller notices it within 5 minutes."
         case .missing, .damaged, .notRecorded, .timesUnknown:
             "Find what deletes or changes objects in the storage, and put them back if you can. \(report) shows what can still be restored."
