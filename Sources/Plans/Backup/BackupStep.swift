@@ -89,7 +89,15 @@ package struct BackupStep: TimedStage {
 
     /// The storage that a pending backup is to use.
     package static func wantedStorage(of backup: EtcdBackup, _ cluster: EtcdCluster?) -> BackupStorageSpec {
-        backup.spec.storage ?? cluster?.spec.backup?.storage ?? BackupStorageSpec()
+        let present: BackupStorageSpec? = cluster?.spec.backup?.storage
+        // A backup that waits for a Secret which the cluster no longer names would hold up the schedule.
+        if let present, backup.spec.storage?.s3 != nil, hasStorageOfCluster(backup) { return present }
+        return backup.spec.storage ?? present ?? BackupStorageSpec()
+    }
+
+    /// The spec of a scheduled backup has a copy of the cluster's settings.
+    private static func hasStorageOfCluster(_ backup: EtcdBackup) -> Bool {
+        backup.spec.storage == nil || backup.metadata.labels[EtcdBackup.scheduledLabel] == "true"
     }
 
     package static func storage(of backup: EtcdBackup, _ cluster: EtcdCluster?) -> BackupStorageSpec {
@@ -98,7 +106,7 @@ package struct BackupStep: TimedStage {
 
     /// Whether a backup is in a bucket whose settings came from its cluster.
     package static func followsBucket(_ backup: EtcdBackup) -> Bool {
-        backup.spec.storage == nil && backup.status.storage?.s3 != nil && backup.status.phase != .pending
+        hasStorageOfCluster(backup) && backup.status.storage?.s3 != nil && backup.status.phase != .pending
     }
 
     /// The cluster's present settings for that bucket; nil if the backup has them, or if the cluster has left it.

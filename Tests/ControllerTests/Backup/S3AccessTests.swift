@@ -49,7 +49,8 @@ struct S3AccessTests {
         try await RealMinIO.with { minio in
             try await withRealEtcd { etcd in
                 let spec: Value = [
-                    "provider": "Imported", "endpoints": etcd.endpoints.encoded, "backup": ["interval": "1h"],
+                    "provider": "Imported", "endpoints": etcd.endpoints.encoded,
+                    "backup": ["interval": "1h", "log": ["interval": "1s"]],
                 ]
                 try await RunningCluster.run(spec) { try await changeKeys(of: $0, minio) }
             }

@@ -64,4 +64,19 @@ struct ScheduleStepTests {
         let next = ScheduleStep.step(cluster, facts, now: Self.now).step.record.status.backup?.log
         #expect(next?.storage?.path == "/new" && next?.incarnation == "a")
     }
+
+    @Test(
+        "A scheduled backup follows the Secret of its cluster's bucket, unlike one with its own storage",
+        arguments: [true, false])
+    func otherSecret(isScheduled: Bool) throws {
+        var (cluster, _) = Self.cluster { ($0.storage.type, $0.storage.s3) = (.s3, S3StorageSpec()) }
+        var backup = ScheduleStep.backup(of: cluster, try #require(cluster.spec.backup), at: Self.now)
+        if !isScheduled { backup.metadata.labels = [:] }
+        cluster.spec.backup?.storage.s3?.credentialsSecretRef = LocalReference(name: "next")
+        let present = cluster.spec.backup?.storage
+        #expect((BackupStep.wantedStorage(of: backup, cluster) == present) == isScheduled)
+        (backup.status.phase, backup.status.storage) = (.succeeded, backup.spec.storage)
+        #expect(BackupStep.followsBucket(backup) == isScheduled)
+        #expect(BackupStep.newSettings(for: backup, cluster) == present)
+    }
 }
