@@ -56,6 +56,8 @@ enum RolloutFields {
             cluster.metadata = ObjectMeta(name: name)
             (cluster.metadata.uid, cluster.metadata.generation) = ("1000000\(name)", 1)
             (cluster.spec.version, cluster.status.phase, cluster.status.observedGeneration) = ("3.5.30", .running, 1)
+            cluster.spec.size = 1
+            cluster.applyDefaults()
             facts.subjects[cluster.displayName] = WaveSubject(cluster)
             facts.trials[cluster.displayName] = .accepted([])
         }
