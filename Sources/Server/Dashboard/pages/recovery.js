@@ -115,7 +115,10 @@ export function recovery() {
     const isEarlier = earlier.some((span) => span.from <= time && time <= span.to);
     const gap = gaps.find((one) => one.from < time && time < one.to);
     const point = instant(time), isLogged = isEarlier || (any < last && time >= any);
-    some.show(isLogged ? { atTime: instant(Math.min(time, last)) } : before && { backup: before.name },
+    const nearest = earlier.findLast((span) => span.to < time && span.to > (before?.time ?? 0));
+    const fallback = nearest ? { atTime: instant(nearest.to) } : before && { backup: before.name };
+    const cause = gap ? `This time cannot be restored: ${gap.message}. ` : "";
+    some.show(isLogged ? { atTime: instant(Math.min(time, last)) } : fallback,
       missingRight(cluster.namespace, "get", "etcdclusters/keys", cluster.name), restoreObstacle(cluster.namespace, cluster.name));
     for (const [name, value] of Object.entries({ valuemin: first / 1000, valuemax: end / 1000, valuenow: time / 1000, valuetext: stamp(time) })) picture.setAttribute(`aria-${name}`, typeof value === "number" ? Math.round(value) : value);
     if (time > last) {
@@ -124,8 +127,10 @@ export function recovery() {
     } else if (time >= any || isEarlier) {
       say("", "This point in time can be restored.");
       offer(`${target} --source-cluster ${cluster.name} --at-time ${point}`, { point });
+    } else if (nearest) {
+      say(cause, `The nearest earlier point in time is ${stamp(nearest.to)}.`);
+      offer(`${target} --source-cluster ${cluster.name} --at-time ${fallback.atTime}`, { point: fallback.atTime });
     } else {
-      const cause = gap ? `This time cannot be restored: ${gap.message}. ` : "";
       say(cause, before ? `The nearest earlier state is the backup of ${stamp(before.time)}.` : "No backup is that old.");
       offer(before && `${target} --from-backup ${before.name}`, { backup: before });
     }
