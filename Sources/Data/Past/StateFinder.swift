@@ -84,7 +84,8 @@ struct StateFinder {
             source.warn("the first storage does not give this state, so the copy \(copy) is read")
         }
         if time == nil, let last = try await session.queue(segments.suffix(1)).next() {
-            source.time = last.entries.first { $0.change.revision == revision }?.time
+            // A change that was caught up happened at an unknown earlier time.
+            source.time = last.entries.first { $0.change.revision == revision && !$0.isCaughtUp }?.time
         }
         return PastState(backup: base, segments: segments, source: source)
     }
