@@ -53,7 +53,11 @@ struct RestoreFetch {
             do {
                 var result: RestoreResult = try await fetch(source, upTo: choice.revision, in: place, keys, report)
                 if source.id != id { result.choice = source.chosen(with: DataFigures()) }
-                if let note = choice.note { sources.events.warning(cluster, "BackupChosen", note) }
+                // The records follow the log with a delay, so they do not show every change that a copy lacks.
+                let mayLag: Bool = !source.copy.isEmpty && cluster.spec.restore?.latest == true
+                let lag: String? = mayLag ? "the copy \(source.copy) is read, which may lack the last changes" : nil
+                let notes: [String] = [lag, choice.note].compactMap(\.self)
+                if !notes.isEmpty { sources.events.warning(cluster, "BackupChosen", notes.joined(separator: "; ")) }
                 return result
             } catch let bad as BadBackup {
                 try search.passBy(choice.backup, because: bad.error)

@@ -47,7 +47,9 @@ struct BackupCopyTests {
 
             let original = try #require(try await fixture.records(EtcdBackup.self).first).status.location
             try damage("\(original)/snapshot.db.zst.sealed")
-            try await fixture.succeed("restore", "again", "--source-cluster", "orders", "--latest", "--size", "1")
+            let restore = try await fixture.lodestone(
+                "restore", "again", "--source-cluster", "orders", "--latest", "--size", "1")
+            #expect(restore.status == 0 && restore.errors.contains("the copy far is read"), "\(restore)")
             let restored = try #require(try await fixture.record(EtcdCluster.self, "again"))
             #expect(restored.status.restore?.copy == "far" && restored.status.restore?.revision == revision)
             #expect(restored.spec.backup?.copies.map(\.name) == ["far", "broken"])
