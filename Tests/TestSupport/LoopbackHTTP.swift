@@ -36,14 +36,31 @@ public enum LoopbackHTTP {
             if count == 0 { break }
             bytes.append(contentsOf: chunk[..<count])
         }
-        return try parse(String(decoding: bytes, as: UTF8.self), port)
+        return try parse(bytes, port)
     }
 
-    private static func parse(_ text: String, _ port: Int) throws -> Answer {
+    private static func parse(_ bytes: [UInt8], _ port: Int) throws -> Answer {
+        let text = String(decoding: bytes, as: UTF8.self)
         let words = text.prefix(64).split(separator: " ", maxSplits: 2)
         guard words.count >= 2, words[0].hasPrefix("HTTP/1."), let status = Int(words[1]),
-            let split = text.firstRange(of: "\r\n\r\n")
+            let split = bytes.firstRange(of: "\r\n\r\n".utf8)
         else { throw TestSupportError("127.0.0.1:\(port) did not answer with HTTP: \(text.prefix(200))") }
-        return Answer(status: status, body: String(text[split.upperBound...]))
+        let head = String(decoding: bytes[..<split.lowerBound], as: UTF8.self).lowercased()
+        let rest = bytes[split.upperBound...]
+        let body = head.contains("transfer-encoding: chunked") ? try joinChunks(rest) : Array(rest)
+        return Answer(status: status, body: String(decoding: body, as: UTF8.self))
+    }
+
+    private static func joinChunks(_ bytes: ArraySlice<UInt8>) throws -> [UInt8] {
+        var (body, rest) = ([UInt8](), bytes)
+        while true {
+            let line = rest.prefix { $0 != 13 }
+            guard let size = Int(String(decoding: line, as: UTF8.self), radix: 16) else {
+                throw TestSupportError("The answer ends before its last chunk.")
+            }
+            if size == 0 { return body }
+            body += rest.dropFirst(line.count + 2).prefix(size)
+            rest = rest.dropFirst(line.count + size + 4)
+        }
     }
 }
