@@ -1,3 +1,4 @@
+import Archive
 import Etcd
 import Glibc
 import Model
@@ -11,7 +12,7 @@ struct PastEvent {
     let version: Int64
     let createRevision: Int64
     let lease: Int64
-    /// When the controller received it; nil in a backup.
+    /// When the controller received it; nil in a backup, and if it was caught up.
     let time: Timestamp?
 
     var isDeletion: Bool { version == 0 }
@@ -39,7 +40,8 @@ extension PastEvent {
     }
 
     /// Calls `body` with the events of one revision of the log.
-    static func forEach(in change: RevisionChange, at time: Timestamp, _ body: (PastEvent) -> Void) {
+    static func forEach(in entry: LogSegment.Entry, _ body: (PastEvent) -> Void) {
+        let change: RevisionChange = entry.change
         for event in change.events {
             let pair = event.keyValue
             pair.key.withUnsafeBytes { key in
@@ -48,10 +50,17 @@ extension PastEvent {
                         PastEvent(
                             key: key, value: value, revision: change.revision,
                             version: event.kind == .put ? pair.version : 0, createRevision: pair.createRevision,
-                            lease: pair.lease, time: time))
+                            lease: pair.lease, time: entry.knownTime))
                 }
             }
         }
+    }
+}
+
+extension LogSegment.Entry {
+    /// The time of the change; nil if it was caught up so late that its time is unknown.
+    var knownTime: Timestamp? {
+        !isCaughtUp || notBefore.map { time - $0 <= RestoreMap.tolerance } ?? false ? time : nil
     }
 }
 

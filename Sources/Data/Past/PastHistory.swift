@@ -72,7 +72,7 @@ struct PastHistory {
         while let segment = try await queue.next() {
             for index in versions.indices {
                 let place = Int(versions[index].modRevision - segment.name.after - 1)
-                if segment.entries.indices.contains(place) { versions[index].time = segment.entries[place].time }
+                if segment.entries.indices.contains(place) { versions[index].time = segment.entries[place].knownTime }
             }
         }
     }
@@ -133,7 +133,7 @@ struct PastHistory {
         while let segment = try await queue.next() {
             var found = Findings(key, limit: limit)
             for entry in segment.entries where entry.change.revision <= cursor && entry.change.revision > floor {
-                PastEvent.forEach(in: entry.change, at: entry.time) { found.add($0) }
+                PastEvent.forEach(in: entry) { found.add($0) }
             }
             take(found)
             cursor = max(segment.name.after, floor)

@@ -189,7 +189,7 @@ final class PastSession {
         var reached = start
         while let segment = try await queue.next() {
             for entry in segment.entries where entry.change.revision > reached && entry.change.revision <= end {
-                PastEvent.forEach(in: entry.change, at: entry.time, body)
+                PastEvent.forEach(in: entry, body)
             }
             reached = max(reached, segment.name.through)
             notes(segment.leases)

@@ -46,7 +46,7 @@ struct PastValue {
         }
         let queue = session.queue(state.segments.reversed().filter { !without.contains($0) }, .key(key))
         while !isFound, let segment = try await queue.next() {
-            for entry in segment.entries { PastEvent.forEach(in: entry.change, at: entry.time, note) }
+            for entry in segment.entries { PastEvent.forEach(in: entry, note) }
         }
         if !isFound { try await session.open(state.backup).forEachRecord { note(PastEvent($0)) } }
         session.memory.value = found.map { (state.subject, $0) }

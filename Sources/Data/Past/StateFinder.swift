@@ -85,7 +85,7 @@ struct StateFinder {
         }
         if time == nil, let last = try await session.queue(segments.suffix(1)).next() {
             // A change that was caught up happened at an unknown earlier time.
-            source.time = last.entries.first { $0.change.revision == revision && !$0.isCaughtUp }?.time
+            source.time = last.entries.first { $0.change.revision == revision }?.knownTime
         }
         return PastState(backup: base, segments: segments, source: source)
     }
