@@ -49,13 +49,9 @@ struct ClusterStatusBuilderTests {
         let situation = ClusterPlanTests.situation()
         var cluster = EtcdCluster()
         cluster.status = situation.status
-        cluster.status.clusterID = "9"
+        cluster.status.phase = .running
         for (read, objection) in [(Duration.seconds(2), "m-1 is slow"), (.milliseconds(2), nil)] {
             var health = try #require(situation.health)
-            for index in health.members.indices {
-                health.members[index].connection = .answered(.zero)
-                health.members[index].serializableRead = .answered(.zero)
-            }
             health.members[1].linearizableRead = .answered(read)
             var builder = ClusterStatusBuilder(now: situation.now)
             builder.health = health
