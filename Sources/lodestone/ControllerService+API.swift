@@ -126,6 +126,7 @@ extension ControllerService {
         admission.consequences = { new, old, kind, isTrial in
             await rules.consequences(new, replacing: old, of: kind, isTrial: isTrial)
         }
+        admission.removalWarnings = { record, kind in await rules.consequences(ofRemoving: record, of: kind) }
         admission.objection = { record, kind in
             if let objection = await rules.objection(toRemoving: record, of: kind) { return objection }
             return await current.services.retention.objection(toRemoving: record, of: kind)

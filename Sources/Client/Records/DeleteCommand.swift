@@ -25,8 +25,7 @@ struct DeleteCommand: Command {
         data is kept, unless the deletionPolicy of the EtcdBackup is Delete.
 
         A cluster with data is protected, unless its spec.deletionProtection is false. A Secret with the keys of backups
-        or with the certificate authority of a cluster is protected too. So is a switched gateway, while the client
-        Secret of a former cluster names it. --unprotect removes this protection first.
+        or with the certificate authority of a cluster is protected too. --unprotect removes this protection first.
 
         The deletion of a Local cluster waits for the machines of its members. If one never returns, run "lodestone host
         remove NAME --force". The ports of the members stay unused while their data is in quarantine, and for at least a
@@ -50,7 +49,7 @@ struct DeleteCommand: Command {
             CommandOption("timeout", \.timeout, "Maximum time to wait"),
             CommandOption(
                 "unprotect", \.unprotects,
-                "First remove the deletion protection of clusters with data, backup keys, authorities and gateways"),
+                "First remove the deletion protection of clusters with data, backup keys and authorities"),
             CommandOption("dry-run", \.isDryRun, "Show what would be deleted"),
         ] + ConnectionOptions.options.map { $0.within(\.connection) }
     static let examples = [
@@ -112,10 +111,6 @@ struct DeleteCommand: Command {
         case Secret.kind:
             _ = try await client.change(query) { (secret: inout Secret) in
                 secret.metadata.annotations[Secret.deletionProtection] = "false"
-            }
-        case EtcdGateway.kind:
-            _ = try await client.change(query) { (gateway: inout EtcdGateway) in
-                gateway.metadata.annotations[EtcdGateway.deletionProtection] = "false"
             }
         default: break
         }

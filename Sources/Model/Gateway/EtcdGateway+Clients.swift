@@ -7,9 +7,6 @@ extension EtcdGateway {
     /// Released commands would reject a new field of the status.
     package static let servedKey: String = "lodestone.dev/served"
 
-    /// The annotation whose value "false" permits the deletion of a gateway that keeps clients from former data.
-    package static let deletionProtection: String = Secret.deletionProtection
-
     /// The gateway at which the clients of a cluster connect; nil if none has endpoints.
     ///
     /// That is the first one that has served the cluster, also if it has taken the clients to another cluster since.

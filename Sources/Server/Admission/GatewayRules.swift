@@ -74,11 +74,10 @@ struct GatewayRules {
         return warnings
     }
 
-    /// Why a gateway may not be deleted: a client Secret would lead to former data again; nil if it may.
-    func objection(toRemoving record: Value) async throws(StoreError) -> String? {
+    /// Says that a client Secret leads to former data again without a gateway; nil if none does.
+    func consequence(ofRemoving record: Value) async throws(StoreError) -> String? {
         // After the deletion of a custom resource, the mirror protects the record and the Secrets in Kubernetes.
         guard let gateway = try? EtcdGateway(document: record), RecordOrigin(of: record)?.isDeleted != true,
-            gateway.metadata.annotations[EtcdGateway.deletionProtection] != "false",
             let former = gateway.route?.formerClusters, !former.isEmpty
         else { return nil }
         let (name, namespace): (String, String) = (gateway.metadata.name, gateway.metadata.namespace)
@@ -91,9 +90,9 @@ struct GatewayRules {
                 secret.data["memberEndpoints"] != nil
             else { continue }
             return
-                "it has taken the clients of \(left) to \(gateway.clusterName), and Secret \"\(cluster.clientSecret)\" "
-                + "would lead to the former data again; give the clients the Secret of \(gateway.clusterName), then run "
-                + "\(gateway.metadata.command("delete eg \(name) --unprotect"))"
+                "gateway \(name) has taken the clients of \(left) to \(gateway.clusterName); without it, Secret "
+                + "\"\(cluster.clientSecret)\" leads to the former data again, so give the clients the Secret of "
+                + gateway.clusterName
         }
         return nil
     }

@@ -3,6 +3,16 @@ import Store
 
 /// Protects data from accidental deletion.
 extension RecordAdmission {
+    /// What the deletion of a record means for what still runs, as warnings.
+    public func consequences(ofRemoving record: Value, of kind: Kind) async -> [String] {
+        guard kind == EtcdGateway.kind else { return [] }
+        do throws(StoreError) {
+            return try await GatewayRules(store: store).consequence(ofRemoving: record).map { [$0] } ?? []
+        } catch {
+            return ["the controller cannot check whether clients return to former data: \(error)"]
+        }
+    }
+
     /// Whether a record may be deleted.
     ///
     /// - Parameters:
@@ -14,7 +24,6 @@ extension RecordAdmission {
         do throws(StoreError) {
             switch kind {
             case EtcdCluster.kind: return protection(of: record)
-            case EtcdGateway.kind: return try await GatewayRules(store: store).objection(toRemoving: record)
             case EtcdHost.kind: return try await residents(of: record)
             case EtcdHostPool.kind: return try await PoolRules(store: store).objection(toRemoving: record)
             case EtcdRelease.kind: return try await ReleaseRules(store: store).objection(toRemoving: record)

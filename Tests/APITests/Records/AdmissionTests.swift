@@ -37,6 +37,7 @@ struct AdmissionTests {
                 record[path: "spec", "deletionProtection"] == false ? nil : "it is protected"
             }
             options.admission.warnings = { _, _ in ["take care"] }
+            options.admission.removalWarnings = { _, _ in ["clients move"] }
         }
         let path = "\(Sample.clusters)/demo"
         let created = try await api.call("POST", Sample.clusters, Sample.cluster("demo"))
@@ -52,7 +53,11 @@ struct AdmissionTests {
         let labelled: Value = ["metadata": ["labels": ["a": "b"]]]
         let quiet = try await api.call("PATCH", path, labelled, type: "application/merge-patch+json")
         #expect(quiet.header("Warning") == nil)
-        #expect(try await api.call("DELETE", path).status == 200)
+        for query in ["?dryRun=All", ""] {
+            let deleted = try await api.call("DELETE", path + query)
+            #expect(deleted.status == 200)
+            #expect(deleted.header("Warning") == "299 - \"clients move\"")
+        }
         #expect(try await api.call("DELETE", path).status == 404)
     }
 

@@ -9,7 +9,7 @@ import Testing
 /// The client Secret of a cluster whose gateway serves another one.
 struct SwitchedGatewayTests {
     @Test(
-        "A switched gateway keeps the Secret also without endpoints, and only a person removes it",
+        "A switched gateway keeps the Secret also without endpoints, and its deletion warns",
         arguments: [false, true])
     func kept(isSwitched: Bool) async throws {
         try await ControllerParts.run { parts in
@@ -23,10 +23,9 @@ struct SwitchedGatewayTests {
             gateway.status.route =
                 isSwitched ? route?.next(to: "restored", continuesHistory: false, cause: GatewayRoute.byUser) : route
             gateway = try await parts.store.updateStatus(gateway)
-            func objection(_ gateway: EtcdGateway) async -> String? {
-                await RecordAdmission(store: parts.store).objection(toRemoving: gateway.document, of: EtcdGateway.kind)
-            }
-            #expect(await objection(gateway) == nil, "no Secret names it")
+            let admission = RecordAdmission(store: parts.store)
+            let unnamed = await admission.consequences(ofRemoving: gateway.document, of: EtcdGateway.kind)
+            #expect(unnamed.isEmpty, "no Secret names it")
 
             var secret = Secret()
             secret.metadata = ObjectMeta(name: cluster.clientSecret)
@@ -35,9 +34,9 @@ struct SwitchedGatewayTests {
             try await parts.store.create(secret)
             let endpoints = try await ClientEndpoints(store: parts.store).ofGateway(for: cluster, trusted: "")
             #expect(endpoints == (isSwitched ? ["http://127.0.0.1:2"] : []))
-            #expect(await objection(gateway)?.contains("delete eg orders --unprotect") == (isSwitched ? true : nil))
-            gateway.metadata.annotations[EtcdGateway.deletionProtection] = "false"
-            #expect(await objection(gateway) == nil)
+            let warnings = await admission.consequences(ofRemoving: gateway.document, of: EtcdGateway.kind)
+            #expect(warnings.contains { $0.contains(cluster.clientSecret) } == isSwitched)
+            #expect(await admission.objection(toRemoving: gateway.document, of: EtcdGateway.kind) == nil)
         }
     }
 }

@@ -21,6 +21,8 @@ public struct Admission: Sendable {
     }
     /// Returns the reason why a record cannot be deleted, in a sentence; nil if it can.
     public var objection: @Sendable (_ record: Value, _ kind: Kind) async -> String? = { _, _ in nil }
+    /// Returns what a deletion means for what still runs, as warnings.
+    public var removalWarnings: @Sendable (_ record: Value, _ kind: Kind) async -> [String] = { _, _ in [] }
 
     /// Returns the fields of a write that reach beyond the user's rights, and a merge patch for the stored record.
     ///

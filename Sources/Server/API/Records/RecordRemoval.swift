@@ -15,14 +15,20 @@ struct RecordRemoval: Sendable {
     private static let policies = ["Background", "Foreground", "None", "Orphan"]
 
     func delete(_ request: HTTPServerRequest, _ id: RecordID) async throws(APIStatus) -> HTTPServerResponse {
+        var headers: [HTTPServerField] = []
+        // The deletion itself reports a record that cannot be read.
+        if let record = try? await store.get(id) {
+            headers = WarningHeaders.headers(await admission.removalWarnings(record.document, id.kind))
+        }
         switch try await remove(id, try Self.options(request)) {
-        case .pending(let record): return .json(record.document)
+        case .pending(let record): return .json(record.document, headers: headers)
         case .removed(let record):
             var details = APIStatus.Details(id.kind, name: id.name).document
             details["uid"] = record.document[path: "metadata", "uid"]
-            return .json([
-                "kind": "Status", "apiVersion": "v1", "metadata": [:], "status": "Success", "details": details,
-            ])
+            return .json(
+                [
+                    "kind": "Status", "apiVersion": "v1", "metadata": [:], "status": "Success", "details": details,
+                ], headers: headers)
         }
     }
 
