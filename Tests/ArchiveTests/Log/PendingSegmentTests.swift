@@ -28,6 +28,16 @@ struct PendingSegmentTests {
                 try pending.add(ChangeBatch(batch, time: received, caughtUpThrough: 0))
                 #expect(pending.take(at: now, reached: reached)?.covered == covered, "\(String(describing: reached))")
             }
+            for asked in [received - .milliseconds(3), received, now] {
+                for reached in [revision, revision + 1] {
+                    let pending = PendingSegment(
+                        of: orders, clusterID: 1, after: revision - 1, knownAt: nil, limit: 1 << 20)
+                    try pending.add(ChangeBatch(batch, time: received, caughtUpThrough: reached))
+                    let ready = try #require(pending.take(at: asked, reached: reached))
+                    let hasEnded = try LogSegment(bytes: ready.bytes, as: ready.name).completeTime != nil
+                    #expect(hasEnded == (reached == revision), "a catch-up to \(reached), asked at \(asked)")
+                }
+            }
         }
     }
 }

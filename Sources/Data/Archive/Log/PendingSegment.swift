@@ -26,6 +26,7 @@ final class PendingSegment: Sendable {
         var writer: LogSegmentWriter
         var times: (first: Timestamp?, last: Timestamp)?
         var lastWrite: KeyValue?
+        var endsCaughtUp: Bool = false
         /// The last time at which no later change than the received ones had happened; nil if that is unknown.
         var knownAt: Timestamp?
     }
@@ -63,6 +64,7 @@ final class PendingSegment: Sendable {
             try batch.forEachEvent { (event) throws(ArchiveError) in
                 let isCaughtUp: Bool = event.keyValue.modRevision <= batch.caughtUpThrough
                 try state.writer.add(event, at: time, caughtUp: isCaughtUp ? caughtUp : nil)
+                state.endsCaughtUp = isCaughtUp
                 count += 1
                 // No later change of the batch can concern the same key.
                 let isLast = count == batch.eventCount && event.keyValue.value.count <= Self.largestValue
@@ -115,7 +117,10 @@ final class PendingSegment: Sendable {
             if isComplete { state.knownAt = time }
             guard !state.writer.isEmpty, let times = state.times else { return nil }
             let (lastWrite, covered): (KeyValue?, Timestamp?) = (state.lastWrite, state.knownAt)
-            let (name, bytes) = state.writer.finished(at: isComplete ? time : times.last)
+            // Readers know the end of a catch-up by a time, in milliseconds, after that of the last change. That change
+            // can arrive while the member is asked for its revision.
+            let complete: Timestamp = state.endsCaughtUp ? max(time, times.last + .milliseconds(1)) : time
+            let (name, bytes) = state.writer.finished(at: isComplete ? complete : times.last)
             let next: LogSegmentWriter = LogSegmentWriter(of: cluster, clusterID: clusterID, after: name.through)
             state = State(writer: next, knownAt: covered)
             return Ready(
