@@ -16,21 +16,22 @@ final class MailSink: Sendable {
         let (descriptor, port) = try TestSocket.listen(backlog: 16)
         self.descriptor = descriptor
         url = "smtp://127.0.0.1:\(port)"
-        DetachedThread.start { [weak self] in
+        DetachedThread.start {
             while true {
                 let client = accept(descriptor, nil, nil)
-                guard client >= 0, let self else { return }
+                if client < 0, errno == EINTR { continue }
+                guard client >= 0 else { return }
                 self.serve(client)
                 close(client)
             }
         }
     }
 
+    /// The thread has ended by now. Before that, it would take the clients of the next socket with this number.
+    deinit { close(descriptor) }
+
     /// Ends the server.
-    func stop() {
-        shutdown(descriptor, Int32(SHUT_RDWR))
-        close(descriptor)
-    }
+    func stop() { shutdown(descriptor, Int32(SHUT_RDWR)) }
 
     private func serve(_ client: Int32) {
         var (buffer, isData): ([UInt8], Bool) = ([], false)
