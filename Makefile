@@ -1,6 +1,6 @@
 # `make quickstart` and `make test` also install and build what they need.
 .PHONY: setup build release quick-build test check soak reference lint format quickstart quickstart-stop bench clean install \
-	uninstall dist package test-package image
+	uninstall dist package test-package test-release monkey image
 SHELL := /bin/bash
 SWIFT := swift
 PREFIX ?= /usr/local
@@ -48,6 +48,11 @@ reference: build
 
 soak: setup
 	@scripts/soak
+
+# Random lives of the optimised build, as root. MONKEY has options, such as --seeds 1-200.
+monkey: setup release
+	@scripts/fetch-companions
+	@scripts/monkey $(MONKEY)
 
 lint: setup
 	@scripts/lint

@@ -1,0 +1,108 @@
+"""A cluster that somebody else runs, and changes without telling Lodestone."""
+import contextlib
+import os
+
+from etcd import PASSWORD, Etcd
+from lab import SetUpFailed
+from system import Service, shell, within
+
+
+class ImportedCluster:
+    def __init__(self, lab, plan):
+        self.lab, self.plan = lab, plan
+        self.scheme = 'https' if 'tls' in plan.features else 'http'
+        self.folder = f'{lab.root}/imported'
+        self.services = {}
+        os.mkdir(self.folder)
+        request = ['openssl', 'req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes',
+                   '-days', '365']
+        ca, own = f'{self.folder}/ca', f'{self.folder}/tls'
+        shell(*request, '-subj', '/CN=authority', '-keyout', f'{ca}.key', '-out', f'{ca}.crt',
+              '-addext', 'keyUsage=keyCertSign')
+        shell(*request, '-subj', '/CN=etcd', '-keyout', f'{own}.key', '-out', f'{own}.crt', '-CA', f'{ca}.crt',
+              '-CAkey', f'{ca}.key', '-addext', 'subjectAltName=IP:127.0.0.1', '-addext', 'basicConstraints=CA:false')
+        for number in range(plan.size):
+            self.start(number, range(plan.size), 'new')
+        if not self.insist(Etcd.revision):
+            raise SetUpFailed('etcd does not start')
+        options = ['--endpoints', self.url(0)]
+        if 'users' in plan.features:
+            with Etcd(self.url(0), self.folder) as etcd:
+                etcd.call('Auth/RoleAdd', (1, b'root'))
+                for user in (b'root', b'app'):
+                    etcd.call('Auth/UserAdd', (1, user), (2, PASSWORD.encode()))
+                    etcd.call('Auth/UserGrantRole', (1, user), (2, b'root'))
+                etcd.call('Auth/AuthEnable')
+            with open(f'{self.folder}/password', 'w') as file:
+                file.write(PASSWORD)
+            options += ['--user', 'root', '--password-file', file.name]
+        if 'tls' in plan.features:
+            options += ['--cacert', f'{ca}.crt', '--cert', f'{own}.crt', '--key', f'{own}.key']
+        lab.require('import', 'a', *options, '--drill=false', '--wait=false')
+
+    def url(self, number):
+        return f'{self.scheme}://127.0.0.1:{12000 + number}'
+
+    @staticmethod
+    def peer(number):
+        return f'http://127.0.0.1:{13000 + number}'
+
+    def access(self):
+        return [self.url(number) for number in list(self.services)], self.folder
+
+    def start(self, number, members, state):
+        flags = {'name': f'a-{number}', 'data-dir': f'{self.folder}/members/default/a/a-{number}',
+                 'listen-client-urls': self.url(number), 'advertise-client-urls': self.url(number),
+                 'listen-peer-urls': self.peer(number), 'initial-advertise-peer-urls': self.peer(number),
+                 'initial-cluster': ','.join(f'a-{member}={self.peer(member)}' for member in members),
+                 'initial-cluster-state': state, 'auto-compaction-retention': '1h'}
+        if self.scheme == 'https':
+            flags.update({'trusted-ca-file': f'{self.folder}/ca.crt', 'cert-file': f'{self.folder}/tls.crt',
+                          'key-file': f'{self.folder}/tls.key', 'client-cert-auth': 'true'})
+        self.services[number] = Service(
+            [f'{os.environ["ETCD_DIR"]}/{self.plan.version}/etcd', *(f'--{k}={v}' for k, v in flags.items())],
+            f'{self.lab.out}/imported-{number}.log')
+
+    def supervise(self):
+        for service in list(self.services.values()):
+            if service.has_ended():
+                service.start()
+
+    def stop(self):
+        while self.services:
+            self.services.popitem()[1].kill()
+
+    def insist(self, work):
+        """Repeats work(etcd) at the members until its result is true."""
+        def attempt():
+            for url in self.access()[0]:
+                with contextlib.suppress(OSError), Etcd(url, self.folder, 'root') as etcd:
+                    return work(etcd)
+        return within(90, attempt)
+
+
+def step_owner_replaces(life, chance):
+    """A member leaves, and one with another name and address joins."""
+    cluster = life.imported
+    if life.troubles & {'stop', 'block'} or len(life.voters()) < 3:
+        return
+    old, new = chance.choice(sorted(cluster.services)), max(cluster.services) + 1
+
+    def replace(etcd):
+        etcd.revision()
+        listed = {member['peer']: member['id'] for member in etcd.members()}
+        if cluster.peer(old) in listed:
+            etcd.call('Cluster/MemberRemove', (1, listed[cluster.peer(old)]))
+        return cluster.peer(new) in listed or etcd.call('Cluster/MemberAdd', (1, cluster.peer(new).encode()))
+    life.log(f'  a-{new} replaces a-{old}')
+    cluster.services.pop(old).kill()
+    if not cluster.insist(replace):
+        raise RuntimeError('etcd refuses the new member')
+    cluster.start(new, [*cluster.services, new], 'existing')
+    within(60, life.voters)
+
+
+def step_owner_compacts(life, _):
+    with contextlib.suppress(OSError), life.connect() as etcd:
+        etcd.call('KV/Compact', (1, etcd.revision()))
+        etcd.call('Maintenance/Defragment')

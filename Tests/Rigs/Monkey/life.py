@@ -1,0 +1,151 @@
+"""What the steps and the oracles of one life know together."""
+import collections
+import contextlib
+import glob
+import json
+import shutil
+import threading
+import time
+import traceback
+
+from clients import Clients
+from etcd import Etcd
+from lab import KINDS, Lab
+from records import dig, replaced
+from system import processes, within
+
+
+class Life:
+    def __init__(self, plan, out):
+        self.plan, self.out, self.began = plan, out, time.time()
+        self.log_file = open(f'{out}/steps.log', 'w', buffering=1)
+        self.lab = Lab(out, self.log)
+        self.clients = Clients(self)
+        self.key_file = f'{self.lab.root}/keys.yaml'
+        self.current = 'a'  # The cluster that the clients use.
+        self.step = 'first'
+        self.migration = self.imported = None
+        self.storages = []
+        self.complaints, self.notes, self.judged = {}, [], collections.Counter()
+        self.history = []  # Edits that the user may revert.
+        self.passing = []  # Edits that the user takes back.
+        self.debts = []  # Checks that wait until the cluster has settled.
+        self.troubles, self.timers, self.calm_since = set(), [], 0
+        # What the life has done, as far as it changes what is right.
+        self.had_users = 'users' in plan.features
+        self.has_failed_over = self.may_hold = False
+        self.objects_lost_at = 0
+        self.tolerated = set()
+
+    def log(self, text):
+        self.log_file.write(f'{time.strftime("%H:%M:%S")} {time.time() - self.began:5.0f}  {text}\n')
+
+    def note(self, text):
+        self.notes.append(text)
+        self.log('NOTE ' + text)
+
+    def complain(self, oracle, text):
+        if oracle in self.complaints:
+            return
+        self.complaints[oracle] = text
+        self.log(f'COMPLAINT {oracle}: {text}')
+        with open(f'{self.out}/{oracle}.txt', 'w') as file:
+            for words in (['report'], ['events'], *(['get', kind, '-o', 'yaml'] for kind in KINDS)):
+                file.write(f'$ {" ".join(words)}\n{self.lab.command(*words, limit=20, quiet=True)[1]}\n\n')
+            file.writelines(f'{pid} {" ".join(words)}\n' for pid, words in processes('/members/').items())
+            file.writelines(f'{path}\n' for storage in self.storages for path in sorted(storage.objects('*')))
+        for path in glob.glob(f'{self.lab.root}/**/etcd.log', recursive=True):
+            with contextlib.suppress(OSError):
+                shutil.copy(path, f'{self.out}/{oracle}-{path.split("/")[-2]}.log')
+
+    def guarded(self, work, *arguments):
+        """A fault of the monkey itself must not pass for a quiet life."""
+        try:
+            work(*arguments)
+        except Exception as error:
+            self.log(traceback.format_exc())
+            self.complain('monkey', repr(error))
+
+    def repeat(self, pause, work, *arguments):
+        def loop():
+            while True:
+                work(*arguments)
+                time.sleep(pause)
+        threading.Thread(target=self.guarded, args=[loop], daemon=True).start()
+
+    def trouble(self, name, seconds, end=lambda: None):
+        """Notes a fault, and ends it after a time."""
+        def finish():
+            end()
+            self.calm_since = time.time()
+            self.troubles.discard(name)
+            self.log(f'  end of {name}')
+        self.troubles.add(name)
+        self.timers.append(threading.Timer(seconds, self.guarded, [finish]))
+        self.timers[-1].start()
+
+    def field(self, path, default=None):
+        return dig(within(40, lambda: self.lab.get('ec', self.current)), path, default)
+
+    def edit(self, path, value, target=None, remember=True):
+        """Sets a field of a spec; returns the former spec, or None if the controller refuses."""
+        self.log(f'  edit {path}: {json.dumps(value)}')
+        former = self.lab.change(*target or ('ec', self.current), lambda spec: replaced(spec, path, value))
+        if former and remember and 'edit' not in self.troubles:
+            self.history.append((path, dig(former, path)))
+        return former
+
+    def edit_for(self, seconds, path, value, target=None):
+        """Sets a field, and takes it back a little later, with the objects that were created around it."""
+        if 'edit' in self.troubles or not (former := self.edit(path, value, target, remember=False)):
+            return False
+        keys = path.split('.')
+        parents = ['.'.join(keys[:count]) for count in range(1, len(keys))]
+        top = next((parent for parent in parents if dig(former, parent) is None), path)
+        if dig(former, path) != value:
+            self.passing.append((target[0] if target else 'ec', path, value, top, dig(former, top)))
+        self.trouble('edit', seconds, lambda: within(150, self.take_back_edits, 3))
+        return True
+
+    def take_back_edits(self):
+        """Also in the clusters that have inherited them."""
+        return all([self.edit(top, former, (kind, record['metadata']['name']), remember=False)
+                    for kind, path, value, top, former in self.passing
+                    for record in self.lab.all(kind) if dig(record['spec'], path) == value])
+
+    def user(self, name):
+        return name if self.had_users else None
+
+    def access(self, name, *options):
+        return self.imported.access() if self.imported and name == 'a' else self.lab.access(name, *options)
+
+    def connect(self, name=None):
+        """A connection to the first endpoint of a cluster that serves."""
+        urls, certificates = self.access(name or self.current) or ([], None)
+        for url in urls:
+            with contextlib.suppress(OSError):
+                etcd = Etcd(url, certificates, self.user('app'))
+                etcd.revision()
+                return etcd
+        raise ConnectionError(f'none of {urls} serves')
+
+    def read(self, prefix, name=None):
+        def attempt():
+            with contextlib.suppress(OSError), self.connect(name) as etcd:
+                return etcd.keys(prefix)
+        if not (found := within(60, attempt, 2)):
+            self.complain('outage', f'{name or self.current} cannot be read')
+        return found or (0, {})
+
+    def voters(self):
+        """Asks each running member; returns the voters in etcd's list if all of them serve."""
+        _, certificates = self.access(self.current, '--members') or ([], None)
+        serving, listed = {}, []
+        for member in self.lab.members(self.current):
+            # Some releases answer a Status only to root.
+            with contextlib.suppress(OSError), Etcd(member['url'], certificates, self.user('root')) as etcd:
+                facts = dict(member, revision=etcd.revision(), version=etcd.version(), certificates=certificates)
+                listed = etcd.members()
+                serving[member['name']] = dict(facts, listed=len(listed))
+        names = sorted(member['name'] for member in listed if not member['learner'])
+        return [serving[name] for name in names] if set(names) <= set(serving) else []

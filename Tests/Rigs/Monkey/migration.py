@@ -1,0 +1,83 @@
+"""A migration or a standby, as its owner leads it."""
+import time
+
+from records import dig
+from system import within
+
+
+class Migration:
+    def __init__(self, life, chance, is_standby):
+        self.life, self.lab, self.is_standby = life, life.lab, is_standby
+        self.source, self.destination = life.current, f'b{life.step}'
+        self.name = f'{self.source}-to-{self.destination}'
+        self.goal = self.safe = None
+        self.spec = {'sourceRef': {'name': self.source}, 'destinationRef': {'name': self.destination},
+                     'wayBack': not is_standby and chance.random() < 0.7,
+                     'destination': {'size': chance.choice([1, 1, 3])},
+                     'cutover': {'mode': 'Never' if is_standby else 'Manual'}}
+
+    def apply(self):
+        """A source with users cannot be frozen, so its client must use a gateway."""
+        if self.life.field('spec.auth.enabled'):
+            if not self.lab.all('eg'):
+                self.lab.run('expose', self.source, '--name', 'door', '--timeout', '60s')
+                within(40, lambda: self.life.clients.way[1][0] == dig(self.lab.get('eg', 'door'), 'status.endpoints'))
+            self.spec['cutover']['freeze'] = 'Gateway'
+        if self.lab.apply('EtcdMigration', self.name, self.spec):
+            self.life.migration = self
+
+    def status(self):
+        return dig(self.lab.get('em', self.name), 'status', {})
+
+    def ask(self, verb, goal, *options):
+        if self.lab.run('migrate', verb, self.name, '--wait=false', *options):
+            self.goal = goal
+
+    def advance(self, chance):
+        """Cuts over or cancels; later, rolls back or finishes."""
+        status = within(40, self.status)
+        phase = status.get('phase')
+        is_moved = phase == self.goal == 'Completed'
+        if phase in ('Cancelled', 'RolledBack', 'Failed') or is_moved and chance.random() < 0.3:
+            self.end()
+        elif is_moved and self.spec['wayBack']:
+            self.ask('rollback', 'RolledBack')
+        elif self.goal:
+            return
+        elif chance.random() < 0.15:
+            self.ask('cancel', 'Cancelled')
+        elif not self.is_standby:
+            self.ask('approve', 'Completed')
+        elif phase == 'Ready':  # Only what the standby has confirmed must survive.
+            self.life.has_failed_over = True
+            self.safe = status.get('applied', 0)
+            self.ask('failover', 'Completed', '--yes')
+
+    def follow(self):
+        """Moves the client to the cluster that serves."""
+        life = self.life
+        target = {'Completed': self.destination, 'RolledBack': self.source}.get(self.status().get('phase'))
+        if target and target != life.current:
+            life.log(f'  the client moves to {target}')
+            life.current, life.history = target, []
+            if self.safe is not None:
+                time.sleep(4)  # The last write to the source ends.
+                life.clients.forfeit(self.safe, self.source)
+
+    def end(self):
+        self.follow()
+        life = self.life
+        unused = self.source if life.current == self.destination else self.destination
+        within(20, lambda: life.clients.acknowledged[-1].cluster == life.current)
+        if not (self.lab.insist('delete', 'em', self.name, '--ignore-not-found', '--timeout', '60s')
+                and self.lab.insist('delete', 'ec', unused, '--unprotect', '--ignore-not-found', '--wait=false')):
+            life.complain('stuck', f'{self.name} or {unused} cannot be deleted')
+        life.migration = None
+
+
+def step_migrate(life, chance):
+    if life.migration:
+        return life.migration.advance(chance)
+    Migration(life, chance, is_standby=chance.random() < 0.2).apply()
+    if life.migration and not life.migration.is_standby and chance.random() < 0.5:
+        life.migration.ask('approve', 'Completed')

@@ -1,0 +1,111 @@
+"""One life from its set-up to its last oracle."""
+import random
+import time
+
+import clients
+import faults
+import fields
+import imported
+import migration
+import monitor
+import operations
+import restores
+import settling
+import storages
+from etcd import PASSWORD
+from lab import SetUpFailed
+from system import within
+
+STEPS = {name.removeprefix('step_'): step
+         for module in (clients, faults, fields, imported, migration, operations, restores, storages)
+         for name, step in vars(module).items() if name.startswith('step_')}
+
+
+def backup_spec(life, directory):
+    features = life.plan.features
+    life.storages = [directory]
+    if features & {'s3', 'copy'}:
+        life.storages.insert('s3' not in features, storages.Bucket(life.lab, 'lock' in features))
+    spec = {'interval': '1m' if 'often' in features else '1h', 'retention': {'keepLast': 3},
+            'storage': life.storages[0].spec}
+    if 'copy' in features:
+        spec['copies'] = [{'name': 'second', 'storage': life.storages[1].spec}]
+    else:
+        del life.storages[1:]
+    if 'log' in features:
+        spec['log'] = {'interval': '2s'}
+    if 'key' in features:
+        spec['encryption'] = operations.ENCRYPTION
+    return spec
+
+
+def create_cluster(life):
+    lab, plan, directory = life.lab, life.plan, storages.Directory(life.lab)
+    lab.start(plan.place)
+    operations.add_key(life)
+    spec = {'inspections': {'checkup': {'checks': {'host': {'enabled': False}, 'version': {'enabled': False}}}},
+            'backup': backup_spec(life, directory)}
+    if plan.place == 'imported':
+        life.imported = imported.ImportedCluster(lab, plan)
+        life.repeat(2, life.imported.supervise)
+        life.tolerated.add('BackupsNotEncrypted')  # The import begins its backup before this edit.
+        return lab.change('ec', 'a', lambda former: {**former, **spec})
+    for user in ('root', 'app'):
+        lab.create_secret(user, username=user, password=PASSWORD)
+    if 'tls' in plan.features:
+        spec['tls'] = {'automatic': True}
+    if 'users' in plan.features:
+        spec['auth'] = operations.USERS
+    if lab.agents:
+        spec['placement'] = {'replaceAfter': '30s'}
+    return lab.apply('EtcdCluster', 'a', {'version': plan.version, 'size': plan.size, **spec})
+
+
+def begin(life):
+    features, chance = life.plan.features, random.Random(life.plan.seed)
+    life.log(f'seed {life.plan.seed}: {life.plan}')
+    if not create_cluster(life):
+        raise SetUpFailed('the cluster is refused')
+    life.lab.require('wait', 'ec/a', '--timeout', '140s')
+    if 'large' in features:
+        with life.connect() as etcd:
+            for number in range(550):
+                etcd.put(f'ballast/{number}', 'x' * 16000)
+    if 'gateway' in features:
+        life.lab.require('expose', 'a', '--name', 'door', '--replicas', chance.choice([1, 2]))
+    life.clients.start()
+    if not within(60, lambda: life.clients.acknowledged and life.clients.lease):
+        raise SetUpFailed(life.clients.error)
+    life.repeat(1, monitor.check_services, life)
+    life.repeat(2, monitor.check_outage, life)
+    life.repeat(1.5, lambda: (move := life.migration) and move.follow())
+    if 'large' in features:
+        life.repeat(4, monitor.check_holds, life, {})
+    if 'standby' in features:
+        migration.Migration(life, chance, is_standby=True).apply()
+
+
+def live(life, numbers):
+    begin(life)
+    for step in life.plan.steps:
+        if step.number in numbers and not life.complaints:
+            time.sleep(step.pause)
+            life.log(f'step {step.number}: {step.name}')
+            life.step = step.number
+            life.judged['steps'] += 1
+            STEPS[step.name](life, random.Random(step.seed))
+    for timer in life.timers:
+        timer.join()
+    life.log('the faults have ended')
+    is_settled = settling.settle(life)
+    settling.check_writes(life)
+    if is_settled:
+        life.log('settled')
+        life.clients.check_watch()
+        restores.await_check(life)
+        settling.check_report(life)
+        for debt in life.debts:
+            debt()
+        restores.check_latest(life)
+        restores.check_promises(life)
+        settling.check_leftovers(life)
