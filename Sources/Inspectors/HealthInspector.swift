@@ -4,8 +4,10 @@ public import Model
 public struct HealthInspector: Inspector {
     public static let type = InspectionType.health
     private let thresholds: InspectionThresholds
-    private let cluster: EtcdCluster?
+    package let cluster: EtcdCluster?
     private let earlier: [Finding]
+    /// In percent; nil if the check of the quota is switched off.
+    private let quotaLimit: Int64?
 
     /// Creates an inspector.
     ///
@@ -17,6 +19,12 @@ public struct HealthInspector: Inspector {
         self.thresholds = thresholds
         self.cluster = cluster
         self.earlier = earlier
+        quotaLimit = QuotaCheck.percent(for: cluster, thresholds)
+    }
+
+    /// Creates the inspector for the next run of an inspection.
+    package init(for inspection: EtcdInspection, of cluster: EtcdCluster?) {
+        self.init(thresholds: inspection.spec.thresholds, cluster: cluster, earlier: inspection.status.findings)
     }
 
     /// Judges an observation.
@@ -68,17 +76,19 @@ public struct HealthInspector: Inspector {
 
     /// Whether an observation differs only in harmless figures from an earlier one that had no finding.
     ///
-    /// It then needs no judgement. A rule that judges a figure which this function lets change must be here too.
+    /// It then needs no judgement. This function must ask every rule about a figure that it lets change.
     public func findsNothingNew(in observation: HealthObservation, after earlier: HealthObservation) -> Bool {
         guard observation.members.count == earlier.members.count, observation.learners.isEmpty else { return false }
-        let limit: Int64 = QuotaCheck.percent(for: cluster, thresholds) ?? .max
+        // A backup can have found a higher revision than any probe.
+        let highest: Int64 = cluster?.history?.highestRevision ?? 0
         var same: HealthObservation = observation
         (same.takenAt, same.startedAt) = (earlier.takenAt, earlier.startedAt)
         for index in same.members.indices {
             guard var sample = same.members[index].status.answer?.answer,
                 let before = earlier.members[index].status.answer,
-                let read = same.members[index].linearizableRead.answer, read <= thresholds.slowProbe,
-                sample.revision >= before.answer.revision, observation.quota.flatMap(sample.percent) ?? 0 < limit
+                let read = same.members[index].linearizableRead.answer, !ProbeResult.isSlow(read, thresholds),
+                sample.revision >= max(before.answer.revision, highest),
+                percentIfNearlyFull(sample, of: observation.quota) == nil
             else { return false }
             let old: StatusSample = before.answer
             (sample.revision, sample.dbSize, sample.dbSizeInUse) = (old.revision, old.dbSize, old.dbSizeInUse)
@@ -87,6 +97,12 @@ public struct HealthInspector: Inspector {
             same.members[index].linearizableRead = earlier.members[index].linearizableRead
         }
         return same == earlier
+    }
+
+    /// How much of its quota a database uses; nil below the limit, and without a quota or a limit.
+    private func percentIfNearlyFull(_ sample: StatusSample, of quota: ByteCount?) -> Int64? {
+        guard let quotaLimit, let percent = quota.flatMap(sample.percent), percent >= quotaLimit else { return nil }
+        return percent
     }
 
     /// Whether the reads timed out while most voters know a leader, which proves no loss of quorum.
@@ -277,11 +293,10 @@ public struct HealthInspector: Inspector {
         }
         let corrupt = alarms.filter { $0.kind == .corrupt && !$0.isFreeze }.map(\.memberID)
         if !corrupt.isEmpty { findings.append(corruption(corrupt, own, remedies)) }
-        guard let quota = observation.quota, quota.bytes > 0, let limit = QuotaCheck.percent(for: cluster, thresholds)
-        else { return findings }
+        guard let quota = observation.quota else { return findings }
         for member in own {
             guard let sample = member.status.answer?.answer else { continue }
-            if let percent = sample.percent(of: quota), percent >= limit {
+            if let percent = percentIfNearlyFull(sample, of: quota) {
                 let wasCritical = earlier.contains {
                     $0.code == .quotaNearlyUsed && $0.severity == .critical && $0.members == [member.name]
                 }

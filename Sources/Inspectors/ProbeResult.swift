@@ -44,12 +44,13 @@ struct ProbeResult {
             case .failed(let failure):
                 outcome = failure.failureClass == .refused ? .refused(failure) : .withoutQuorum(failure)
             case .answered(let duration):
-                let limit = thresholds.slowProbe
-                outcome = duration > limit ? .slow(duration, limit: limit) : .serving
+                outcome = Self.isSlow(duration, thresholds) ? .slow(duration, limit: thresholds.slowProbe) : .serving
             case .notAsked: outcome = .notProbed
             }
         }
     }
+
+    static func isSlow(_ read: Duration, _ thresholds: InspectionThresholds) -> Bool { read > thresholds.slowProbe }
 
     /// Whether a linearizable read succeeded; for a learner, a read of its own store.
     var serves: Bool {

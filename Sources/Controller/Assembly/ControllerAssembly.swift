@@ -157,9 +157,7 @@ public struct ControllerAssembly: Sendable {
             engine: engine, health: health, consistency: consistency, witness: witness, checkup: checkup,
             connections: ConnectionCounter(hosts: local.hosts), trends: trends, store: store, wakeups: wakeups,
             noteFreeze: { [migrationBoard] in migrationBoard.noteFreeze($0) })
-        probes = QuietProbes(observing, ages: .init(areShared: store.standing != nil)) {
-            ClusterReconciler.isRoutine($0, since: $1)
-        }
+        probes = QuietProbes(observing, ages: .init(areShared: store.standing != nil))
         self.upgradeWatch = upgradeWatch
         self.events = events
         self.wakeups = wakeups

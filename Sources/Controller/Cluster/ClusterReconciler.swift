@@ -41,41 +41,6 @@ public struct ClusterReconciler: Reconciler {
 
     /// Whether a pass found the same state as before, except for times and figures that writes change.
     public func isRoutine(_ cluster: EtcdCluster, since base: EtcdCluster) -> Bool {
-        Self.isRoutine(cluster.status, since: base.status)
-    }
-
-    static func isRoutine(_ status: EtcdClusterStatus, since old: EtcdClusterStatus) -> Bool {
-        guard status.members.count == old.members.count, status.inspections.count == old.inspections.count,
-            status.learners.count == old.learners.count
-        else { return false }
-        var quiet = status
-        Routine.keep(old.observedTime, in: &quiet.observedTime)
-        Routine.keep(old.revision, in: &quiet.revision)
-        if var history = quiet.history, let before = old.history {
-            (history.highestRevision, history.seenTime) = (before.highestRevision, before.seenTime)
-            quiet.history = history
-        }
-        for (index, before) in old.members.enumerated() { keepFigures(of: before, in: &quiet.members[index]) }
-        for (index, before) in old.learners.enumerated() { keepFigures(of: before, in: &quiet.learners[index]) }
-        for (index, before) in old.inspections.enumerated() {
-            Routine.keep(before.time, in: &quiet.inspections[index].time)
-            Routine.keep(wordingOf: before.message, in: &quiet.inspections[index].message)
-        }
-        Routine.keep(wordingOf: old.conditions, in: &quiet.conditions)
-        return quiet == old
-    }
-
-    private static func keepFigures(of before: MemberStatus, in member: inout MemberStatus) {
-        Routine.keep(before.revision, in: &member.revision)
-        Routine.keep(before.dbSize, in: &member.dbSize)
-        Routine.keep(before.dbSizeInUse, in: &member.dbSizeInUse)
-        // etcd's internal raft entries change these without any write of a client.
-        Routine.keep(before.raftIndex, in: &member.raftIndex)
-        Routine.keep(before.raftAppliedIndex, in: &member.raftAppliedIndex)
-        Routine.keep(wordingOf: before.message, in: &member.message)
-        // The first complete copy of a learner is news.
-        if (before.lag?.syncedTime == nil) == (member.lag?.syncedTime == nil) {
-            Routine.keep(before.lag, in: &member.lag)
-        }
+        cluster.status.isRoutine(since: base.status)
     }
 }

@@ -49,16 +49,14 @@ final class QuietProbes: Component {
     let name: String = "quiet probes"
     let ages: RoutineAges
     private let observer: ClusterObserver
-    /// Whether the first status of a cluster differs from the second only in times and figures.
-    private let isRoutine: @Sendable (EtcdClusterStatus, EtcdClusterStatus) -> Bool
     private let queue: WorkQueue<RecordID, ContinuousClock> = WorkQueue(clock: ContinuousClock())
     /// By the ID of the cluster.
     private let probed: Mutex<[RecordID: Probed]> = Mutex([:])
 
-    init(
-        _ observer: ClusterObserver, ages: RoutineAges,
-        isRoutine: @escaping @Sendable (EtcdClusterStatus, EtcdClusterStatus) -> Bool
-    ) { (self.observer, self.ages, self.isRoutine) = (observer, ages, isRoutine) }
+    init(_ observer: ClusterObserver, ages: RoutineAges) {
+        self.observer = observer
+        self.ages = ages
+    }
 
     func run() async {
         await withDiscardingTaskGroup { group in
@@ -80,10 +78,8 @@ final class QuietProbes: Component {
         guard QuietHealth.mayBegin(after: inspection),
             let record = try? await observer.store.get(Self.cluster(of: inspection)),
             let cluster = try? record.decoded(as: EtcdCluster.self),
-            [.imported, .serving].contains(ClusterMode(of: cluster)),
             let seen = observer.board.health(of: cluster.displayName, notOlderThan: EtcdCluster.evidenceLimit),
             let health = QuietHealth(inspection, of: cluster, seen: seen),
-            isRoutine(health.shown(in: cluster).status, cluster.status),
             let target = try? await access.target(for: cluster)
         else { return false }
         probed.withLock { $0[record.id] = Probed(inspection, at: record.revision, target, health) }
@@ -135,17 +131,13 @@ final class QuietProbes: Component {
     }
 
     private func show(_ health: QuietHealth, in cluster: RecordID, at revision: Int64) -> Bool {
-        observer.store.refresh(cluster, at: revision, limit: ages.cluster) { [isRoutine] (old: EtcdCluster) in
-            let new: EtcdCluster = health.shown(in: old)
-            return isRoutine(new.status, old.status) ? new : old
+        observer.store.refresh(cluster, at: revision, limit: ages.cluster) { (old: EtcdCluster) in health.shown(in: old)
         }
     }
 
     private func show(_ health: QuietHealth, in inspection: RecordID) -> Bool {
         observer.store.refresh(inspection, at: nil, limit: ages.health) { (old: EtcdInspection) in
-            guard QuietHealth.mayBegin(after: old) else { return old }
-            let new: EtcdInspection = health.shown(in: old)
-            return QuietHealth.mayBegin(after: new) ? new : old
+            health.shown(in: old)
         }
     }
 

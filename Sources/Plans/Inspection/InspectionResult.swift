@@ -25,8 +25,7 @@ struct InspectionResult {
         switch run.facts {
         case .running, .discarded: return nil
         case .health(let seen):
-            judgement = HealthInspector(thresholds: spec.thresholds, cluster: run.cluster, earlier: status.findings)
-                .inspect(seen)
+            judgement = HealthInspector(for: inspection, of: run.cluster).inspect(seen)
             (ended, excuseTime) = (seen.takenAt, seen.takenAt)
         case .comparison(let seen, let found, let comparable, let failure):
             judgement = found

@@ -1,5 +1,6 @@
 import ControllerRuntime
 import Model
+import Plans
 import Testing
 
 @testable import Controller
@@ -88,7 +89,7 @@ struct RoutineTests {
         (moved.members[0].raftIndex, moved.members[0].raftAppliedIndex) = (44, 43)
         (moved.members[0].dbSize, moved.members[0].dbSizeInUse) = (ByteCount(8192), ByteCount(4096))
         moved.inspections[0].time = start + .seconds(20)
-        #expect(ClusterReconciler.isRoutine(moved, since: old))
+        #expect(moved.isRoutine(since: old))
         let changes: [(inout EtcdClusterStatus) -> Void] = [
             { $0.phase = .degraded }, { $0.leader = "m2" }, { $0.members[0].phase = .unhealthy },
             { $0.members[0].role = .leader }, { $0.members[0].raftTerm = 3 }, { $0.members[0].restarts = 1 },
@@ -98,7 +99,7 @@ struct RoutineTests {
         for (index, change) in changes.enumerated() {
             var new = moved
             change(&new)
-            #expect(!ClusterReconciler.isRoutine(new, since: old), "change \(index)")
+            #expect(!new.isRoutine(since: old), "change \(index)")
         }
     }
 

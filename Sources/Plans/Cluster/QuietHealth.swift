@@ -4,11 +4,11 @@ package import Model
 /// The probes of a healthy cluster since the last pass of its health inspection, while they find nothing new.
 ///
 /// Such a probe needs no pass. Readers of the records get the times and figures that the passes would have written.
+/// Only `HealthInspector` judges a probe, here as in the passes.
 package struct QuietHealth: Sendable {
     package let interval: Duration
     package let timeout: Duration
-    private let cluster: EtcdCluster
-    private let thresholds: InspectionThresholds
+    private let inspector: HealthInspector
     private var newest: HealthObservation
     /// The runs of the newest entry in the inspection's history, with these probes.
     private var runs: Int64
@@ -18,15 +18,21 @@ package struct QuietHealth: Sendable {
         guard Self.mayBegin(after: inspection), let interval = inspection.spec.interval,
             let timeout = inspection.spec.timeout, interval == cluster.lookInterval,
             inspection.metadata.ownerReferences.contains(where: { $0.uid == cluster.metadata.uid }),
+            cluster.metadata.annotations[ObjectMeta.heldKey] == nil,
+            [.imported, .serving].contains(ClusterMode(of: cluster)),
+            cluster.status.inspections.contains(where: { $0.type == .health && $0.verdict == .healthy }),
             cluster.status.phase == .running, cluster.status.conditions[.slow] == nil,
             cluster.status.observedGeneration == cluster.metadata.generation, cluster.status.action == nil,
             cluster.status.learners.isEmpty, cluster.status.conditions[.progressing]?.status != .true,
             !seen.members.contains(where: \.isLearner)
         else { return nil }
-        let found: Judgement = HealthInspector(thresholds: inspection.spec.thresholds, cluster: cluster).inspect(seen)
-        guard found.verdict == .healthy, found.findings.isEmpty else { return nil }
-        (self.interval, self.timeout, self.cluster, newest) = (interval, timeout, cluster, seen)
-        (thresholds, runs) = (inspection.spec.thresholds, inspection.status.history.first?.runs ?? 0)
+        self.interval = interval
+        self.timeout = timeout
+        inspector = HealthInspector(for: inspection, of: cluster)
+        newest = seen
+        runs = inspection.status.history.first?.runs ?? 0
+        // The probe can be newer than the last passes.
+        guard refreshed(inspection) != nil, refreshed(cluster) != nil else { return nil }
     }
 
     /// Whether the inspection allows it, which needs no further record.
@@ -39,26 +45,31 @@ package struct QuietHealth: Sendable {
 
     /// Takes a further probe; returns false if it has news, which passes must judge.
     package mutating func take(_ seen: HealthObservation) -> Bool {
-        guard HealthInspector(thresholds: thresholds, cluster: cluster).findsNothingNew(in: seen, after: newest) else {
-            return false
-        }
+        guard inspector.findsNothingNew(in: seen, after: newest) else { return false }
         (newest, runs) = (seen, runs + 1)
         return true
     }
 
-    /// The inspection after all these probes.
-    package func shown(in inspection: EtcdInspection) -> EtcdInspection {
+    /// The inspection after all these probes, unless it waits for a pass.
+    package func shown(in inspection: EtcdInspection) -> EtcdInspection { refreshed(inspection) ?? inspection }
+
+    /// The cluster with the figures of the newest probe, unless a pass has seen a later one.
+    package func shown(in cluster: EtcdCluster) -> EtcdCluster { refreshed(cluster) ?? cluster }
+
+    /// Nil if only a pass may make the change, because it must be stored.
+    private func refreshed(_ inspection: EtcdInspection) -> EtcdInspection? {
+        guard Self.mayBegin(after: inspection) else { return nil }
         var facts: InspectionStep.Facts = InspectionStep.Facts(jobs: [:])
         facts.run = InspectionRun(
-            .health(newest), of: cluster, began: newest.startedAt ?? newest.takenAt, news: MemberNews(doubt: nil))
+            .health(newest), of: inspector.cluster, began: newest.startedAt ?? newest.takenAt,
+            news: MemberNews(doubt: nil))
         var shown: EtcdInspection = inspection
         shown.status = InspectionStep.step(inspection, facts, now: newest.takenAt).record.status
         if !shown.status.history.isEmpty { shown.status.history[0].runs = runs }
-        return shown
+        return Self.mayBegin(after: shown) ? shown : nil
     }
 
-    /// The cluster with the figures of the newest probe, unless a pass has seen a later one.
-    package func shown(in cluster: EtcdCluster) -> EtcdCluster {
+    private func refreshed(_ cluster: EtcdCluster) -> EtcdCluster? {
         let time: Timestamp = newest.takenAt.wholeSeconds
         guard cluster.status.observedTime ?? time <= time else { return cluster }
         var builder: ClusterStatusBuilder = ClusterStatusBuilder(now: newest.takenAt)
@@ -69,6 +80,6 @@ package struct QuietHealth: Sendable {
         if let index = shown.status.inspections.firstIndex(where: { $0.type == .health }) {
             shown.status.inspections[index].time = time
         }
-        return shown
+        return shown.status.isRoutine(since: cluster.status) ? shown : nil
     }
 }
