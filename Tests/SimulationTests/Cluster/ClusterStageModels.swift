@@ -17,6 +17,7 @@ extension EvidenceStage: ModelledStage {
         let evidence = controller.clusters.observer(of: cluster).evidence(of: cluster)
         let hasProcesses = evidence != .running && cluster.spec.provider == .local
         seen = Seen(evidence, processes: hasProcesses ? controller.members.views(of: cluster) : [:])
+        seen?.isQuiet = controller.probes.confirm(cluster)
     }
 
     static func isRoutine(_: Effect) -> Bool { true }

@@ -193,7 +193,7 @@ final class Observer {
         }
         health.status = .answered(Timed(sample, Self.quick))
         if home.serves {
-            health.linearizableRead = .answered(Self.quick)
+            health.linearizableRead = .answered(home.readTime)
         } else {
             if !health.isLearner { health.linearizableRead = .failed(EvidenceFailure(.noLeader, "no leader")) }
             health.serializableRead = .answered(Self.quick)

@@ -39,6 +39,7 @@ final class ControllerModel {
     private(set) lazy var rollouts = RolloutModel(self)
     private(set) lazy var backups = BackupModel(self)
     private(set) lazy var inspections = InspectionModel(self)
+    private(set) lazy var probes = QuietProbeModel(self)
     private(set) lazy var gateways = GatewayModel(self)
     private(set) lazy var migrations = MigrationModel(self)
 
@@ -60,6 +61,7 @@ final class ControllerModel {
         _ = budget
         _ = backups
         _ = inspections
+        _ = probes
         _ = gateways
     }
 

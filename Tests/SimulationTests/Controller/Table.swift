@@ -75,6 +75,11 @@ final class Table<Record: Resource> {
         for watcher in watchers { watcher(old, record) }
     }
 
+    /// Shows newer times and figures to readers, like `RecordStore.refresh`; no watcher hears of it.
+    func refresh(_ record: Record) {
+        if let place = places[record.metadata.name] { all[place] = record }
+    }
+
     /// Drops a record whatever its finalizers say.
     func remove(_ name: String) {
         guard let place = places.removeValue(forKey: name) else { return }

@@ -90,6 +90,7 @@ enum Invariant: String, Sendable {
     case revisionsRise = "no revision goes back unannounced at an address"
     case oneWriter = "two clusters of a migration never both take writes unnoticed"
     case freshEvidence = "nothing is green or 0 without fresh evidence"
+    case likePasses = "after a probe without a pass, a reader sees what the passes would have written"
     case backupKept = "the newest good backup is never removed"
     case restorableBackup = "a restorable backup remains"
     case promisesRestore =

@@ -47,11 +47,25 @@ final class InspectionModel {
         }
     }
 
+    /// Notes that an observation needs no pass of an inspection.
+    func noteJudged(_ seen: HealthObservation, by inspection: EtcdInspection) {
+        memories[inspection.metadata.uid, default: Memory()].judged = seen.takenAt
+    }
+
     private func reconcile(_ inspection: inout EtcdInspection) throws -> Outcome {
         var now = life.now
-        return try controller.run(
+        let wasProbed = controller.probes.end(for: inspection)
+        let outcome = try controller.run(
             InspectionStep.self, &inspection, &now, isRoutine: { _ in true },
-            facts: { inspection, _ in facts(of: inspection) }, perform: perform) ?? .settled
+            facts: { inspection, _ in facts(of: inspection) }, perform: perform)
+        // Scenarios with few runs would spend all their steps on probes.
+        if loop.lateness == .zero, case .again(let wait, _) = outcome,
+            controller.probes.begin(after: inspection, in: wait)
+        {
+            return .again(after: .seconds(1200), because: "probes that find nothing new need no pass")
+        }
+        if wasProbed { controller.clusters.loop.wake(inspection.spec.clusterRef.name) }
+        return outcome ?? .settled
     }
 
     private func facts(of inspection: EtcdInspection) -> InspectionStep.Facts {

@@ -131,6 +131,8 @@ final class Home {
     var process: Process?
     /// Whether the other members do not reach it, although clients and the controller do.
     var isIsolated = false
+    /// How long a linearizable read takes.
+    var readTime = Duration.milliseconds(1)
 
     /// What the supervisor keeps running; nil if it was stopped or the supervisor is new.
     var launch: Launch?
