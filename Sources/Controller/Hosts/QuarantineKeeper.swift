@@ -16,27 +16,15 @@ struct QuarantineKeeper: Component {
     func run() async {
         while !Task.isCancelled {
             do {
-                let clusters = try await store.list(EtcdCluster.self)
-                for entry in try await hosts.purgeQuarantine(
-                    olderThan: Self.limit(age, sparing: clusters, at: .now))
-                {
+                let limit: Duration = QuarantineRule.limit(age, sparing: try await store.list(EtcdCluster.self))
+                for entry in try await hosts.purgeQuarantine(olderThan: limit) {
                     logger.info("Deleted from quarantine", ["entry": .text(entry)])
                 }
             } catch {
                 logger.warning("The quarantine could not be cleaned up", ["error": .text("\(error)")])
             }
             // Ends early only if the controller stops.
-            try? await Task.sleep(for: .seconds(600))
+            try? await Task.sleep(for: QuarantineRule.interval)
         }
-    }
-
-    /// How old data in quarantine must be before it is deleted.
-    ///
-    /// A recovery that began and has not succeeded may need data that was in quarantine at its start. Until it ends, no
-    /// data gets closer to its deletion, on any host. An abandoned recovery counts for a month.
-    static func limit(_ age: Duration, sparing clusters: [EtcdCluster], at now: Timestamp) -> Duration {
-        let begun = clusters.compactMap(\.status.recovery).filter(\.isBegun).compactMap(\.startTime).min()
-        // Data is not deleted at the very moment when it is old enough.
-        return begun.map { age + min(max(.zero, now - $0), .seconds(30 * 86400)) + .seconds(86400) } ?? age
     }
 }

@@ -58,7 +58,7 @@ public struct SpoolSweeper: Component {
     /// Deletes what this controller has quarantined while it led; the leader cannot reach this disk.
     private func purge() async throws {
         let clusters = try await store.list(EtcdCluster.self)
-        let age = QuarantineKeeper.limit(quarantineAge, sparing: clusters, at: .now)
+        let age: Duration = QuarantineRule.limit(quarantineAge, sparing: clusters)
         _ = try await hosts.own.purgeQuarantine(olderThan: age)
     }
 }

@@ -216,13 +216,14 @@ package struct PoolStep: Sendable {
         let owners = Set(hosts.filter { $0.metadata.deletionTimestamp == nil }.compactMap(\.spec.pod))
             .union(holders.compactMap(\.owner))
         let former = Set(hosts.compactMap(\.spec.pod) + removed.compactMap(\.owner)).subtracting(owners)
+        let limit: Duration = QuarantineRule.limit(facts.quarantineAge, sparing: facts.clusters)
         let leftovers = objects.values.filter { object in
             guard !object.isDeleting, !kept.contains(object.key) else { return false }
             switch object.key.kind {
             case .pod: return remains.contains(object.key) || object.key.name.hasSuffix(TrialPod.ending)
             case .claim:
                 guard let since = object.quarantineTime, since < now else { return false }
-                return now - since >= facts.quarantineAge && !names.contains(object.key.name)
+                return now - since >= limit && !names.contains(object.key.name)
             case .secret where object.key.name.hasSuffix(PodNames.identity(of: "")):
                 // Kubernetes deletes the Pod of such a Secret; it leaves only with its host.
                 return remains.contains(object.key)

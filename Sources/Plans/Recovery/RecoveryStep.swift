@@ -253,7 +253,6 @@ package enum RecoveryStep {
         case .succeeded:
             try facts.after(.members(.stopReachable), .planIncarnation)
             let former = step.record
-            // Data in quarantine is spared from the first attempt on.
             step.record.status.recovery?.startTime = recovery.startTime ?? now.wholeSeconds
             beginAgain(&step.record, as: facts.incarnation)
             let survivor = step.record.recoveredChoice.flatMap { $0.isBackup ? nil : $0 }

@@ -72,6 +72,11 @@ struct PoolStepTests {
         #expect(world.pass() == [])
         #expect(world.step.status(refusals: []).record.status.quarantinedClaims == 1)
         world.now = world.now + .seconds(1)
+        var returning = EtcdCluster()
+        returning.metadata.annotations[EtcdCluster.undeletionKey] = "uid"
+        world.facts.clusters = [returning]
+        #expect(world.pass() == [], "an undeletion may need the claim")
+        world.facts.clusters = []
         #expect(world.pass() == ["delete claim orders-0"])
         #expect(world.documents.isEmpty)
     }
