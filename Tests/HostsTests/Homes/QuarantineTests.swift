@@ -61,7 +61,8 @@ struct QuarantineTests {
             _ = try quarantine.take(try home("\(age)"), reason: "r", actor: "a", at: now - day * age)
         }
         try LocalFiles.makeDirectory("\(quarantine.path)/.deleting-x/y")
-        let gone = try quarantine.purge(olderThan: day * 4, now: now)
+        #expect(try quarantine.purge(olderThan: day * 4, now: now, uptime: .zero).isEmpty)
+        let gone = try quarantine.purge(olderThan: day * 4, now: now + day / 4, uptime: day / 4)
         #expect(gone.map { Int(((now - $0.at) / day).rounded()) } == [10, 5])
         #expect(try quarantine.entries().map { readTextFile("\($0.path)/data/member/db") } == ["1"])
         #expect(directoryEntries(quarantine.path).count == 1)

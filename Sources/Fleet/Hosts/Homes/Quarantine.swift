@@ -44,7 +44,7 @@ public struct Quarantine: Sendable {
 
     /// The directory with the entries.
     public let path: String
-    private let sightings = ExpirySightings()
+    private let memory: PurgeMemory = PurgeMemory()
 
     /// Creates the quarantine of a data root: its subdirectory `quarantine`.
     public init(root: MemberDirectory) {
@@ -123,19 +123,18 @@ public struct Quarantine: Sendable {
 
     /// Deletes homes that were moved here longer than `age` ago, and the remaining files of interrupted deletions.
     ///
-    /// A home must be that old in calls over several hours: a wrong clock, as some machines have it after their start,
-    /// would otherwise delete everything at once.
+    /// A home must be that old in calls over several hours; see `QuarantineExpiry`.
     ///
     /// - Returns: the deleted homes.
     public func purge(olderThan age: Duration) throws(NodeError) -> [Entry] {
-        try purge(olderThan: age, now: .now) { sightings.lasting($0, for: min(age, .seconds(6 * 3600)), at: .now) }
+        try purge(olderThan: age, now: .now, uptime: .now - memory.start)
     }
 
-    /// Deletes the homes that are old enough at a time and that `confirmed` returns.
-    func purge(
-        olderThan age: Duration, now: Timestamp, _ confirmed: ([Entry]) -> [Entry] = { $0 }
-    ) throws(NodeError) -> [Entry] {
-        let expired = confirmed(try entries().filter { now - $0.at > age })
+    func purge(olderThan age: Duration, now: Timestamp, uptime: Duration) throws(NodeError) -> [Entry] {
+        let all: [Entry] = try entries()
+        let homes: [String: Timestamp] = Dictionary(all.map { ($0.path, $0.at) }) { first, _ in first }
+        let due: Set<String> = memory.expiry.withLock { $0.due(among: homes, olderThan: age, now: now, uptime: uptime) }
+        let expired: [Entry] = all.filter { due.contains($0.path) }
         for entry in expired { try discard(entry.path, of: nil) }
         for name in try LocalFiles.names(in: path) ?? [] where name.hasPrefix(Self.discardPrefix) {
             try delete("\(path)/\(name)")
@@ -199,20 +198,10 @@ public struct Quarantine: Sendable {
     }
 }
 
-/// When homes were first seen to be old enough for their deletion, by a clock that is never set.
-final class ExpirySightings: Sendable {
-    private let first = Mutex<[String: ContinuousClock.Instant]>([:])
-
-    /// The entries that were old enough in each call since a duration ago.
-    func lasting(
-        _ expired: [Quarantine.Entry], for duration: Duration, at moment: ContinuousClock.Instant
-    ) -> [Quarantine.Entry] {
-        first.withLock { first in
-            let known = first
-            first = Dictionary(expired.map { ($0.path, known[$0.path] ?? moment) }) { earlier, _ in earlier }
-            return expired.filter { entry in known[entry.path].map { moment - $0 >= duration } ?? (duration <= .zero) }
-        }
-    }
+/// What all copies of a quarantine remember between two purges.
+private final class PurgeMemory: Sendable {
+    let start: ContinuousClock.Instant = .now
+    let expiry: Mutex<QuarantineExpiry> = Mutex(QuarantineExpiry())
 }
 
 extension Quarantine {
