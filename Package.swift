@@ -241,7 +241,7 @@ let package = Package(
             dependencies: ["lodestone", "TestSupport", "Model", "Crypto", "Etcd", "Transport", "Client", "Hosts"],
             swiftSettings: strict),
         .testTarget(
-            name: "SimulationTests", dependencies: ["Model", "Inspectors", "Plans", "TestSupport"],
+            name: "SimulationTests", dependencies: ["Model", "Inspectors", "Plans", "Hosts", "TestSupport"],
             swiftSettings: strict),
         .testTarget(name: "DocsTests", dependencies: ["TestSupport", "Inspectors"], swiftSettings: strict),
         tests(of: "ControllerRuntime", ["Model", "Store", "Telemetry", "TestSupport"]),

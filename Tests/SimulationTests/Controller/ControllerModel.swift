@@ -42,6 +42,7 @@ final class ControllerModel {
     private(set) lazy var probes = QuietProbeModel(self)
     private(set) lazy var gateways = GatewayModel(self)
     private(set) lazy var migrations = MigrationModel(self)
+    private(set) lazy var quarantine = QuarantineModel(self)
 
     private var loops: [any AnyLoop] = []
     private var boards: [any AnyBoard] = []
@@ -63,6 +64,7 @@ final class ControllerModel {
         _ = inspections
         _ = probes
         _ = gateways
+        _ = quarantine
     }
 
     // MARK: What features add

@@ -86,6 +86,7 @@ enum Invariant: String, Sendable {
     case oneAtATime = "one member changes at a time"
     case neverStartsEmpty = "a directory that held data never starts empty"
     case quarantined = "no data goes without quarantine"
+    case quarantineLasts = "data stays in quarantine for its whole time, and a month longer while a user waits for it"
     case writesKept = "no acknowledged write is lost beyond what was stated"
     case revisionsRise = "no revision goes back unannounced at an address"
     case oneWriter = "two clusters of a migration never both take writes unnoticed"

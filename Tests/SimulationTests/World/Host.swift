@@ -28,8 +28,10 @@ final class Host {
     var isRemoved = false
     var homes: [Home] = []
     var gateways: [GatewayInstance] = []
-    /// The homes in quarantine, the oldest first.
-    var quarantine: [(home: Home, time: Timestamp, reason: String, isCopy: Bool)] = []
+    /// The homes in quarantine, the oldest first; `noted` is their time by the clock of the host.
+    var quarantine: [(home: Home, time: Timestamp, noted: Timestamp, reason: String, isCopy: Bool)] = []
+    /// How far its clock is ahead; only its quarantine reads that clock.
+    var clockError = Duration.zero
     /// Whether it is a Pod, whose homes are on its claim.
     let isPod: Bool
     /// The stored record of a Pod, which its views are read from.

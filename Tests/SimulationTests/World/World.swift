@@ -126,7 +126,7 @@ final class World {
     func quarantine(_ home: Home, reason: String, isCopy: Bool = false) {
         life.require(home.process == nil, .quarantined, "\(home.name) runs while its data is moved")
         home.host.homes.removeAll { $0 === home }
-        home.host.quarantine.append((home, life.now, reason, isCopy))
+        home.host.quarantine.append((home, life.now, life.now + home.host.clockError, reason, isCopy))
         life.count("quarantine", "\(home.name) on \(home.host.name) is quarantined: \(reason)")
     }
 
