@@ -17,8 +17,7 @@ public final class ControllerLoop<Work: Reconciler, Time: Clock>: Component wher
     private let clock: Time
     private let logger: Logger
     private let queues: LoopQueues<Time>
-    private let limits: TimeLimits<Time>
-    private let metrics: LoopMetrics
+    private let passes: PassRunner<Time>
 
     /// Creates the loop of a reconciler.
     ///
@@ -46,8 +45,9 @@ public final class ControllerLoop<Work: Reconciler, Time: Clock>: Component wher
         self.logger = logger
         let queues: LoopQueues<Time> = LoopQueues(options, clock: clock)
         self.queues = queues
-        limits = TimeLimits(options.timeout, clock: clock)
-        self.metrics = LoopMetrics(metrics, kind: Object.kind.name) { queues.counts }
+        passes = PassRunner(of: Object.kind.name, options, clock: clock, logger: logger, metrics: metrics) {
+            queues.counts
+        }
         wakeups.listen(for: Object.kind) { queues[$0].add($0) }
     }
 
@@ -66,8 +66,8 @@ public final class ControllerLoop<Work: Reconciler, Time: Clock>: Component wher
                     await listen(to: related.kind) { hear($0, isPresent: $1, of: related) }
                 }
             }
-            group.addTask { [self] in await limits.run() }
-            await queues.run(late: metrics.began) { [self] id in await work(on: id) }
+            group.addTask { [self] in await passes.enforceLimit() }
+            await queues.run(late: passes.began) { [self] id in await passes.run(on: id) { await verdict(on: id) } }
         }
     }
 
@@ -86,7 +86,7 @@ public final class ControllerLoop<Work: Reconciler, Time: Clock>: Component wher
                 }
                 return  // Cancelled, or the store was closed.
             } catch {
-                metrics.relisted()
+                passes.metrics.relisted()
                 failures += 1
                 logger.warning(
                     "The watch of a kind failed; all its records are listed again",
@@ -127,27 +127,7 @@ public final class ControllerLoop<Work: Reconciler, Time: Clock>: Component wher
 
     // MARK: Passes
 
-    private func work(on id: RecordID) async -> WorkQueue<RecordID, Time>.Result {
-        let pass = String(UInt32.random(in: 0 ... .max), radix: 36)
-        return await LogContext.with(["record": .describing(id), "pass": .text(pass)]) {
-            let start = clock.now
-            let verdict = await verdict(on: id)
-            conclude(verdict, took: start.duration(to: clock.now))
-            return next(after: verdict)
-        }
-    }
-
-    /// The result of a pass, including that of storing the record.
-    private enum Verdict {
-        case settled
-        case again(after: Duration, because: String)
-        case failed(any Error)
-        case terminal(any Error)
-        case gone
-        case stopped
-    }
-
-    private func verdict(on id: RecordID) async -> Verdict {
+    private func verdict(on id: RecordID) async -> PassVerdict {
         let record: Record
         let base: Object
         do throws(StoreError) {
@@ -157,27 +137,22 @@ public final class ControllerLoop<Work: Reconciler, Time: Clock>: Component wher
         } catch {
             return Self.verdict(of: error)
         }
-        let (object, result) = await Pass(reconciler: reconciler, limits: limits, limit: options.timeout).run(on: base)
+        let (object, result) = await passes.limited(base) { [reconciler] in try await reconciler.reconcile(&$0) }
         // A pass that was interrupted by the stop of the controller says nothing about the record.
         if Task.isCancelled { return .stopped }
         do throws(StoreError) {
             if object != base || !record.isCommitted, !isShown(object, since: base, record) {
                 _ = try await store.writeBack(object, since: base)
-                metrics.wrote()
+                passes.metrics.wrote()
             }
         } catch {
             guard isKept(object, since: base, record, despite: error) else { return Self.verdict(of: error) }
         }
-        switch result {
-        case .success(.settled): return .settled
-        case .success(.again(let delay, let reason)): return .again(after: delay, because: reason)
-        case .failure(let error as TerminalError): return .terminal(error)
-        case .failure(let error): return .failed(error)
-        }
+        return PassVerdict(result)
     }
 
     /// A held record may be older than what it describes, so not even its deletion has an effect.
-    private func verdict(onHeld base: Object) async throws(StoreError) -> Verdict {
+    private func verdict(onHeld base: Object) async throws(StoreError) -> PassVerdict {
         guard base.metadata.deletionTimestamp != nil else { return .settled }
         var object: Object = base
         object.metadata.finalizers.removeAll { $0.hasPrefix("lodestone.dev/") }
@@ -202,51 +177,12 @@ public final class ControllerLoop<Work: Reconciler, Time: Clock>: Component wher
         }
     }
 
-    private static func verdict(of error: StoreError) -> Verdict {
+    private static func verdict(of error: StoreError) -> PassVerdict {
         switch error {
         case .notFound: .gone
         case .invalid, .refused: .terminal(error)
         case .alreadyExists, .conflict, .expired, .full, .corrupt, .locked, .unavailable, .keyMissing, .badKeys:
             .failed(error)
-        }
-    }
-
-    /// Counts and logs the end of every pass.
-    private func conclude(_ verdict: Verdict, took: Duration) {
-        let outcome: String
-        switch verdict {
-        case .settled:
-            outcome = "settled"
-            logger.debug("Reconciled", ["took": .duration(took)])
-        case .again(let delay, let reason):
-            outcome = "again"
-            logger.debug(
-                "Reconciled; the next pass is scheduled",
-                ["after": .duration(delay), "because": .text(reason), "took": .duration(took)])
-        case .failed(let error):
-            outcome = "failed"
-            logger.warning("The pass failed and is retried", ["error": .text("\(error)"), "took": .duration(took)])
-        case .terminal(let error):
-            outcome = "terminal"
-            logger.error(
-                "The pass failed and is not retried until the record changes",
-                ["error": .text("\(error)"), "took": .duration(took)])
-        case .gone:
-            outcome = "gone"
-            logger.debug("The record is deleted", [:])
-        case .stopped: outcome = "stopped"
-        }
-        metrics.passEnded(outcome, took: took)
-    }
-
-    private func next(after verdict: Verdict) -> WorkQueue<RecordID, Time>.Result {
-        switch verdict {
-        case .settled, .terminal, .stopped: return .rest
-        case .again(let delay, _):
-            var random = SystemRandomNumberGenerator()
-            return .again(after: options.jitter.applied(to: delay, using: &random))
-        case .failed: return .failed
-        case .gone: return .gone
         }
     }
 }
