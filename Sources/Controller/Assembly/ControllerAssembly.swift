@@ -252,10 +252,10 @@ public struct ControllerAssembly: Sendable {
             events: events)
     }
 
-    func mirrorLoop(_ options: ControllerLoops.Options, logger: Logger) -> MirrorLoop {
+    func mirrorLoop(_ options: ControllerLoops.Options, logger: Logger, metrics: MetricsRegistry) -> MirrorLoop {
         MirrorLoop(
             store: store, pools: pools, board: mirrorBoard, writer: mirroredWriter,
-            ownNamespace: options.environment["POD_NAMESPACE"], logger: logger)
+            ownNamespace: options.environment["POD_NAMESPACE"], logger: logger, metrics: metrics)
     }
 
     var memberWatch: MemberWatch {

@@ -103,7 +103,7 @@ public enum ControllerLoops {
             parts.observing.deferrable, parts.probes, parts.sealing.jobs, parts.storageChecks,
             parts.migrations, parts.changes, parts.readings, parts.watches,
             parts.events, parts.leaks, parts.trends, parts.budget, parts.pools,
-            parts.mirrorLoop(options, logger: logger), parts.memberWatch, parts.gatewayOrphans,
+            parts.mirrorLoop(options, logger: logger, metrics: metrics), parts.memberWatch, parts.gatewayOrphans,
             parts.deletionWatch(logger: logger), parts.stoppedWork,
             OrphanWatch(store: parts.store, hosts: parts.local.hosts, orphans: parts.orphans, logger: logger),
             QuarantineKeeper(

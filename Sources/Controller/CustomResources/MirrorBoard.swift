@@ -19,7 +19,7 @@ final class MirrorBoard: Sendable {
         }
     }
 
-    func has(_ id: RecordID) -> Bool { problems.withLock { $0[id] != nil } }
+    subscript(id: RecordID) -> Finding? { problems.withLock { $0[id] } }
 
     /// The finding about an error of the store at a record, or at all records of a kind if the name is empty.
     static func finding(about error: StoreError, of id: RecordID) -> Finding {

@@ -25,15 +25,23 @@ final class MirrorLoop: Component {
     private let ownNamespace: String?
     private let logger: Logger
     private let queue: Queue = Queue(clock: ContinuousClock())
+    private let passes: PassRunner<ContinuousClock>
     /// The watch of each pool that has namespaces with custom resources.
     private let watches: Mutex<[String: ResourceWatch]> = Mutex([:])
 
     init(
         store: RecordStore, pools: PoolBoard, board: MirrorBoard, writer: @escaping MirroredWriter,
-        ownNamespace: String?, logger: Logger
+        ownNamespace: String?, limit: Duration = .seconds(120), logger: Logger, metrics: MetricsRegistry
     ) {
         (self.store, self.pools, self.board, self.writer) = (store, pools, board, writer)
         (self.ownNamespace, self.logger) = (ownNamespace, logger)
+        var options: LoopOptions = LoopOptions()
+        options.timeout = limit
+        // The interval of polling is an upper limit, and has its own variation.
+        options.jitter = Jitter(0)
+        passes = PassRunner(of: "CustomResource", options, clock: ContinuousClock(), logger: logger, metrics: metrics) {
+            [queue] in queue.counts
+        }
     }
 
     func run() async {
@@ -43,7 +51,10 @@ final class MirrorLoop: Component {
             }
             group.addTask { await self.listen(to: Event.kind) { if $1 { await self.forward($0) } } }
             group.addTask { await self.keepWatches() }
-            await queue.run(workers: 8) { await self.work(on: $0) }
+            group.addTask { await self.passes.enforceLimit() }
+            await queue.run(workers: 8, late: passes.began) { id in
+                await self.passes.run(on: id) { await self.verdict(on: id) }
+            }
         }
         await Task { await releaseOwnNamespace() }.value
     }
@@ -77,7 +88,7 @@ final class MirrorLoop: Component {
         let metadata: Value = record.document["metadata"] ?? [:]
         let key: String = record.id.kind == Secret.kind ? SecretOrigin.key : RecordOrigin.key
         // A record that has lost its annotation may have a finding, or a resource.
-        if metadata[path: "annotations", key] != nil || board.has(record.id) {
+        if metadata[path: "annotations", key] != nil || board[record.id] != nil {
             queue.add(record.id)
         }
         var clusters: [Value?] = []
@@ -161,47 +172,52 @@ final class MirrorLoop: Component {
 
     // MARK: Passes
 
-    private func work(on id: RecordID) async -> Queue.Result {
-        let count: Int = watches.withLock(\.self).values.reduce(0) { $0 + $1.count }
-        let interval: Duration = max(Self.polling.least, Self.polling.forEach * count) * .random(in: 0.8...1)
-        do {
-            guard let custom = CustomKind.of(id.kind) else {
-                let follower: SecretFollower = SecretFollower(store: store, pools: pools, board: board)
-                return try await follower.pass(over: id) ? .again(after: interval) : .gone
-            }
-            var facts: MirrorFacts = MirrorFacts(custom, named: id.name, in: id.namespace)
-            guard case let watch? = try await locate(id, &facts) else { return .again(after: .seconds(5)) }
-            let step: MirrorStep = try await MirrorWorker(id: id, store: store, writer: writer, watch: watch).pass(
-                facts)
-            board.note(step.finding, of: id)
-            return step.pause(atMost: interval).map { .again(after: $0) } ?? .gone
-        } catch is MirrorWorker.Outdated {
-            return .failed
-        } catch {
-            guard !Task.isCancelled else { return .rest }
-            if let error = error as? StoreError { board.note(MirrorBoard.finding(about: error, of: id), of: id) }
-            logger.warning(
-                "The pass over a custom resource failed and is retried",
-                ["record": .describing(id), "error": .text("\(error)")])
-            return .failed
+    private func verdict(on id: RecordID) async -> PassVerdict {
+        let (finding, result): (Finding?, Result<Outcome, any Error>) = await passes.limited(board[id]) {
+            try await self.pass(over: id, &$0)
         }
+        guard !Task.isCancelled else { return .stopped }
+        switch result {
+        case .success: board.note(finding, of: id)
+        case .failure(is MirrorWorker.Outdated): return .outdated
+        case .failure(let error as StoreError): board.note(MirrorBoard.finding(about: error, of: id), of: id)
+        case .failure: break
+        }
+        return PassVerdict(result)
     }
 
-    /// Notes the pool and the resource, and returns the watch that shows it, if any; nil while that is unknown.
-    private func locate(_ id: RecordID, _ facts: inout MirrorFacts) async throws -> ResourceWatch?? {
+    private func pass(over id: RecordID, _ finding: inout Finding?) async throws -> Outcome {
+        let count: Int = watches.withLock(\.self).values.reduce(0) { $0 + $1.count }
+        let interval: Duration = max(Self.polling.least, Self.polling.forEach * count) * .random(in: 0.8...1)
+        guard let custom = CustomKind.of(id.kind) else {
+            return try await SecretFollower(id: id, store: store, pools: pools, interval: interval).runUnstored(
+                &finding)
+        }
+        var facts: MirrorFacts = MirrorFacts(custom, named: id.name, in: id.namespace)
+        facts.interval = interval
+        let watch: ResourceWatch? = try await locate(id, &facts)
+        let worker: MirrorWorker = MirrorWorker(id: id, store: store, writer: writer, watch: watch, located: facts)
+        return try await worker.runUnstored(&finding)
+    }
+
+    /// Notes the pool and the resource, and returns the watch that shows it, if any.
+    private func locate(_ id: RecordID, _ facts: inout MirrorFacts) async throws -> ResourceWatch? {
         facts.pools = try await store.list(EtcdHostPool.self)
         facts.pool = facts.pools.first { $0.mirrors(id.namespace) }?.metadata.name
         for pool in facts.pools where !pool.spec.customResourceNamespaces.isEmpty {
             guard facts.pool ?? pool.metadata.name == pool.metadata.name else { continue }
             guard let watch = watches.withLock({ $0[pool.metadata.name] }),
                 case .found(let resource) = watch.sighting(of: id)
-            else { return nil }
+            else {
+                facts.isWatched = false
+                return nil
+            }
             // A pool that has lost a namespace still releases its resources, but not those of another installation.
             guard facts.pool != nil || resource?.poolUID == pool.metadata.uid else { continue }
             facts.resource = resource
             return watch
         }
-        return .some(nil)
+        return nil
     }
 
     private func forward(_ record: Record) async {

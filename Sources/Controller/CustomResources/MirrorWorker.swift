@@ -7,8 +7,12 @@ import Store
 /// Makes a write for a custom resource through the checks of the API.
 package typealias MirroredWriter = @Sendable (MirroredWrite) async -> AuthoredWrite.Answer
 
-/// Reads the facts of one pass over a custom resource and its record, and performs the effects of `MirrorStep`.
-struct MirrorWorker: Sendable {
+/// Reads the facts of one pass over a custom resource and its record, and performs the effects of `MirrorStage`.
+///
+/// It throws `Outdated`, `StoreError`, and `KubernetesError` for a write of the resource.
+struct MirrorWorker: StageWorker {
+    typealias Decider = MirrorStage
+
     /// Ends a pass whose facts another write has outdated.
     struct Outdated: Error {}
 
@@ -17,24 +21,18 @@ struct MirrorWorker: Sendable {
     let writer: MirroredWriter
     /// Nil if no pool knows the resource.
     let watch: ResourceWatch?
+    /// The facts from the choice of the watch: the pools and the resource.
+    let located: MirrorFacts
 
     private var requests: ResourceRequests? { watch.map { ResourceRequests(api: $0.connection.api, id: id) } }
 
-    /// Completes facts that have the pool and the resource, and follows the step to its end.
-    ///
-    /// - Throws: `Outdated`, `StoreError`, and `KubernetesError` for a write of the resource.
-    func pass(_ given: MirrorFacts) async throws -> MirrorStep {
-        var facts: MirrorFacts = given
-        try await read(&facts)
-        while true {
-            let step: MirrorStep = MirrorStep(facts, now: .now)
-            guard let effect = step.effect else { return step }
-            facts.done.insert(effect.subject)
-            try await perform(effect, &facts)
-        }
-    }
-
     // MARK: Facts
+
+    func facts(of _: Finding?, in _: Timestamp) async throws -> MirrorFacts {
+        var facts: MirrorFacts = located
+        if facts.isWatched { try await read(&facts) }
+        return facts
+    }
 
     private func read(_ facts: inout MirrorFacts) async throws {
         try await readRecord(&facts)
@@ -92,7 +90,9 @@ struct MirrorWorker: Sendable {
 
     // MARK: Effects
 
-    private func perform(_ effect: MirrorEffect, _ facts: inout MirrorFacts) async throws {
+    func perform(_ effect: MirrorEffect, for _: Finding?, noting facts: inout MirrorFacts) async throws {
+        // The time limit may have caused the last answer, and a refusal detaches a record.
+        try Task.checkCancellation()
         switch effect {
         case .write(let write): try await make(write, as: effect.subject, &facts)
         case .setOrigin(let origin):

@@ -3,35 +3,35 @@ import Plans
 import Pods
 import Store
 
-/// Reads and performs for `FollowStep`.
-struct SecretFollower: Sendable {
+struct SecretFollower: StageWorker {
+    typealias Decider = FollowedSecretStage
+
+    let id: RecordID
     let store: RecordStore
     let pools: PoolBoard
-    let board: MirrorBoard
+    let interval: Duration
 
-    /// Brings a Secret up to date, and returns whether it follows any of Kubernetes.
-    func pass(over id: RecordID) async throws -> Bool {
+    func facts(of _: Finding?, in _: Timestamp) async throws -> Decider.Facts {
         guard let secret = try await store.find(Secret.self, named: id.name, in: id.namespace),
             let origin = SecretOrigin(annotation: secret.metadata.annotations[SecretOrigin.key]),
             ([origin.namespace] + origin.places.map(\.secret)).allSatisfy(ObjectMeta.isSubdomain)
-        else {
-            board.note(nil, of: id)
-            return false
-        }
+        else { return .unfollowed }
         var readings: [String: FollowStep.Reading] = [:]
         for pool in try await store.list(EtcdHostPool.self).map(\.metadata.name) where ["", pool].contains(origin.pool)
         {
-            // A pool that has not connected yet shows nothing, and `PoolProblem` reports one that cannot.
             guard let api = pools.connection(of: pool)?.api else {
                 if origin.pool.isEmpty { continue }
-                return true
+                return .unconnected(interval: interval)
             }
             readings[pool] = await read(origin, through: api)
         }
-        let step: FollowStep = FollowStep(secret, origin, readings) { PEM.certificates($0).joined() }
-        if let renewed = step.renewed { try await store.update(renewed) }
-        board.note(step.finding, of: id)
-        return true
+        return .read(secret, origin, readings, interval: interval) { PEM.certificates($0).joined() }
+    }
+
+    func perform(_ effect: Decider.Effect, for _: Finding?, noting _: inout Decider.Facts) async throws {
+        switch effect {
+        case .store(let secret): try await store.update(secret)
+        }
     }
 
     private func read(_ origin: SecretOrigin, through api: KubernetesAPI) async -> FollowStep.Reading {

@@ -4,7 +4,7 @@ import Plans
 
 /// Reads the facts of a stage and performs its effects; it decides nothing and changes no record of its loop.
 protocol StageWorker<Decider>: Sendable {
-    associatedtype Decider: Stage where Decider.Record: Resource
+    associatedtype Decider: Stage
 
     /// Reads only what the state of the record makes necessary, and changes nothing.
     func facts(of record: Decider.Record, in pass: Decider.Pass) async throws -> Decider.Facts
@@ -29,6 +29,19 @@ extension StageWorker {
     func run(
         _ record: inout Decider.Record, in pass: inout Decider.Pass, events: EventRecorder,
         beforeEachTurn update: (inout Decider.Pass) -> Void = { _ in }
+    ) async throws -> Outcome? where Decider.Record: Resource {
+        try await follow(&record, in: &pass, beforeEachTurn: update) { events.record($0, for: $1) }
+    }
+
+    /// Runs a stage whose record is not in the store, and therefore has no events.
+    func runUnstored(_ record: inout Decider.Record) async throws -> Outcome where Decider: TimedStage {
+        var now: Timestamp = .now
+        return try await follow(&record, in: &now, beforeEachTurn: { $0 = .now }, report: { _, _ in }) ?? .settled
+    }
+
+    private func follow(
+        _ record: inout Decider.Record, in pass: inout Decider.Pass,
+        beforeEachTurn update: (inout Decider.Pass) -> Void, report: ([StepEvent], Decider.Record) -> Void
     ) async throws -> Outcome? {
         var driver: StageDriver<Decider> = StageDriver()
         while true {
@@ -43,7 +56,7 @@ extension StageWorker {
                 } catch {
                     driver.fail(with: error)
                 }
-            case .record(let decided): events.record(decided, for: record)
+            case .record(let decided): report(decided, record)
             case .end(let end): return try end.get()
             }
         }

@@ -7,6 +7,10 @@ package struct MirrorFacts: Sendable {
     package let name: String
     /// The pool that mirrors the namespace; nil if none does any more.
     package var pool: String?
+    /// False while a watch that could show the resource does not work; nothing else is read then.
+    package var isWatched: Bool = true
+    /// How often Secrets of Kubernetes are read.
+    package var interval: Duration = .seconds(30)
     /// Nil if Kubernetes shows none, which a broken API server can cause too.
     package var resource: CustomResource?
     /// The document of the record; nil if the store has none.

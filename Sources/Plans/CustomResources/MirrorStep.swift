@@ -2,8 +2,8 @@ package import Model
 
 /// Decides the next write for a custom resource and its record: a pure function of both.
 ///
-/// Kubernetes owns the spec, and the store everything else. The worker performs one effect, notes its result in the facts
-/// and asks again. Only a deletion timestamp deletes a record; a missing resource leaves it *detached*, and working.
+/// Kubernetes owns the spec, and the store everything else. Only a deletion timestamp deletes a record; a
+/// missing resource leaves it *detached*, and working.
 /// A gateway or a migration that ``RecordProtection`` keeps is deleted as soon as no client can need it.
 package struct MirrorStep {
     private let facts: MirrorFacts

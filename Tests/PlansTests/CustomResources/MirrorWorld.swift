@@ -10,6 +10,7 @@ struct MirrorWorld {
     private(set) var document: Value
     /// What fails in each pass.
     var failures: [MirrorEffect.Subject: String] = [:]
+    private(set) var finding: Finding?
     private(set) var warnings: [MirrorWarning] = []
 
     init(_ kind: Kind = EtcdCluster.kind, spec: Value = ["version": "3.5.30"]) {
@@ -89,15 +90,17 @@ struct MirrorWorld {
     mutating func pass() -> [MirrorEffect.Subject] {
         (facts.done, facts.failures) = ([], [:])
         var subjects: [MirrorEffect.Subject] = []
-        while let effect = MirrorStep(facts, now: Self.now).effect {
-            facts.done.insert(effect.subject)
-            if effect.subject != .memory { subjects.append(effect.subject) }
-            if let failure = failures[effect.subject] {
-                facts.failures[effect.subject] = failure
-            } else {
-                perform(effect)
-            }
-        }
+        finding =
+            TimedPass<MirrorStage>(finding, facts) { effect, known in
+                facts = known
+                if effect.subject != .memory { subjects.append(effect.subject) }
+                if let failure = failures[effect.subject] {
+                    facts.failures[effect.subject] = failure
+                } else {
+                    perform(effect)
+                }
+                known = facts
+            }.record
         return subjects
     }
 

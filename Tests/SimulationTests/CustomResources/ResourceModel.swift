@@ -2,7 +2,7 @@ import Model
 
 @testable import Plans
 
-/// The custom resource of one cluster in Kubernetes, and the loop around the real `MirrorStep`; it decides nothing.
+/// The custom resource of one cluster in Kubernetes, and the loop around the real `MirrorStage`; it decides nothing.
 final class ResourceModel: Activity {
     static let name = "orders"
     /// A size that admission refuses.
@@ -109,6 +109,21 @@ final class ResourceModel: Activity {
     // MARK: A pass
 
     private func pass() throws -> Duration? {
+        var finding: Finding?
+        var now = life.now
+        let outcome = try controller.run(MirrorStage.self, &finding, &now) { _, _ in
+            read()
+        } perform: { effect, _, facts in
+            try perform(effect, &facts)
+            try controller.mayBeKilled()
+            try controller.answer()
+            facts.record = clusters[Self.name]?.document
+        }
+        guard case .again(let pause, _) = outcome else { return nil }
+        return pause
+    }
+
+    private func read() -> MirrorFacts {
         var facts = MirrorFacts(CustomKind.all[0], named: Self.name, in: "default")
         (facts.pool, facts.pools, facts.definitionTime) = (
             PoolModel.name, controller.store.pools.all, definitionTime
@@ -119,15 +134,8 @@ final class ResourceModel: Activity {
             facts.secrets[name]?.applyDefaults()
             facts.kubernetesSecrets[name] = clientSecret
         }
-        while true {
-            let step = MirrorStep(facts, now: life.now)
-            guard let effect = step.effect else { return step.pause(atMost: .seconds(100)) }
-            facts.done.insert(effect.subject)
-            try perform(effect, &facts)
-            try controller.mayBeKilled()
-            try controller.answer()
-            facts.record = clusters[Self.name]?.document
-        }
+        facts.interval = .seconds(100)
+        return facts
     }
 
     private func perform(_ effect: MirrorEffect, _ facts: inout MirrorFacts) throws {
