@@ -126,7 +126,7 @@ struct ControllerService {
             releases: ReleaseShelf(in: data + "/releases", store: store, logger: logger) {
                 await others?.shelves() ?? []
             }, held: HeldRecords(in: store))
-        basis.selfBackup = try await SelfBackupKeeper(self, basis, credentials) {
+        basis.selfBackup = try await command.selfBackup.keeper(for: self, basis, credentials) {
             guard let election else { return formerTerm }
             return election.term > 0 ? election.term : nil
         }

@@ -60,6 +60,37 @@ package enum UnfinishedWork {
         rollout.status.phase.isFinal || rollout.metadata.deletionTimestamp != nil ? nil : "it was changing clusters"
     }
 
+    /// A record that is held if there is a reason, without the requests that may have been carried out since.
+    package static func holding<Object: Resource>(_ stored: Object, for reason: String?) -> Object {
+        var record: Object = stored
+        record.metadata.annotations[EtcdCluster.operationKey] = nil
+        // The newest key of the restored Secret may be one that was given up since.
+        record.metadata.annotations[SealingRequest.key] = nil
+        if let reason { record.metadata.annotations[ObjectMeta.heldKey] = reason }
+        return record
+    }
+
+    /// A cluster as a restored controller gets it.
+    package static func restored(_ stored: EtcdCluster, at now: Timestamp) -> EtcdCluster {
+        var cluster: EtcdCluster = holding(withoutOperation(stored, at: now) ?? stored, for: of(stored))
+        if needsCheck(cluster) { cluster.metadata.annotations[EtcdCluster.unconfirmedKey] = EtcdCluster.uncheckedValue }
+        return cluster
+    }
+
+    /// A migration as a restored controller gets it; its status does not become unknown with age.
+    package static func restored(_ stored: EtcdMigration, at now: Timestamp) -> EtcdMigration {
+        var migration: EtcdMigration = holding(stored, for: of(stored))
+        guard !migration.status.phase.isOver else { return migration }
+        migration.status.message = "held since the controller was restored"
+        migration.status.lagRevisions = nil
+        migration.status.lag = nil
+        for type in [ConditionType.ready, .synced] {
+            let condition: Condition = Condition(type, .unknown, reason: "Held", message: migration.status.message)
+            migration.status.conditions.set(condition, at: now, generation: stored.metadata.generation)
+        }
+        return migration
+    }
+
     /// The command that lets the work of a held record continue.
     package static func release(_ kind: Kind, _ metadata: ObjectMeta) -> ShellCommand {
         metadata.command("annotate \(kind.name.lowercased()) \(metadata.name) \(ObjectMeta.heldKey)-")

@@ -1,11 +1,12 @@
 import API
 import Archive
 import Client
+import Controller
 import Crypto
 import EtcdStore
 import Glibc
 import Model
-import Store
+import Plans
 import System
 import Transport
 
@@ -69,7 +70,8 @@ struct ControllerRestoreCommand: Command {
         umask(0o077)
         let keys: BackupKeyring = try SnapshotOptions.keys(inFile: keyFile ?? "", in: session)
         let target: RestoredDirectory? =
-            isDryRun ? nil : try RestoredDirectory(session.path(dataDirectory), replacing: replaces)
+            isDryRun
+            ? nil : try RestoredDirectory(ControllerService.directory(session.path(dataDirectory)), replacing: replaces)
         let data: String = target?.path ?? session.path(dataDirectory)
         let draft: String =
             target?.draft
@@ -81,25 +83,20 @@ struct ControllerRestoreCommand: Command {
         defer { engine.shutdown() }
         let storage: any BackupStorage = try access.storage(
             at: location ?? "", scratch: draft + "/staging", engine, in: session)
-        let (name, header): (SelfBackupName, SelfBackupHeader) = try await unpack(storage, keys, into: draft)
+        let unpacked: UnpackedController = try await UnpackedController(backup, from: storage, keys: keys, into: draft)
         let credentials: APICredentials = try APICredentials(in: draft, hosts: ["localhost"])
-        let (fleet, secret): (RestoredFleet, [UInt8]) = try await withStore(in: draft) { store in
-            try await HeldRecords(in: store).hold()
-            return (
-                try await RestoredFleet(store, header, in: data),
-                try await SelfBackupStorage.secret(of: store, credentials)
-            )
-        }
+        let fleet: RestoredFleet = try await unpacked.prepare(
+            for: data, placeOptions: ["data-dir", "secrets-key-file"] + StoreChoice.options.map(\.name))
         if let target {
-            let generation: Int64 = try await FormerController(
-                backup: name, header: header, authority: credentials.authority.certificatePEM,
-                signals: ControllerSignals(in: storage, secret: secret)
-            ).replace(isReadOnly: isReadOnly, engine, session.console)
-            try FormerTerm(in: draft).store(generation * ControllerSignals.termsPerGeneration)
+            let term: Int64 = try await unpacked.replaceFormer(credentials.authority, isReadOnly: isReadOnly, engine) {
+                try session.console.note("waiting \($0.goText) for an answer of the former controller")
+            }
+            try FormerTerm(in: draft).store(term)
             if let aside = try target.install(at: session.now()) {
                 try session.console.note("the former records and keys are in \(aside)")
             }
         }
+        let name: SelfBackupName = unpacked.name
         var result: Value = fleet.document
         (result["backup"], result["time"]) = (.string(name.name), name.finishTime.encoded)
         session.result?.add(result)
@@ -107,55 +104,5 @@ struct ControllerRestoreCommand: Command {
         try session.console.print(isDryRun ? "would restore \(what) (dry run)" : "restored \(what)")
         for line in fleet.lines { try session.console.print(line) }
         return .success
-    }
-
-    /// Writes the files of the chosen backup into a directory.
-    private func unpack(
-        _ storage: any BackupStorage, _ keys: BackupKeyring, into draft: String
-    ) async throws -> (SelfBackupName, SelfBackupHeader) {
-        let archive: SelfBackupArchive = SelfBackupArchive(in: storage)
-        let names: [SelfBackupName] = try await archive.names()
-        let name: SelfBackupName = try SelfBackupName.choose(backup, among: names, in: storage.location)
-        let path: String = draft + "/store.db"
-        let header: SelfBackupHeader
-        do {
-            let descriptor: Int32 = try File.open(path, O_WRONLY | O_CREAT | O_EXCL)
-            defer { close(descriptor) }
-            header = try await archive.read(name, keys: keys) { try File.write($0, to: descriptor, path) }
-        } catch let error as ArchiveError where error.code == .contradiction {
-            // Older records lack more, so a person chooses them.
-            let older: SelfBackupName? = names.first { $0 < name && $0.installation == name.installation }
-            throw CommandFailure(
-                "\(error.subject) is damaged: \(error.detail). Nothing was restored. "
-                    + (older.map { "For the backup before it, add --backup \($0.name)" } ?? "No older backup exists"))
-        }
-        try StoreCopy.raiseRevision(of: path, by: RevisionRaise.usual)
-        for (file, text) in [
-            ("keys/records.key", header.recordKeys), ("api/authority.pem", header.authority),
-            ("api/admin.token", header.adminToken + "\n"),
-        ] {
-            try File.makeDirectory(File.parent("\(draft)/\(file)"))
-            try File.replace("\(draft)/\(file)", with: Array(text.utf8))
-        }
-        return (name, header)
-    }
-
-    private func withStore<Result>(
-        in directory: String, _ body: (RecordStore) async throws -> Result
-    ) async throws -> Result {
-        let store: RecordStore = try await RecordStore.open(StoreOptions(directory: directory))
-        let result: Result
-        do {
-            result = try await body(store)
-        } catch {
-            await store.close()
-            throw error
-        }
-        await store.close()
-        // SQLite keeps this file if it cannot move the last writes into the database.
-        guard File.size(directory + "/store.db-wal") ?? 0 == 0 else {
-            throw CommandFailure("the records cannot be written to \(directory); free space there")
-        }
-        return result
     }
 }

@@ -1,4 +1,10 @@
+import API
+import Archive
+import Build
 import Client
+import Controller
+import Crypto
+import Glibc
 import Model
 
 /// The options for the controller's own backups; no record can set or change them.
@@ -31,6 +37,41 @@ struct SelfBackupOptions: Sendable {
 
     /// How often the controller lists the signals in the storage.
     var checkInterval: Duration { min(interval, .seconds(15)) }
+
+    /// Connects the backups with the parts of a controller; nil if the options ask for none.
+    func keeper(
+        for service: ControllerService, _ basis: ControllerService.Basis, _ credentials: APICredentials,
+        term: @escaping @Sendable () -> Int64?
+    ) async throws -> SelfBackupKeeper? {
+        guard !location.isEmpty else { return nil }
+        let secret: [UInt8] = try await SelfBackupStorage.secret(of: basis.store, credentials.authority)
+        let storage: SelfBackupStorage = SelfBackupStorage(secret: secret) {
+            var granted: LocationOptions = access
+            let grants: StorageGrants = service.command.storages.grants(
+                environment: service.session.environment, engine: basis.engine)
+            granted.rcloneConfiguration = grants.rcloneConfiguration
+            granted.encryptions = grants.encryptions
+            return try granted.storage(
+                at: location, scratch: basis.data + "/scratch/self-staging", basis.engine, in: service.session)
+        }
+        let successors: SuccessorWatch = SuccessorWatch(
+            storage: storage, interval: checkInterval, data: basis.data, term: term, logger: service.logger,
+            halt: { _exit(1) })
+        return SelfBackupKeeper(
+            store: basis.store, successors: successors, location: location, interval: interval, retention: retention
+        ) {
+            try SnapshotOptions.keys(inFile: keyFile, in: service.session)
+        } describe: {
+            var header: SelfBackupHeader = SelfBackupHeader()
+            header.writer = "lodestone \(Version.current)"
+            header.url = basis.ownURL.text
+            header.arguments = Array(CommandLine.arguments.drop { $0 != ControllerCommand.name }.dropFirst())
+            header.isShared = service.command.records.place == .etcd
+            header.authority = credentials.authority.certificatePEM + credentials.authority.privateKeyPEM
+            header.adminToken = credentials.adminToken
+            return header
+        }
+    }
 
     /// Returns the error message if the options are not valid together.
     func complaint() -> String? {

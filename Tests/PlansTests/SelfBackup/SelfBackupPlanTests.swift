@@ -56,6 +56,54 @@ struct SelfBackupPlanTests {
         #expect(way.state == (command.isEmpty ? .takenOver : .lost))
     }
 
+    @Test("A restored cluster loses its requests, and is either held or checked", arguments: [false, true])
+    func restoredCluster(isHibernated: Bool) {
+        var record = cluster(on: ["a"])
+        record.spec.hibernated = isHibernated
+        record.metadata.annotations = [EtcdCluster.operationKey: "x", SealingRequest.key: "x", "team": "shop"]
+        let keys = Set(UnfinishedWork.restored(record, at: start).metadata.annotations.keys)
+        #expect(keys == ["team", isHibernated ? ObjectMeta.heldKey : EtcdCluster.unconfirmedKey])
+    }
+
+    @Test("A restored migration shows no lag that is not known any more")
+    func restoredMigration() {
+        var migration = EtcdMigration()
+        migration.status.lagRevisions = 0
+        let held = UnfinishedWork.restored(migration, at: start)
+        #expect(held.status.lagRevisions == nil)
+        #expect(held.status.conditions[.synced]?.status == .unknown)
+        #expect(held.metadata.annotations[ObjectMeta.heldKey] != nil)
+        migration.status.phase = .completed
+        #expect(UnfinishedWork.restored(migration, at: start) == migration)
+    }
+
+    @Test(
+        "The command for the start has all former options but those for the place of the records",
+        arguments: [
+            ("", ""), ("--data-dir /old --listen a:1", " --listen a:1"), ("--store=etcd --listen a:1", " --listen a:1"),
+            ("--listen a:1 --store etcd", " --listen a:1"),
+        ])
+    func startCommand(former: String, kept: String) {
+        var facts = RestoredFleet.Facts()
+        facts.arguments = former.split(separator: " ").map(String.init)
+        facts.placeOptions = ["data-dir", "store"]
+        let line = RestoredFleet(facts, in: "/new").document["start"]?.string
+        #expect(line == "lodestone controller --data-dir /new" + kept)
+    }
+
+    @Test(
+        "The restore names what the data directory lacks", arguments: [("/old", "TakenOver", 0), ("/new", "Lost", 1)])
+    func lacking(data: String, state: String, notes: Int) {
+        var facts = RestoredFleet.Facts()
+        facts.clusters = [cluster(on: ["local"])]
+        facts.releases = ["3.6.0"]
+        facts.holdsData = { $0 == "/old/members/shop/orders/one/orders-0" }
+        facts.isDirectory = { $0 == "/old/releases" }
+        let document = RestoredFleet(facts, in: data).document
+        #expect(document["clusters"]?.array?.first?["state"]?.string == state)
+        #expect(document["notes"]?.array?.count == notes)
+    }
+
     @Test("Work that may have ended after the backup is held")
     func held() {
         var record = cluster(on: ["a"])

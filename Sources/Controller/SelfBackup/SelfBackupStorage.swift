@@ -1,28 +1,28 @@
-import API
-import Archive
-import Crypto
+package import Archive
+package import Crypto
 import Model
-import Store
+import Plans
+package import Store
 import Synchronization
 
 /// The storage of the controller's own backups.
 ///
 /// It is opened at its first use, and again after each error.
-final class SelfBackupStorage: Sendable {
+package final class SelfBackupStorage: Sendable {
     private let open: @Sendable () throws -> any BackupStorage
     private let secret: [UInt8]
     private let opened: Mutex<(any BackupStorage)?> = Mutex(nil)
 
-    init(secret: [UInt8], open: @escaping @Sendable () throws -> any BackupStorage) {
+    package init(secret: [UInt8], open: @escaping @Sendable () throws -> any BackupStorage) {
         (self.secret, self.open) = (secret, open)
     }
 
     /// The secret of ``ControllerSignals``, which all controllers of a fleet and their successors have.
     ///
     /// The namespace is created with the store, so a controller that has lost only its records gets another secret.
-    static func secret(of store: RecordStore, _ credentials: APICredentials) async throws -> [UInt8] {
+    package static func secret(of store: RecordStore, _ authority: CertificateAuthority) async throws -> [UInt8] {
         let record: Record = try await store.get(RecordID(Namespace.kind, namespace: "", name: "default"))
-        let key: String = credentials.authority.privateKeyPEM.filter { !$0.isWhitespace }
+        let key: String = authority.privateKeyPEM.filter { !$0.isWhitespace }
         return HMACSHA256.code(of: try record.decoded(as: Namespace.self).metadata.uid, key: Array(key.utf8))
     }
 
@@ -35,5 +35,13 @@ final class SelfBackupStorage: Sendable {
             opened.withLock { $0 = nil }
             throw error
         }
+    }
+}
+
+extension ControllerSignals {
+    func fence() async throws -> ControllerFence {
+        let found: [Signal: Set<Int64>] = try await read()
+        return ControllerFence(
+            generations: found[.generation] ?? [], questions: found[.question] ?? [], answers: found[.answer] ?? [])
     }
 }

@@ -1,46 +1,45 @@
-import Client
 import Glibc
-import Model
+package import Model
 import System
 
 /// The data directory during a restore: the new files are prepared in a draft, and the former ones are only moved.
-struct RestoredDirectory {
+package struct RestoredDirectory {
     private static let restored: [String] = ["keys", "api", "store.db"]
     private static let databases: [String] = ["store.db", "view.db"]
 
-    let path: String
+    package let path: String
     private let lock: FileLock
 
-    var draft: String { "\(path)/restore.new" }
+    package var draft: String { "\(path)/restore.new" }
 
     /// The file that exists while the directory has a mixture of former and restored files.
     private static func mark(in path: String) -> String { "\(path)/restore.incomplete" }
 
     /// Keeps a controller from starting on the files of an interrupted restore.
-    static func requireComplete(_ path: String) throws {
+    package static func requireComplete(_ path: String) throws {
         guard File.size(mark(in: path)) != nil else { return }
-        throw CommandFailure("the restore of \(path) was interrupted; run \"lodestone controller restore\" again")
+        throw TerminalError("the restore of \(path) was interrupted; run \"lodestone controller restore\" again")
     }
 
-    /// Creates and locks the directory.
-    init(_ wanted: String, replacing: Bool) throws {
-        path = try ControllerService.directory(wanted)
+    /// Locks a directory, given by its absolute path.
+    package init(_ path: String, replacing: Bool) throws {
+        self.path = path
         do throws(SystemError) {
             lock = try FileLock("\(path)/store.lock")
         } catch {
             guard error.code == EWOULDBLOCK else { throw error }
-            throw CommandFailure("a controller or another restore uses \(path); stop it first")
+            throw TerminalError("a controller or another restore uses \(path); stop it first")
         }
         try handOver("\(path)/store.lock")
         let hasRecords: Bool = Self.databases.contains { File.size("\(path)/\($0)") != nil }
         guard replacing || !hasRecords || File.size(Self.mark(in: path)) != nil else {
-            throw CommandFailure(
+            throw TerminalError(
                 "\(path) has records, which may be newer than the backup; add --replace to move them aside")
         }
     }
 
     /// Puts the draft in place; returns the directory with the former files, or nil if there were none.
-    func install(at now: Timestamp) throws -> String? {
+    package func install(at now: Timestamp) throws -> String? {
         try handOver(draft)
         try File.syncTree(draft)
         try File.replace(Self.mark(in: path), with: [])

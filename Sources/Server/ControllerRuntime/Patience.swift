@@ -1,7 +1,7 @@
 /// Limits how long the start of the controller waits for a storage.
-enum Patience {
+package enum Patience {
     /// Returns when the work has ended, or after a time; work on a file system that hangs cannot be cancelled, and continues.
-    static func wait(atMost limit: Duration, for work: @escaping @Sendable () async -> Void) async {
+    package static func wait(atMost limit: Duration, for work: @escaping @Sendable () async -> Void) async {
         let (ended, end) = AsyncStream<Void>.makeStream()
         let tasks: [Task<Void, Never>] = [
             Task {

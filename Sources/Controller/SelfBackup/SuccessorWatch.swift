@@ -1,31 +1,44 @@
 import Archive
-import Client
 import ControllerRuntime
-import Glibc
 import Model
+import Plans
 import System
-import Telemetry
+package import Telemetry
 
 /// Answers a restore that asks whether this controller runs, and ends the process if a restore has replaced it.
 ///
 /// A storage that does not answer stops nothing: it may itself depend on a cluster that this controller has to start.
-struct SuccessorWatch: Component {
+package struct SuccessorWatch: Component {
     /// How long a start waits for the storage.
     private static let patience: Duration = .seconds(20)
 
-    let name: String = "watch for a successor"
+    package let name: String = "watch for a successor"
     let storage: SelfBackupStorage
     let interval: Duration
     let data: String
     /// The term of this controller's orders; nil while one of several has not read it.
     let term: @Sendable () -> Int64?
     let logger: Logger
+    /// Ends the process at once; an orderly stop would complete writes, such as those of the change log.
+    let halt: @Sendable () -> Void
+
+    package init(
+        storage: SelfBackupStorage, interval: Duration, data: String, term: @escaping @Sendable () -> Int64?,
+        logger: Logger, halt: @escaping @Sendable () -> Void
+    ) {
+        self.storage = storage
+        self.interval = interval
+        self.data = data
+        self.term = term
+        self.logger = logger
+        self.halt = halt
+    }
 
     var generation: Int64? { term().map { $0 / ControllerSignals.termsPerGeneration } }
 
     /// Fails if the controller of a data directory has ever seen a successor, whatever its options are now.
-    static func requireNone(in data: String) throws {
-        if File.size(mark(in: data)) != nil { throw CommandFailure(refusal) }
+    package static func requireNone(in data: String) throws {
+        if File.size(mark(in: data)) != nil { throw TerminalError(refusal) }
     }
 
     private static func mark(in data: String) -> String { "\(data)/api/replaced" }
@@ -34,7 +47,7 @@ struct SuccessorWatch: Component {
         "another controller was restored from the backup of this one, and runs the fleet now. Disable this one. To use "
         + "this machine again, stop the other controller and run \"lodestone controller restore --replace\" here"
 
-    func run() async {
+    package func run() async {
         var hasFailed: Bool = false
         while (try? await Task.sleep(for: interval)) != nil {
             do {
@@ -51,31 +64,30 @@ struct SuccessorWatch: Component {
     }
 
     /// Checks before the controller begins to work; it returns in time even if a file system hangs.
-    func checkFirst() async {
+    package func checkFirst() async {
         // `run` repeats the check, and logs its error.
         await Patience.wait(atMost: Self.patience) { try? await check() }
     }
 
     func check() async throws {
         try await storage.use { _, signals in
-            let found: [ControllerSignals.Signal: Set<Int64>] = try await signals.read()
-            if let generation {
-                let newest: Int64 = found[.generation]?.max() ?? -1
-                if newest > generation { stop() }
-                if newest < generation { try await signals.send(.generation, generation) }
-            }
-            for number in found[.question, default: []].subtracting(found[.answer] ?? []) {
-                logger.info("The controller answers a question of \"lodestone controller restore\" in the storage")
-                try await signals.send(.answer, number)
+            for duty in try await signals.fence().duties(ofGeneration: generation) {
+                switch duty {
+                case .stop: try stop()
+                case .announce(let generation): try await signals.send(.generation, generation)
+                case .answer(let question):
+                    logger.info("The controller answers a question of \"lodestone controller restore\" in the storage")
+                    try await signals.send(.answer, question)
+                }
             }
         }
     }
 
-    /// An orderly stop would complete writes, such as those of the change log.
-    private func stop() -> Never {
+    private func stop() throws {
         // Without the mark, the next start finds the signal again.
         try? File.replace(Self.mark(in: data), with: Array("\(Timestamp.now)\n".utf8))
         logger.error("This process stops at once", ["reason": .text(Self.refusal)])
-        _exit(1)
+        halt()
+        throw TerminalError(Self.refusal)
     }
 }
