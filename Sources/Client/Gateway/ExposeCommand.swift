@@ -98,7 +98,7 @@ struct ExposeCommand: Command {
                     "etcdgateway/\(record.metadata.name) serves \"\(record.clusterName)\"; choose another name with "
                         + "--name, or add --switch to send its clients to \"\(cluster)\"")
             }
-            record.point(to: cluster, continuesHistory: false, cause: GatewayRoute.byUser)
+            record.point(to: cluster, continuesHistory: false, cause: .user)
         }
         record.spec.clusterRef.name = cluster
         (record.spec.port, record.spec.replicas) = (port ?? record.spec.port, replicas ?? record.spec.replicas)

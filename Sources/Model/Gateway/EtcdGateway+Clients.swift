@@ -59,6 +59,7 @@ extension EtcdGateway {
         guard let time = route.time, let created = cluster.metadata.creationTimestamp, created <= time else {
             return nil
         }
-        return route.formerClusters.last == name && route.cause.hasPrefix("migration") ? birth : nil
+        guard case .migration = route.cause else { return nil }
+        return route.formerClusters.last == name ? birth : nil
     }
 }

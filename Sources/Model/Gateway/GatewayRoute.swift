@@ -5,8 +5,34 @@ public struct GatewayRoute: Structure {
     /// It counts only if its epoch is higher than that of the status.
     public static let key: String = "lodestone.dev/route"
 
-    /// The cause of a switch that a user has asked for.
-    public static let byUser: String = "a user's request"
+    /// Why a gateway was switched.
+    ///
+    /// Records store the description, and released versions compare it, so it must not change.
+    public enum Cause: Hashable, Sendable, CustomStringConvertible {
+        case user
+        case migration(String)
+        case restore
+        /// The instances had a newer route than the record.
+        case lostSwitch
+        /// Any other text of an annotation; empty before the first switch.
+        case other(String)
+
+        init(stored text: String) {
+            let name: String = String(text.drop { $0 != " " }.dropFirst())
+            let known: [Cause] = [.user, .migration(name), .restore, .lostSwitch]
+            self = known.first { $0.description == text } ?? .other(text)
+        }
+
+        public var description: String {
+            switch self {
+            case .user: "a user's request"
+            case .migration(let name): "migration \(name)"
+            case .restore: "a restore of its data"
+            case .lostSwitch: "a switch that the record had lost"
+            case .other(let text): text
+            }
+        }
+    }
 
     public var cluster: String = ""
     /// Identifies the data of the cluster, which a restore replaces; empty until the controller has seen it.
@@ -15,7 +41,7 @@ public struct GatewayRoute: Structure {
     public var continuesHistory: Bool = false
     /// The clusters that the gateway has left, the latest last.
     public var formerClusters: [String] = []
-    public var cause: String = ""
+    public var cause: Cause = .other("")
     public var time: Timestamp?
     /// The uid of the gateway's record; only in the annotation.
     public var gatewayUID: String = ""
@@ -29,6 +55,11 @@ public struct GatewayRoute: Structure {
         self = route
     }
 
+    private var storedCause: String {
+        get { cause.description }
+        set { cause = Cause(stored: newValue) }
+    }
+
     public static let fields: [Field<GatewayRoute>] = [
         Field("cluster", \.cluster, "The cluster that gets the requests.", required: true, .nonEmpty),
         Field("history", \.history, "Identifies the data of the cluster; a restore changes it."),
@@ -37,12 +68,12 @@ public struct GatewayRoute: Structure {
         Field(
             "formerClusters", \.formerClusters, "The clusters that the gateway has left; spec.clusterRef cannot return."
         ),
-        Field("cause", \.cause, "Why the gateway was last switched."),
+        Field("cause", \.storedCause, "Why the gateway was last switched."),
         Field("time", \.time, "When the controller took this route."),
         Field("gatewayUID", \.gatewayUID, "The uid of the gateway's record; only in the annotation."),
     ]
 
-    public func next(to cluster: String, continuesHistory: Bool, cause: String) -> GatewayRoute {
+    public func next(to cluster: String, continuesHistory: Bool, cause: Cause) -> GatewayRoute {
         var next = GatewayRoute()
         (next.cluster, next.epoch, next.continuesHistory, next.cause) = (cluster, epoch + 1, continuesHistory, cause)
         let left = formerClusters.filter { $0 != self.cluster } + [self.cluster]
@@ -58,8 +89,10 @@ extension EtcdGateway {
     ///   - cluster: The name of the cluster.
     ///   - epoch: The epoch that the instances have for it; nil for the next one.
     ///   - continuesHistory: Whether the cluster has the revisions of the present one.
-    ///   - cause: What switches the gateway, such as `migration orders-move`.
-    public mutating func point(to cluster: String, epoch: Int64? = nil, continuesHistory: Bool, cause: String) {
+    ///   - cause: What switches the gateway.
+    public mutating func point(
+        to cluster: String, epoch: Int64? = nil, continuesHistory: Bool, cause: GatewayRoute.Cause
+    ) {
         var next = (route ?? GatewayRoute()).next(to: cluster, continuesHistory: continuesHistory, cause: cause)
         (next.epoch, next.gatewayUID) = (epoch ?? next.epoch, metadata.uid)
         metadata.annotations[GatewayRoute.key] = next.encoded.json

@@ -130,7 +130,7 @@ package enum GatewayStatusStep {
         guard let route = step.record.status.route, let newest = reports.max(by: { $0.epoch < $1.epoch }),
             newest.epoch > route.epoch, !newest.cluster.isEmpty
         else { return }
-        var next = route.next(to: newest.cluster, continuesHistory: false, cause: "a switch that the record had lost")
+        var next = route.next(to: newest.cluster, continuesHistory: false, cause: .lostSwitch)
         next.epoch = newest.epoch
         step.record.status.route = next
         step.warning("Switched", "the instances serve \(newest.cluster), which the record did not show")

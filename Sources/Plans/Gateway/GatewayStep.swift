@@ -110,12 +110,12 @@ package enum GatewayStep: TimedStage {
         if wanted != route.cluster, !route.formerClusters.contains(wanted), !facts.isMovingClients(of: wanted),
             facts.obstacle(to: wanted, isNew: true) == nil
         {
-            return route.next(to: wanted, continuesHistory: false, cause: GatewayRoute.byUser)
+            return route.next(to: wanted, continuesHistory: false, cause: .user)
         }
         guard facts.obstacle(to: route.cluster, isNew: false) == nil, !route.history.isEmpty,
             route.history != facts.clusters[route.cluster]?.dataIdentity
         else { return nil }
-        return route.next(to: route.cluster, continuesHistory: false, cause: "a restore of its data")
+        return route.next(to: route.cluster, continuesHistory: false, cause: .restore)
     }
 
     /// Adds instances at the sites of `GatewayPlacer` whose ports are known, and marks those that are no longer needed.

@@ -58,7 +58,7 @@ struct EscalationTests {
         #expect(try await patch("mine", ["spec": ["clusterRef": ["name": "orders"]]]) == 403)
         let stored = try await api.call("GET", "\(path)/mine")
         var switched = try EtcdGateway(document: Value(json: stored.text))
-        switched.point(to: "orders", continuesHistory: true, cause: "migration move")
+        switched.point(to: "orders", continuesHistory: true, cause: .migration("move"))
         // The annotation alone switches a gateway, also in a request without the uid.
         (switched.spec.clusterRef.name, switched.metadata.uid) = ("own", "")
         #expect(try await api.call("PUT", "\(path)/mine", switched.document, token: token).status == 403)

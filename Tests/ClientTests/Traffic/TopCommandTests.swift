@@ -15,7 +15,7 @@ struct TopCommandTests {
             gateway = try await controller.store.create(gateway)
             var route = GatewayRoute()
             route.cluster = "orders"
-            gateway.status.route = route.next(to: "next", continuesHistory: true, cause: "migration move")
+            gateway.status.route = route.next(to: "next", continuesHistory: true, cause: .migration("move"))
             _ = try await controller.store.updateStatus(gateway)
             for (cluster, remedy) in [("orders", "`lodestone top next`"), ("other", "`lodestone expose other`")] {
                 let session = controller.session()

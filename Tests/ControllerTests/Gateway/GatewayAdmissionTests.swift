@@ -40,12 +40,12 @@ struct GatewayAdmissionTests {
 
             for (epoch, count) in [(Int64(1_000_000_000), 1), (1, 0)] {
                 var switched = stored
-                switched.point(to: "next", epoch: epoch, continuesHistory: false, cause: GatewayRoute.byUser)
+                switched.point(to: "next", epoch: epoch, continuesHistory: false, cause: .user)
                 let problems = await admission.problems(
                     switched.document, replacing: stored.document, of: EtcdGateway.kind)
                 #expect(problems.count == count)
             }
-            stored.point(to: "next", continuesHistory: true, cause: "migration move")
+            stored.point(to: "next", continuesHistory: true, cause: .migration("move"))
             try await parts.store.update(stored)
             let warnings = await admission.warnings(gateway.document, of: EtcdGateway.kind)
             #expect(warnings.first?.contains("lodestone expose orders --name orders --switch") == true)

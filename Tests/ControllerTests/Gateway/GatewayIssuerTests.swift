@@ -86,7 +86,7 @@ struct GatewayIssuerTests {
     @Test("What clients see survives a migration to another authority, but not a user's switch")
     func switching() throws {
         let (source, destination) = (try Self.credentials(), try Self.credentials())
-        for (cause, isKept) in [("migration move", true), (GatewayRoute.byUser, false)] {
+        for (cause, isKept) in [(GatewayRoute.Cause.migration("move"), true), (.user, false)] {
             var book = GatewayBook()
             try Self.issuer(source).updateFront(&book)
             for time in [Duration.zero, Self.year] {
@@ -106,7 +106,7 @@ struct GatewayIssuerTests {
         try Self.issuer(source).updateFront(&book)
         for (accepted, isKept) in [("orders", true), ("next", false), (nil, false)] {
             let issuer = Self.issuer(destination, cluster: "next") {
-                $0.point(to: "next", continuesHistory: true, cause: "migration move")
+                $0.point(to: "next", continuesHistory: true, cause: .migration("move"))
                 $0.metadata.annotations[EtcdGateway.acceptedAuthority] = accepted
             }
             try issuer.updateFront(&book)
@@ -119,7 +119,7 @@ struct GatewayIssuerTests {
         (open.verifiesClients, open.accepted, book) = (false, [], GatewayBook())
         try Self.issuer(open).updateFront(&book)
         let issuer = Self.issuer(destination, cluster: "next") {
-            $0.point(to: "next", continuesHistory: true, cause: "migration move")
+            $0.point(to: "next", continuesHistory: true, cause: .migration("move"))
         }
         try issuer.updateFront(&book)
         #expect(book.clientAuthorities.isEmpty && issuer.trustsFormerCluster(book), "clients need no certificate")

@@ -12,7 +12,7 @@ struct GatewayReconcilerTests {
     @Test("A switch is confirmed when the last instance has reported its epoch")
     func confirmation() throws {
         var gateway = GatewayRecords.gateway()
-        gateway.point(to: "next", continuesHistory: true, cause: "migration move")
+        gateway.point(to: "next", continuesHistory: true, cause: .migration("move"))
         let (board, keys) = (SwitchBoard(), gateway.status.instances.map(gateway.key(of:)))
         board.note(1, of: keys[0])
         board.note(0, of: keys[1])
@@ -46,7 +46,7 @@ struct GatewayReconcilerTests {
             }()
             try await eventually("the pass calls the instance") { parts.machines["a"]?.calls.isEmpty == false }
             gateway = stored
-            gateway.point(to: "next", continuesHistory: true, cause: "migration move")
+            gateway.point(to: "next", continuesHistory: true, cause: .migration("move"))
             try await parts.store.update(gateway)
             // A pass that waits for its limit reports the instance as silent.
             #expect(try await passed.status == stored.status)

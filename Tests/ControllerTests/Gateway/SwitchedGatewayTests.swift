@@ -21,7 +21,7 @@ struct SwitchedGatewayTests {
             gateway = try await parts.store.create(gateway)
             gateway.status = EtcdGatewayStatus()
             gateway.status.route =
-                isSwitched ? route?.next(to: "restored", continuesHistory: false, cause: GatewayRoute.byUser) : route
+                isSwitched ? route?.next(to: "restored", continuesHistory: false, cause: .user) : route
             gateway = try await parts.store.updateStatus(gateway)
             let admission = RecordAdmission(store: parts.store)
             let unnamed = await admission.consequences(ofRemoving: gateway.document, of: EtcdGateway.kind)

@@ -22,7 +22,7 @@ struct ClientRouteTests {
         gateway.spec.placement?.pool = "main"
         gateway.noteServing(cluster("orders", uid: "record"), since: Timestamp(secondsSinceEpoch: since))
         gateway.status.route = others.reduce(route) {
-            $0.next(to: $1, continuesHistory: false, cause: GatewayRoute.byUser)
+            $0.next(to: $1, continuesHistory: false, cause: .user)
         }
         return gateway
     }

@@ -228,7 +228,7 @@ struct GatewayStepTests {
     func switching() {
         var world = Self.serving()
         world.facts.clusters["next"] = GatewayWorld.cluster("next")
-        world.gateway.point(to: "next", continuesHistory: true, cause: "migration move")
+        world.gateway.point(to: "next", continuesHistory: true, cause: .migration("move"))
         let before = world.calls.count
         world.pass()
         #expect(world.calls.count == before + 2, "the instances get the switch in the first pass")
@@ -237,7 +237,7 @@ struct GatewayStepTests {
         world.settle()
         #expect(world.gateway.clusterName == "next" && world.ready == "True Serving")
         #expect(world.message.contains("spec.clusterRef is ignored"))
-        world.gateway.point(to: "orders", continuesHistory: false, cause: "migration move")
+        world.gateway.point(to: "orders", continuesHistory: false, cause: .migration("move"))
         world.settle()
         #expect(world.gateway.status.route?.cluster == "orders" && world.gateway.status.route?.epoch == 2)
         #expect(world.gateway.status.route?.formerClusters == ["next"])

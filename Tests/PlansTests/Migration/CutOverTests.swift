@@ -98,7 +98,7 @@ struct CutOverTests {
             var gateway = EtcdGateway()
             gateway.metadata = ObjectMeta(name: "front")
             let cluster = purpose == .lossyRollback ? "new" : "old"
-            gateway.status.route = GatewayRoute().next(to: cluster, continuesHistory: false, cause: "")
+            gateway.status.route = GatewayRoute().next(to: cluster, continuesHistory: false, cause: .user)
             return gateway
         }
 

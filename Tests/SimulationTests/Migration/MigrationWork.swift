@@ -166,7 +166,8 @@ struct MigrationWork {
             next?.spec.restore == nil || next?.status.restore?.isOpen == true, .verified,
             "a gateway points to a destination that is not open")
         controller.gateways.edit(name) {
-            $0.point(to: change.to, continuesHistory: change.continuesHistory, cause: migration.metadata.name)
+            $0.point(
+                to: change.to, continuesHistory: change.continuesHistory, cause: .migration(migration.metadata.name))
         }
         return nil
     }

@@ -51,7 +51,7 @@ struct GatewaySwitchJob: MigrationJob {
             guard stored?.metadata.uid == metadata.uid, stored?.status.gateways == change else {
                 throw MigrationFailure("CutOverEnded", "another controller has switched the gateways", .again)
             }
-            gateway.point(to: change.to, continuesHistory: change.continuesHistory, cause: "migration \(metadata.name)")
+            gateway.point(to: change.to, continuesHistory: change.continuesHistory, cause: .migration(metadata.name))
             do throws(StoreError) {
                 return try await store.update(gateway)
             } catch {
