@@ -49,7 +49,7 @@ struct MigrationEnd: Sendable {
     func belongs(to expected: String) throws -> Bool {
         guard expected.isEmpty || !clusterID.isEmpty else {
             throw MigrationFailure(
-                "ClusterUnavailable",
+                MigrationFailure.clusterUnavailable,
                 "no member of EtcdCluster \"\(cluster.metadata.name)\" answers which cluster it belongs to", .again)
         }
         return expected.isEmpty || clusterID == expected
@@ -93,7 +93,7 @@ struct MigrationEnds: Sendable {
         // A cut-over would freeze it, and stop the migration that fills it.
         guard !cluster.status.isFollowing else {
             throw MigrationFailure(
-                "ClusterUnavailable",
+                MigrationFailure.clusterUnavailable,
                 "EtcdCluster \"\(cluster.metadata.name)\" is a standby and serves no clients; migrate its source",
                 .again)
         }
@@ -101,7 +101,7 @@ struct MigrationEnds: Sendable {
         let expected = migration.status.sourceClusterID
         guard try end.belongs(to: expected) else {
             throw MigrationFailure(
-                "SourceReplaced",
+                MigrationFailure.sourceReplaced,
                 "EtcdCluster \"\(cluster.metadata.name)\" now belongs to cluster \(end.clusterID), but the migration "
                     + "started from cluster \(expected); create a new migration",
                 // A destination with data stays: it may be the only copy.
@@ -165,7 +165,7 @@ struct MigrationEnds: Sendable {
     private func record(_ name: String, _ field: String, of migration: EtcdMigration) async throws -> EtcdCluster {
         guard let record = try await find(name, of: migration) else {
             throw MigrationFailure(
-                "ClusterMissing",
+                MigrationFailure.clusterMissing,
                 "\(field): EtcdCluster \"\(name)\" does not exist in namespace \"\(migration.metadata.namespace)\"",
                 .again
             )
@@ -180,14 +180,14 @@ struct MigrationEnds: Sendable {
         let serving = health.members.filter { !$0.isLearner && $0.linearizableRead.answer != nil }
         if serving.isEmpty, health.members.contains(where: { $0.linearizableRead.failure?.failureClass == .refused }) {
             throw MigrationFailure(
-                "UserMissing",
+                MigrationFailure.userMissing,
                 "EtcdCluster \"\(cluster.metadata.name)\" requires a user; store one with the role root in a Secret, "
                     + "and name it in spec.auth.secretRef of the EtcdCluster",
                 .again)
         }
         guard !serving.isEmpty else {
             throw MigrationFailure(
-                "ClusterUnavailable",
+                MigrationFailure.clusterUnavailable,
                 "no member of EtcdCluster \"\(cluster.metadata.name)\" serves; run "
                     + "\(cluster.metadata.command("describe ec \(cluster.metadata.name)"))", .again)
         }

@@ -95,7 +95,7 @@ struct MigrationExecutor: Sendable {
     private func holdSource(of migration: EtcdMigration) async throws {
         while var record = try await ends.sourceRecord(of: migration), migration.mustHold(record) {
             guard record.metadata.deletionTimestamp == nil else {
-                throw MigrationFailure("ClusterMissing", "the source is being deleted", .again)
+                throw MigrationFailure(MigrationFailure.clusterMissing, "the source is being deleted", .again)
             }
             record.metadata.finalizers.append(migration.sourceHold)
             if try await replace(record) { return }

@@ -30,7 +30,7 @@ struct MigrationPreflight: MigrationJob {
         guard let record = try await work.ends.destinationRecord(of: migration) else {
             guard migration.spec.method.restoresDestination || migration.spec.createsEmptyDestination else {
                 throw MigrationFailure(
-                    "ClusterMissing",
+                    MigrationFailure.clusterMissing,
                     "spec.destinationRef: EtcdCluster \"\(migration.spec.destinationRef.name)\" does not exist; "
                         + "method \(migration.spec.method.rawValue) needs an existing cluster"
                         + (migration.spec.method == .copy ? ", or spec.destination to create one" : ""),
@@ -142,12 +142,13 @@ struct MigrationPreflight: MigrationJob {
             isEnabled = try await SourceFreeze(source.endpoints).hasAuthentication()
         } catch {
             throw refusal(
-                "ClusterUnavailable", "the controller cannot find out whether the source requires users: \(error)")
+                MigrationFailure.clusterUnavailable,
+                "the controller cannot find out whether the source requires users: \(error)")
         }
         guard isEnabled else { return }
         guard source.cluster.spec.auth != nil else {
             throw refusal(
-                "UserMissing",
+                MigrationFailure.userMissing,
                 "the source requires a user; store one with the role root in a Secret, and name it in "
                     + "spec.auth.secretRef of EtcdCluster \"\(source.cluster.metadata.name)\"")
         }

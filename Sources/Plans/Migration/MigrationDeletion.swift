@@ -66,7 +66,7 @@ enum MigrationDeletion {
             dropFreeze(&draft)
             return nil
         // A deleted source needs no writers.
-        case .failed(let failure) where failure.reason == "ClusterMissing":
+        case .failed(let failure) where failure.reason == MigrationFailure.clusterMissing:
             draft.forget([.thaw])
             dropFreeze(&draft)
             return .again(after: .zero, because: "the source is deleted")

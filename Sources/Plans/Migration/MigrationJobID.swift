@@ -97,6 +97,12 @@ package struct MigrationFailure: Error, Sendable, Equatable, CustomStringConvert
         case over
     }
 
+    // The reasons on which steps and jobs decide.
+    package static let clusterMissing: String = "ClusterMissing"
+    package static let clusterUnavailable: String = "ClusterUnavailable"
+    package static let sourceReplaced: String = "SourceReplaced"
+    package static let userMissing: String = "UserMissing"
+
     /// The reason, in one word for programs.
     package var reason: String
     /// What happened, and what to do about it.

@@ -491,7 +491,7 @@ package enum MigrationPlan {
         case .done: return step
         case .failed(let failure):
             // If the changes do not fit, the destination serves without them; if it does not answer, it is waited for.
-            let isFinal = failure.course != .again || failure.reason != "ClusterUnavailable"
+            let isFinal = failure.course != .again || failure.reason != MigrationFailure.clusterUnavailable
             return isFinal && migration.status.failures >= 3 ? step : .retry(failure)
         }
     }

@@ -525,7 +525,9 @@ package struct MigrationStep {
     /// Warns if the source cannot be checked for late writes, or not be frozen, although it answers.
     private mutating func restAfterWarning() -> Outcome {
         // Without these clusters there are no late writes.
-        let missing = ["ClusterUnavailable", "ClusterMissing", "SourceReplaced"]
+        let missing = [
+            MigrationFailure.clusterUnavailable, MigrationFailure.clusterMissing, MigrationFailure.sourceReplaced,
+        ]
         for case .failed(let failure) in [facts.lateWrites, facts.freeze] where !missing.contains(failure.reason) {
             step.warning(failure.reason, "late writes to the source are not found and not copied now: \(failure)")
         }

@@ -104,7 +104,8 @@ extension EtcdMigration {
     ///
     /// A failover that waits for the destination has not failed, so it does not give up recorded changes sooner.
     mutating func count(_ failure: MigrationFailure) {
-        let isWaiting = spec.goal == .failedOver && !status.phase.isOver && failure.reason == "ClusterUnavailable"
+        let isWaiting =
+            spec.goal == .failedOver && !status.phase.isOver && failure.reason == MigrationFailure.clusterUnavailable
         status.failures = isWaiting ? max(1, status.failures) : status.failures + 1
     }
 }

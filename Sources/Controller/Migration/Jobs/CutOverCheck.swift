@@ -31,7 +31,8 @@ struct CutOverCheck {
             verified.members != Verified.members(source, destination) || !(source.silent + destination.silent).isEmpty
         {
             throw MigrationFailure(
-                "ClusterUnavailable", "a member has stopped or joined since both clusters were verified", .again)
+                MigrationFailure.clusterUnavailable, "a member has stopped or joined since both clusters were verified",
+                .again)
         }
         (self.work, self.source, self.destination, rest) = (work, source, destination, verified?.rest ?? .everything)
     }

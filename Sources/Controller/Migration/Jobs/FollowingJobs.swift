@@ -109,7 +109,7 @@ struct FollowingJob: MigrationJob {
     private func findDestination(of source: MigrationEnd) async throws -> MigrationEnd {
         do {
             return try await work.destination()
-        } catch let failure as MigrationFailure where failure.reason == "UserMissing" {
+        } catch let failure as MigrationFailure where failure.reason == MigrationFailure.userMissing {
             guard let user = source.target.credentials,
                 let record = try await work.ends.destinationRecord(of: migration),
                 try await work.ends.access.target(for: record).credentials == user

@@ -35,7 +35,7 @@ struct ThawJob: MigrationJob {
             // others.
             if migration.status.freezeTag.isEmpty { try await SourceFreeze(source.endpoints).deactivate() }
             try await work.freeze(of: source).deactivate()
-        } catch let failure as MigrationFailure where failure.reason == "SourceReplaced" {
+        } catch let failure as MigrationFailure where failure.reason == MigrationFailure.sourceReplaced {
             // Another cluster answers now, which this migration has not frozen.
         }
         return .thawed

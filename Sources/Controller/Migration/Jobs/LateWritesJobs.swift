@@ -31,7 +31,7 @@ struct LateWritesJob: MigrationJob {
                 let source = try await work.source()
                 if try await canFreeze(source) { return .freeze(isActive: false) }
                 return .late(revision: try await work.revision(of: source), migration.status.lateWrites)
-            } catch  where MigrationFailure(error).reason == "ClusterUnavailable" {
+            } catch  where MigrationFailure(error).reason == MigrationFailure.clusterUnavailable {
                 guard clock.instant < end else { return .ended }
                 try await clock.sleep(for: .seconds(1))
             }

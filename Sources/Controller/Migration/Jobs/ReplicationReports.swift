@@ -19,7 +19,7 @@ extension MigrationFailure {
 
     private init(_ error: ReplicationError) {
         switch error.code {
-        case .unavailable: self.init("ClusterUnavailable", error.description, .again)
+        case .unavailable: self.init(MigrationFailure.clusterUnavailable, error.description, .again)
         case .refused: self.init("RequestRefused", error.description, .again)
         case .compacted: self.init("HistoryCompacted", error.description, .refill)
         case .gap: self.init("ChangesMissing", error.description, .refill)
