@@ -53,7 +53,7 @@ struct HostDrainCommand: Command {
         let query = RecordQuery(EtcdHost.kind, namespace: nil, name: host)
         let client = connection.client.warning { text in
             // The moves are the result of a dry run, and no warning.
-            guard text.hasPrefix("plan: ") else { return try session.warnOnce(text) }
+            guard FixedPhrase.plan.begins(text) else { return try session.warnOnce(text) }
             try session.console.print(text)
         }
         // A user may have the right to one machine only; the controller then holds the moves that are impossible.

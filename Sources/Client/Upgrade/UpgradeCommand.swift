@@ -57,7 +57,7 @@ struct UpgradeCommand: Command {
         let query = RecordQuery(EtcdCluster.kind, namespace: connection.namespace, name: cluster)
         let client = connection.client.warning { text in
             // The plan is the result of a dry run, and no warning.
-            guard text.hasPrefix("plan: ") || text.hasPrefix("now: ") else { return try session.warnOnce(text) }
+            guard FixedPhrase.isOutline(text) else { return try session.warnOnce(text) }
             try session.console.print(text)
         }
         if retries { return try await retry(query, connection.client, session) }

@@ -96,7 +96,7 @@ enum ReportedProblems {
         var joined: [Problem] = []
         for finding in findings {
             var id = place
-            (id.code, id.object) = (finding.code, host(of: finding))
+            (id.code, id.object) = (finding.code, finding.silentHost ?? "")
             guard let index = joined.firstIndex(where: { $0.id == id }) else {
                 joined.append(Problem(id: id, finding: finding))
                 continue
@@ -109,12 +109,6 @@ enum ReportedProblems {
             if !old.message.contains(finding.message) { joined[index].finding.message += "; \(finding.message)" }
         }
         return joined
-    }
-
-    /// The silent machine that a finding is about, which is the quoted name in its message; empty for other findings.
-    private static func host(of finding: Finding) -> String {
-        guard finding.code == .hostSilent else { return "" }
-        return finding.message.split(separator: "\"").dropFirst().first.map(String.init) ?? ""
     }
 
     /// The problem of a migration; nil if the report shows none.

@@ -53,8 +53,8 @@ struct UserWork: Job {
             guard let missing = roles.subtracting(known).min() else { continue }
             throw AccessProblem(
                 reason: "RoleMissing",
-                description: "spec.auth.users: \(user) has the role \"\(missing)\", which does not exist; add it to "
-                    + "spec.auth.roles")
+                description: "spec.auth.users: \(user) has the \(FixedPhrase.missingRole(missing)) which does not "
+                    + "exist; add it to spec.auth.roles")
         }
         let plan = UserPlan(wanted: wanted, book: book, users: present, roles: granted)
         let steps = try await withoutValidPasswords(plan.steps, wanted, client)

@@ -176,6 +176,16 @@ public struct RecordedError: Structure {
         observedAt = time.wholeSeconds
     }
 
+    private static let exitCode: String = "MemberExited"
+
+    package init(exitOf member: String, _ cause: String, at time: Timestamp) {
+        self.init(code: Self.exitCode, description: FixedPhrase.subject(member).before(cause), at: time)
+    }
+
+    package func isExit(of member: String) -> Bool {
+        code == Self.exitCode && FixedPhrase.subject(member).begins(description)
+    }
+
     public static let fields: [Field<RecordedError>] = [
         Field("code", \.code, "The type of error, in one word for programs."),
         Field("description", \.description, "The error message."),

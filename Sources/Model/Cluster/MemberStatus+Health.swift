@@ -1,12 +1,10 @@
 extension MemberStatus {
-    private static let foreign: String = "belongs to cluster "
-
     /// The ID of another cluster for which the member answers; nil if it does not.
     ///
     /// It is stored as the message.
     public var foreignClusterID: String? {
-        get { message.hasPrefix(Self.foreign) ? String(message.dropFirst(Self.foreign.count)) : nil }
-        set { message = newValue.map { Self.foreign + $0 } ?? "" }
+        get { FixedPhrase.foreignCluster.rest(of: message) }
+        set { message = newValue.map(FixedPhrase.foreignCluster.before) ?? "" }
     }
 
     /// Updates the status with the results of a member's probes; values without a new result stay unchanged.

@@ -82,6 +82,18 @@ public struct Finding: Structure {
         remedySteps = remedy
     }
 
+    /// Creates the finding `HostSilent`; `predicate` continues the sentence after the name.
+    package init(silentHost name: String, members: [String], _ predicate: String, remedy: Remedy) {
+        let message: String = FixedPhrase.silentHost.before("\"\(name)\" \(predicate)")
+        self.init(.hostSilent, .warning, members: members, message, remedy: remedy)
+    }
+
+    /// The host of the finding `HostSilent`, also of one that another controller has sent; nil for other findings.
+    package var silentHost: String? {
+        guard code == .hostSilent else { return nil }
+        return FixedPhrase.silentHost.rest(of: message)?.split(separator: "\"").first.map(String.init)
+    }
+
     /// Messages quote errors and conditions, in which a command and a name look alike; they get plain quotes.
     private static func plain(_ message: String) -> String {
         guard message.unicodeScalars.contains(where: \.isActive) else { return message }

@@ -39,8 +39,7 @@ package struct PlannedWork {
         }
         guard let found, let start = found.start, now - start < limit else { return nil }
         let hasFailed = status.lastErrors.contains { error in
-            error.code == "MemberExited" && error.description.hasPrefix("\(found.name):")
-                && error.observedAt.map { now - $0 < limit } ?? false
+            error.isExit(of: found.name) && error.observedAt.map { now - $0 < limit } ?? false
         }
         return hasFailed ? nil : found.name
     }

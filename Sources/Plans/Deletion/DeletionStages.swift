@@ -62,8 +62,8 @@ package enum DisposalStage: ClusterStage {
         var message: String = "EtcdCluster \(step.record.displayName) cannot be deleted: \(error)"
         for host in step.record.hostedMembers.byHost.map(\.name) where pass.silentHosts.contains(host) {
             message =
-                "\(message.withoutFullStop). The deletion waits for machine \(host), which may hold data. If it never "
-                + "returns, run `lodestone host remove \(host) --force`"
+                "\(message.withoutFullStop). The deletion \(FixedPhrase.awaitedHost(host)) which may hold data. "
+                + "If it never returns, run `lodestone host remove \(host) --force`"
         }
         step.record.status.lastOperation = LastOperation(type: "Delete", state: "Error", description: message, at: now)
         step.error("DeletionBlocked", message, at: now)

@@ -142,14 +142,14 @@ package struct Placement: Equatable, Sendable {
             return "cannot reach \(hiddenMember), which listens on a loopback address"
         }
         if host.pool != pool { return pool.isEmpty ? "is a Pod" : "is not in pool \(pool)" }
-        if host.isDrained { return "is drained" }
+        if host.isDrained { return FixedPhrase.drained.description }
         if host.isEnding { return "ends" }
         if host.isTemporary, !isHomebound {
             return "is one of several controllers; let machines with `lodestone host` run the members"
         }
-        if host.isCordoned { return "is cordoned" }
+        if host.isCordoned { return FixedPhrase.cordoned.description }
         if let label = selector.sorted(by: { $0.key < $1.key }).first(where: { host.labels[$0.key] != $0.value }) {
-            return "does not have the label \(label.key)=\(label.value)"
+            return FixedPhrase.lacksLabel.before("\(label.key)=\(label.value)")
         }
         if let shortage = shortage(of: host, []) { return shortage }
         if isMeantForLearners(host) { return "has the labels of spec.learners.hostSelector" }

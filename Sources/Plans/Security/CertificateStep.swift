@@ -124,7 +124,7 @@ package enum CertificateStep {
     /// The message of `status.tls` while a new member has no certificate.
     static func lack(of member: MemberStatus) -> String {
         "\(member.name) cannot get a certificate that the other members accept before the change of TLS has ended; "
-            + "lower spec.size until then"
+            + "\(FixedPhrase.lowerSize) until then"
     }
 
     /// Shows why the certificates could not be issued, stored or distributed.

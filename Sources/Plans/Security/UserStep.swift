@@ -54,7 +54,8 @@ package struct UserPasswords: Equatable, Sendable {
             }
             func problem(_ reason: String, _ text: String) -> Reading {
                 guard missing.isEmpty else { return .missing(missing) }
-                return .invalid(AccessProblem(reason: reason, description: "\(field): Secret \"\(name)\" \(text)"))
+                let message: String = FixedPhrase.subject(field).before("Secret \"\(name)\" \(text)")
+                return .invalid(AccessProblem(reason: reason, description: message))
             }
             if let other = secret.line("username"), other != user {
                 return problem("SecretInvalid", "is for the user \(other), but must be for \(user); correct username")

@@ -34,8 +34,7 @@ package struct ClusterStatusBuilder {
         updateLearners(&cluster)
         for (name, process) in processes.sorted(by: { $0.key < $1.key }) where !process.lastExit.isEmpty {
             // A member that is restarted within a second would otherwise leave no trace in the status.
-            cluster.status.lastErrors.record(
-                RecordedError(code: "MemberExited", description: "\(name): \(process.lastExit)", at: now))
+            cluster.status.lastErrors.record(RecordedError(exitOf: name, process.lastExit, at: now))
         }
         if cluster.isStarting(at: now) { judgement = judgement?.whileStarting }
         updateInspections(&cluster.status)

@@ -60,39 +60,39 @@ package struct UpgradeOutline {
         let serving = cluster.status.readyMembers
         let comparison = cluster.status.conditions[.consistent]?.message ?? ""
         let state =
-            "now: \(serving) of \(names.count) members serve; "
+            "\(FixedPhrase.presentState) \(serving) of \(names.count) members serve; "
             + (comparison.isEmpty ? "they were not compared yet" : comparison)
         guard let last = path.steps.last else {
-            return ["plan: restart \(order.joined(separator: ", then ")) with the new settings", state]
+            return ["\(FixedPhrase.plan) restart \(order.joined(separator: ", then ")) with the new settings", state]
         }
         var lines = [
-            "plan: etcd \(([present] + path.steps).map(\.description).joined(separator: " -> ")), one member after the "
+            "etcd \(([present] + path.steps).map(\.description).joined(separator: " -> ")), one member after the "
                 + "other: \(order.joined(separator: ", "))"
         ]
-        guard !cluster.memberVersions.contains(last) else { return lines + [state] }
+        guard !cluster.memberVersions.contains(last) else { return lines.map(FixedPhrase.plan.before) + [state] }
         lines.append(
             cluster.status.isFollowing
-                ? "plan: first compare all members; a standby gets no backup, because its source can refill it"
-                : "plan: first compare all members and make a backup; continue only if both are good")
+                ? "first compare all members; a standby gets no backup, because its source can refill it"
+                : "first compare all members and make a backup; continue only if both are good")
         for (former, next) in zip([present] + path.steps, path.steps) where former.needsRaftSnapshot(before: next) {
             lines.append(
-                "plan: before etcd \(next.line), restart each member once more, so that it writes a raft snapshot")
+                "before etcd \(next.line), restart each member once more, so that it writes a raft snapshot")
         }
         let isDowngrade = VersionReturn.of(from: present, to: last) == .downgrade
         if isDowngrade {
-            lines.append("plan: enable etcd's downgrade, and wait until all members have converted their data")
+            lines.append("enable etcd's downgrade, and wait until all members have converted their data")
         }
         if let canary = others.first {
             lines.append(
-                "plan: watch \(canary) for \(watch.goText); compare data and reads after each member; stop if worse")
+                "watch \(canary) for \(watch.goText); compare data and reads after each member; stop if worse")
         }
         if !isDowngrade, let step = path.steps.first(where: { $0.line != present.line }) {
             let former = ReleaseLine.of(present)?.newest ?? present
             let later = VersionReturn.of(from: step, to: former).exists ? "by a downgrade" : "only from the backup"
             lines.append(
-                "plan: etcd \(present.line) can return until \(leader.isEmpty ? "the last member" : leader) has \(step); "
+                "etcd \(present.line) can return until \(leader.isEmpty ? "the last member" : leader) has \(step); "
                     + "after that, \(later)")
         }
-        return lines + [state]
+        return lines.map(FixedPhrase.plan.before) + [state]
     }
 }

@@ -35,6 +35,6 @@ extension RecordAdmission {
             machines.insert(machine, at: isOwn ? 0 : machines.endIndex)
         }
         let lines = DrainOutline(of: new.metadata.name, clusters, on: machines).lines
-        return lines.isEmpty ? ["plan: the machine has no members"] : lines.map { "plan: \($0)" }
+        return (lines.isEmpty ? ["the machine has no members"] : lines).map(FixedPhrase.plan.before)
     }
 }

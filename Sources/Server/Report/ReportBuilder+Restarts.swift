@@ -16,10 +16,9 @@ extension ReportBuilder {
         guard cluster.status.phase.isWhole else { return [] }
         let names = Set(cluster.status.members.map(\.name))
         var newest: [String: Timestamp] = [:]
-        // The controller writes the name of the member before its reason.
-        for error in cluster.status.lastErrors where error.code == "MemberExited" {
-            let name = String(error.description.prefix { $0 != ":" })
-            guard names.contains(name), let time = error.observedAt, now - time < Self.period else { continue }
+        for error in cluster.status.lastErrors {
+            guard let name = names.first(where: error.isExit), let time = error.observedAt, now - time < Self.period
+            else { continue }
             newest[name] = max(newest[name] ?? time, time)
         }
         return newest.sorted { ($1.value, $0.key) < ($0.value, $1.key) }.map { name, time in

@@ -90,8 +90,10 @@ struct KubernetesEtcd: Sendable {
 
     /// What to do if the members do not answer with these errors; nil if they were reached.
     static func remedy(for failures: [String]) -> String? {
-        let isUnknown = failures.contains { $0.contains("cannot be resolved") }
-        guard isUnknown || failures.contains(where: { $0.contains("no connection") }) else { return nil }
+        let isUnknown = failures.contains { $0.contains(HTTPClientError.unresolvedWords) }
+        guard isUnknown || failures.contains(where: { $0.contains(HTTPClientError.unconnectedWords) }) else {
+            return nil
+        }
         return "this machine \(isUnknown ? "does not resolve the names" : "may not reach the Pods") of Kubernetes. If "
             + "the controller does, add --dry-run and give the output to \"lodestone apply -f -\". Otherwise give each "
             + "member a reachable address with --endpoint-map URL=REACHABLE"

@@ -278,8 +278,8 @@ package final class HostBoard: Sendable {
             }
             let members = entry.missing.joined(separator: ", ")
             var finding = Finding(
-                .hostSilent, .warning, members: entry.missing,
-                "machine \"\(name)\" does not answer (\(entry.silence ?? ""))"
+                silentHost: name, members: entry.missing,
+                "does not answer (\(entry.silence ?? ""))"
                     + (members.isEmpty ? "" : "; the state of its members is unknown: \(members)"),
                 remedy:
                     "\(check) While a quorum serves, its members "

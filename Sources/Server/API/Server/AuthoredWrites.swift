@@ -45,7 +45,7 @@ package struct AuthoredWrites: Sendable {
             }.warnings
             if !isTrial { await audit?.add(AuditEntry(action(.patch), of: requester, at: now())) }
             // The plan for the members of one cluster is too much detail for a fleet.
-            return .accepted(warnings.filter { !$0.hasPrefix("plan: ") && !$0.hasPrefix("now: ") })
+            return .accepted(warnings.filter { !FixedPhrase.isOutline($0) })
         } catch {
             return Self.answer(to: error)
         }

@@ -78,7 +78,7 @@ struct StoppedWorkRemedy {
         func writing(_ password: String, into secret: String) -> Remedy {
             "Run \(metadata.command("edit secret \(secret)")), and add \(password) as stringData.password."
         }
-        switch (condition.reason, logins.first { condition.message.hasPrefix("\($0.field):") }) {
+        switch (condition.reason, logins.first { FixedPhrase.subject($0.field).begins(condition.message) }) {
         case ("SecretInvalid", let login?) where logins.count(where: { $0.secret == login.secret }) > 1:
             return "Two users share the Secret \(login.secret). Run \(edit), and give \(login.field) a new name. "
                 + "The controller creates that Secret."
@@ -97,7 +97,9 @@ struct StoppedWorkRemedy {
             return writing("the password that root has in etcd", into: auth.secretRef.name) + enable
         case ("RoleMissing", _):
             // Other roles that the spec lacks may exist in etcd, and would lose their permissions.
-            let missing: String? = auth.users.flatMap(\.roles).first { condition.message.contains("role \"\($0)\",") }
+            let missing: String? = auth.users.flatMap(\.roles).first {
+                FixedPhrase.missingRole($0).occurs(in: condition.message)
+            }
             guard let missing, !auth.roles.contains(where: { $0.name == missing }) else { break }
             var role: ClusterRole = ClusterRole()
             role.name = missing
@@ -109,8 +111,8 @@ struct StoppedWorkRemedy {
     }
 
     private func certificates(_ message: String) -> Remedy {
-        if message.contains("Lodestone needs the name") { return Self.freeSecretName }
-        if message.contains("lower spec.size") {
+        if FixedPhrase.secretNameTaken.occurs(in: message) { return Self.freeSecretName }
+        if FixedPhrase.lowerSize.occurs(in: message) {
             let size: Value = .integer(Int64(max(1, voters.isMultiple(of: 2) ? voters - 1 : voters)))
             return "Run \(patch(["size": size])). Raise the size again when the change of TLS has ended."
         }
@@ -149,13 +151,13 @@ struct StoppedWorkRemedy {
         var remedy: Remedy = Remedy()
         let clauses: [[Substring]] = message.split { ":;".contains($0) }.map { $0.split(separator: " ") }
         let closed: [Substring]? = clauses.first { words in
-            ["is cordoned", "is drained"].contains(words.dropFirst().joined(separator: " "))
+            [FixedPhrase.cordoned, .drained].map(\.description).contains(words.dropFirst().joined(separator: " "))
                 && words.first?.first != "-"
         }
         if let host = closed?.first, cluster.spec.pool.isEmpty {
             remedy += "To use machine \(host) again, run `lodestone host uncordon \(host)`. "
         }
-        if message.contains("does not have the label"), cluster.spec.placement?.hostSelector.isEmpty == false {
+        if FixedPhrase.lacksLabel.occurs(in: message), cluster.spec.placement?.hostSelector.isEmpty == false {
             remedy += "To allow machines without the labels, run \(patch(["placement": ["hostSelector": .null]])). "
         }
         if let size = presentSize, size < cluster.spec.size ?? size {
@@ -172,7 +174,7 @@ struct StoppedWorkRemedy {
     func deletion(_ message: String, among migrations: [EtcdMigration]) -> Remedy {
         let metadata: ObjectMeta = cluster.metadata
         let hosts: Set<String> = Set((cluster.status.members + cluster.status.learners).map(\.host))
-        let silent: [String] = hosts.filter { message.contains("waits for machine \($0),") }.sorted()
+        let silent: [String] = hosts.filter { FixedPhrase.awaitedHost($0).occurs(in: message) }.sorted()
         guard silent.isEmpty else { return Self.givingUp(silent) }
         guard let holder = migrations.first(where: { metadata.finalizers.contains($0.sourceHold) })?.metadata else {
             return Self.deletion(of: EtcdCluster.kind, metadata, status: [:])
