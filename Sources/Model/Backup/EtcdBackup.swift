@@ -157,6 +157,11 @@ public struct EtcdBackupStatus: Structure {
 
     public init() {}
 
+    /// The condition Ready while the backup waits for its settings, such as a Secret.
+    package var obstacle: Condition? {
+        conditions[.ready].flatMap { $0.status == .unknown && $0.reason != Condition.pendingReason ? $0 : nil }
+    }
+
     public static let fields: [Field<EtcdBackupStatus>] = [
         Field("phase", \.phase, "The phase of the backup."),
         Field("message", \.message, "Details about the phase."),

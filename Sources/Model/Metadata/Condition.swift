@@ -68,6 +68,9 @@ public enum ConditionStatus: String, Choice {
 
 /// One condition of a record, in the form of Kubernetes' `metav1.Condition`.
 public struct Condition: Structure {
+    /// The reason of Ready from the creation of a record until there is a result or an obstacle.
+    package static let pendingReason: String = "Pending"
+
     public var type: ConditionType = ""
     public var status = ConditionStatus.unknown
     public var reason = ""

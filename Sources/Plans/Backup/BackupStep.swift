@@ -65,6 +65,9 @@ package struct BackupStep: TimedStage {
         case .started(.failure(let error)): return stop(at: error)
         case .started(.success(let location)):
             status.location = location
+            if status.obstacle != nil {
+                set(Condition(.ready, .unknown, reason: Condition.pendingReason, message: "the backup has started"))
+            }
             return .again(after: Self.pollInterval, because: "the backup is running")
         case .transfer(let job): return follow(job)
         case .finished(let facts): return BackupPresence.check(&step, facts, now: now)

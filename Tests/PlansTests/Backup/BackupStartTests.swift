@@ -61,4 +61,14 @@ struct BackupStartTests {
         #expect(TimedPass<BackupStep>(Self.running, .transfer(.running(nil))).effects.isEmpty)
         #expect(TimedPass<BackupStep>(Self.running, .transfer(.cancelled)).effects == ["collect"])
     }
+
+    @Test("A backup that has waited for a Secret has no obstacle once its transfer starts")
+    func obstacleEnds() {
+        let problem = AccessProblem(reason: "SecretMissing", description: "it does not exist")
+        let waiting = BackupStep.step(Self.running, .started(location: .failure(problem)), now: .now).record
+        #expect(waiting.status.obstacle?.reason == "SecretMissing")
+        let started = BackupStep.step(waiting, .started(location: .success("/backups")), now: .now).record
+        #expect(started.status.obstacle == nil)
+        #expect(started.status.conditions[.ready]?.status == .unknown)
+    }
 }

@@ -101,9 +101,7 @@ package enum StoppedWork {
     /// One finding for the backups that cannot begin, which all wait for the same settings.
     private static func waiting(among backups: [EtcdBackup], at now: Timestamp) -> [Finding] {
         for backup in backups where [.pending, .running].contains(backup.status.phase) {
-            guard let ready = backup.status.conditions[.ready], ready.status == .unknown,
-                ready.message.hasPrefix("waiting: "), hasLasted(ready, patience, at: now)
-            else { continue }
+            guard let ready = backup.status.obstacle, hasLasted(ready, patience, at: now) else { continue }
             let remedy: Remedy = StoppedWorkRemedy.remedy(for: EtcdBackup.kind, backup.metadata)
             return [finding("the backup \(backup.metadata.name)", ready, remedy)]
         }

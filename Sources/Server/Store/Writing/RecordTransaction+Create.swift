@@ -26,7 +26,9 @@ extension RecordTransaction {
         guard kind.reportsReady else { return nil }
         var conditions: [Condition] = []
         conditions.set(
-            Condition(.ready, .unknown, reason: "Pending", message: "the controller has not reported Ready yet"),
+            Condition(
+                .ready, .unknown, reason: Condition.pendingReason,
+                message: "the controller has not reported Ready yet"),
             at: now, generation: nil)
         return ["conditions": conditions.encoded]
     }
