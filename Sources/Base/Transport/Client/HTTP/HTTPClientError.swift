@@ -2,7 +2,7 @@
 ///
 /// An answer with a status of 400 or higher is not an error.
 public struct HTTPClientError: Error, Sendable, Hashable, CustomStringConvertible {
-    // The words that tell two causes apart where only the message is passed on.
+    // The words that identify two causes where only the message is passed on.
     package static let unresolvedWords: String = "cannot be resolved"
     package static let unconnectedWords: String = "no connection"
 
