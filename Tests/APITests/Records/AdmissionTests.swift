@@ -53,8 +53,8 @@ struct AdmissionTests {
         let labelled: Value = ["metadata": ["labels": ["a": "b"]]]
         let quiet = try await api.call("PATCH", path, labelled, type: "application/merge-patch+json")
         #expect(quiet.header("Warning") == nil)
-        for query in ["?dryRun=All", ""] {
-            let deleted = try await api.call("DELETE", path + query)
+        for target in [Sample.clusters + "?dryRun=All", path + "?dryRun=All", path] {
+            let deleted = try await api.call("DELETE", target)
             #expect(deleted.status == 200)
             #expect(deleted.header("Warning") == "299 - \"clients move\"")
         }

@@ -4,6 +4,9 @@ import Transport
 
 /// Deletes records for clients.
 struct RecordRemoval: Sendable {
+    /// A deletion, and what it means for what still runs.
+    typealias Outcome = (deletion: Deletion, warnings: [String])
+
     let store: RecordGate
     let admission: Admission
     let rules: AccessGuard
@@ -15,12 +18,9 @@ struct RecordRemoval: Sendable {
     private static let policies = ["Background", "Foreground", "None", "Orphan"]
 
     func delete(_ request: HTTPServerRequest, _ id: RecordID) async throws(APIStatus) -> HTTPServerResponse {
-        var headers: [HTTPServerField] = []
-        // The deletion itself reports a record that cannot be read.
-        if let record = try? await store.get(id) {
-            headers = WarningHeaders.headers(await admission.removalWarnings(record.document, id.kind))
-        }
-        switch try await remove(id, try Self.options(request)) {
+        let outcome: Outcome = try await remove(id, try Self.options(request))
+        let headers: [HTTPServerField] = WarningHeaders.headers(outcome.warnings)
+        switch outcome.deletion {
         case .pending(let record): return .json(record.document, headers: headers)
         case .removed(let record):
             var details = APIStatus.Details(id.kind, name: id.name).document
@@ -51,26 +51,29 @@ struct RecordRemoval: Sendable {
         let options = try Self.options(request)
         let list = try await answering { () async throws(StoreError) in try await store.list(query) }
         var removed: [Value] = []
+        var warnings: [String] = []
         for isTrial in options.isDryRun ? [true] : [true, false] {
             var step = options
             step.isDryRun = isTrial
             removed = []
             for record in list.records {
-                switch try await removeIfPresent(record.id, step) {
+                guard let outcome = try await removeIfPresent(record.id, step) else { continue }
+                if isTrial { warnings += outcome.warnings }
+                switch outcome.deletion {
                 case .pending(let last), .removed(let last): removed.append(last.document)
-                case nil: continue
                 }
             }
         }
         let kind = target.kind.kind
-        return .json([
-            "kind": .string("\(kind.name)List"), "apiVersion": .string(kind.apiVersion),
-            "metadata": ["resourceVersion": .string(String(store.revision))], "items": .array(removed),
-        ])
+        return .json(
+            [
+                "kind": .string("\(kind.name)List"), "apiVersion": .string(kind.apiVersion),
+                "metadata": ["resourceVersion": .string(String(store.revision))], "items": .array(removed),
+            ], headers: WarningHeaders.headers(warnings))
     }
 
     /// Deletes a record; returns nil if it does not exist.
-    private func removeIfPresent(_ id: RecordID, _ options: DeleteOptions) async throws(APIStatus) -> Deletion? {
+    private func removeIfPresent(_ id: RecordID, _ options: DeleteOptions) async throws(APIStatus) -> Outcome? {
         do throws(APIStatus) {
             return try await remove(id, options)
         } catch {
@@ -82,7 +85,7 @@ struct RecordRemoval: Sendable {
     /// Deletes a record for a client; single deletions, collections and dry runs all use this method.
     ///
     /// - Throws: the error to respond with.
-    func remove(_ id: RecordID, _ options: DeleteOptions) async throws(APIStatus) -> Deletion {
+    func remove(_ id: RecordID, _ options: DeleteOptions) async throws(APIStatus) -> Outcome {
         func forbidden(_ why: String) -> APIStatus {
             APIStatus(
                 .forbidden, "\(id.kind.qualifiedPlural) \"\(id.name)\" is forbidden: \(why)",
@@ -104,11 +107,12 @@ struct RecordRemoval: Sendable {
         // Only the record that admission has checked may be deleted, not another one that has its name now.
         options.uid = options.uid ?? record[path: "metadata", "uid"]?.string
         let wanted = options
+        let warnings: [String] = await admission.removalWarnings(record, id.kind)
         let outcome = try await answering { () async throws(StoreError) in try await store.delete(id, wanted) }
-        guard wanted.isDryRun else { return outcome }
+        guard wanted.isDryRun else { return (outcome, warnings) }
         switch outcome {
-        case .pending(let last): return .pending(last.withVersion(of: record))
-        case .removed(let last): return .removed(last.withVersion(of: record))
+        case .pending(let last): return (.pending(last.withVersion(of: record)), warnings)
+        case .removed(let last): return (.removed(last.withVersion(of: record)), warnings)
         }
     }
 
