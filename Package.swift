@@ -12,7 +12,8 @@ let strict: [SwiftSetting] = [
     .enableUpcomingFeature("MemberImportVisibility"),
     .enableUpcomingFeature("NonisolatedNonsendingByDefault"),
     .enableUpcomingFeature("InferIsolatedConformances"),
-    .treatAllWarnings(as: .error),
+    // Users make release builds, which a new warning of another compiler must not end.
+    .treatAllWarnings(as: .error, .when(configuration: .debug)),
 ]
 
 /// `make quickstart` sets this variable: its build optimises only the modules that touch every byte of a backup.
