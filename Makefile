@@ -37,6 +37,10 @@ release quick-build:
 test: setup
 	@scripts/test
 
+# The tutorial and the features, with the optimised build.
+test-release: setup release
+	@LODESTONE_OPTIMISED=$(BUILT) scripts/test --filter '\.FeatureTests/|\.ManualTests/tutorial'
+
 # The checks to run before each commit.
 check: setup
 	@scripts/lint --changed

@@ -15,7 +15,8 @@ enum CommandCall {
 
     /// Whether this command line needs no process of its own.
     static func isPossible(_ arguments: [String]) -> Bool {
-        !Soak.isLong && names.contains(arguments.first ?? "") && !arguments.starts(with: ["restore", "member"])
+        !Soak.isLong && ControllerFixture.otherBuild == nil && names.contains(arguments.first ?? "")
+            && !arguments.starts(with: ["restore", "member"])
     }
 
     /// Runs the command to its end, and returns what the executable would have left.

@@ -70,8 +70,12 @@ final class ControllerFixture: Sendable {
         guard result.status == 0 else { throw TestSupportError("\(data)/store.db: \(result.errors)") }
     }
 
+    /// Another build that the runner of the suites has chosen for this process.
+    static let otherBuild: String? = getenv("LODESTONE_EXECUTABLE").map { String(cString: $0) }
+
     /// The path of the executable that belongs to these tests.
     static let executable: String = {
+        if let otherBuild { return otherBuild }
         var path = [CChar](repeating: 0, count: 4096)
         let length = readlink("/proc/self/exe", &path, path.count - 1)
         let own = String(decoding: path.prefix(max(0, length)).map { UInt8(bitPattern: $0) }, as: UTF8.self)
