@@ -254,3 +254,13 @@ let package = Package(
             ]),
     ]
 )
+
+// SwiftPM builds all tests together. `scripts/sanitize` needs only a few, with the modules that they import.
+if let kept = Context.environment["LODESTONE_ONLY"] {
+    var needed: Set<String> = Set(kept.split(separator: " ").map(String.init))
+    for target in package.targets.reversed() where needed.contains(target.name) {
+        for case .byNameItem(let name, _) in target.dependencies { needed.insert(name) }
+    }
+    package.targets.removeAll { !needed.contains($0.name) }
+    package.products = []
+}
