@@ -88,8 +88,11 @@ package struct UnpackedController {
         let archive: SelfBackupArchive = SelfBackupArchive(in: storage)
         for later in try await archive.names() where later > name && later.installation == name.installation {
             // Only the key proves a name. Damage or a lost key may be why a person has chosen an older backup.
-            guard let newest = try? await archive.read(later, keys: keys, take: { _ in }) else { continue }
-            return [(name, header), (later, newest)]
+            do {
+                return [(name, header), (later, try await archive.read(later, keys: keys, take: { _ in }))]
+            } catch let error as ArchiveError where ![.storageUnavailable, .stalled].contains(error.code) {
+                continue
+            }
         }
         return [(name, header)]
     }
