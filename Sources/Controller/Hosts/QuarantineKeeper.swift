@@ -16,7 +16,13 @@ struct QuarantineKeeper: Component {
     func run() async {
         while !Task.isCancelled {
             do {
-                let limit: Duration = QuarantineRule.limit(age, sparing: try await store.list(EtcdCluster.self))
+                let clusters: [EtcdCluster] = try await store.list(EtcdCluster.self)
+                let limit: Duration = QuarantineRule.limit(age, sparing: clusters)
+                if let waiting = clusters.first(where: QuarantineRule.mayNeedData)?.metadata {
+                    logger.info(
+                        "Data stays longer in quarantine for an undeletion or a recovery",
+                        ["cluster": .text("\(waiting.namespace)/\(waiting.name)")])
+                }
                 for entry in try await hosts.purgeQuarantine(olderThan: limit) {
                     logger.info("Deleted from quarantine", ["entry": .text(entry)])
                 }

@@ -13,7 +13,7 @@ package enum QuarantineRule {
     }
 
     /// Whether an undeletion or a recovery was asked for, and has not succeeded.
-    private static func mayNeedData(_ cluster: EtcdCluster) -> Bool {
+    package static func mayNeedData(_ cluster: EtcdCluster) -> Bool {
         if cluster.metadata.annotations[EtcdCluster.undeletionKey] != nil { return true }
         switch cluster.status.recovery?.phase {
         case nil, .succeeded: return false

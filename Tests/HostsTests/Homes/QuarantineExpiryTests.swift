@@ -30,6 +30,7 @@ struct QuarantineExpiryTests {
         Case("overdue at the start", arrival: -100, deletion: 6),
         Case("spared for a moment", deletion: 37, limit: { $0 == 30 ? 99 : 24 }),
         Case("ahead after the start", arrival: -1, deletion: 30, clockError: { (0...5).contains($0) ? 999 : 0 }),
+        Case("behind after the start", arrival: -100, deletion: 7, clockError: { $0 == 0 ? -999 : 0 }),
         Case("set ahead for ever", deletion: 32, clockError: { $0 > 2 ? 999 : 0 }),
         Case("behind when the note was written", deletion: 32, clockError: { $0 < 2 ? -999 : 0 }),
         Case("set back", deletion: 42, clockError: { $0 > 2 ? -10 : 0 }),

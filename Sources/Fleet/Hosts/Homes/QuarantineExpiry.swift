@@ -23,6 +23,8 @@ package struct QuarantineExpiry: Sendable {
     package mutating func due(
         among homes: [String: Timestamp], olderThan age: Duration, now: Timestamp, uptime: Duration
     ) -> Set<String> {
+        // A clock that is behind after each start of the machine would otherwise begin each quarantine again.
+        if lastCall == nil, uptime < min(age, Self.patience), homes.values.contains(where: { $0 > now }) { return [] }
         var found: [String: Sighting] = [:]
         var due: Set<String> = []
         for (name, time) in homes {
