@@ -273,7 +273,8 @@ public struct EtcdMigrationSpec: Structure {
         Field(
             "failoverRevisionBump", \.failoverRevisionBump,
             "By how much a failover with method Exact increases the revision of the destination; all earlier revisions "
-                + "are compacted. If not given, 1000000000 for the data of Kubernetes and 0 for other data.",
+                + "are compacted. If not given, 1000000000 for the data of Kubernetes and behind a gateway, "
+                + "and otherwise 0.",
             .range(0...1_000_000_000_000)),
         Field(
             "goal", \.goal,

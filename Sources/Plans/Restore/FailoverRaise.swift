@@ -68,9 +68,11 @@ package enum FailoverRaise {
     }
 
     /// The situation of a destination after a failover: the source may have served more than it was seen to have.
+    ///
+    /// A gateway ends the watches that are open at its switch, but cannot recognise one that resumes later.
     static func rule(for migration: EtcdMigration, isKubernetes: Bool) -> RevisionRaise {
         RevisionRaise(
-            mayBeBehind: true, keepsEndpoints: false,
+            mayBeBehind: true, keepsEndpoints: migration.status.gateways != nil,
             isKubernetes: isKubernetes || migration.spec.verification.kubernetesPrefix != nil,
             knownGap: (migration.status.sourceRevision ?? 0) - (migration.status.applied ?? 0),
             wish: migration.spec.failoverRevisionBump)

@@ -170,6 +170,15 @@ struct SuccessionTests {
         #expect(FailoverRaise.rule(for: migration, isKubernetes: isKubernetes).amount == amount)
     }
 
+    @Test("A failover raises the revision for the clients of a gateway, which keep their address")
+    func failoverBehindGateway() {
+        var migration = EtcdMigration()
+        migration.status.gateways = MigrationGateways()
+        #expect(FailoverRaise.rule(for: migration, isKubernetes: false).amount == 1_000_000_000)
+        migration.spec.failoverRevisionBump = 0
+        #expect(FailoverRaise.rule(for: migration, isKubernetes: false).amount == nil)
+    }
+
     @Test(
         "A failed raise is given up only when a quorum can start at the addresses of the clients",
         arguments: [(3, 0, true), (3, 1, true), (3, 2, false), (1, 1, false), (4, 2, false), (5, 2, true)])
