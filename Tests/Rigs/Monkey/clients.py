@@ -21,7 +21,7 @@ class Clients:
         self.acknowledged, self.sent, self.forfeited = [], {}, set()
         self.paused = self.idle = False
         self.last, self.error = time.time(), ''
-        self.seen, self.watched, self.position = {}, [], 0
+        self.seen, self.watched, self.position, self.watched_cluster = {}, [], 0, None
         self.lease, self.renewed = 0, 0
 
     def start(self):
@@ -58,13 +58,16 @@ class Clients:
             self.sent[key] = time.time()
             revision = etcd.put(key, value)
             self.last = time.time()
-            if self.acknowledged and revision <= self.acknowledged[-1].revision and not self.life.has_failed_over:
+            if self.acknowledged and revision <= self.acknowledged[-1].revision and not self.life.reuses_revisions:
                 self.life.complain('order', f'{key} got revision {revision} after {self.acknowledged[-1]}')
             self.acknowledged.append(Write(key, value, revision, self.last, cluster))
             yield time.sleep(0.1)
 
-    def watch(self, etcd, _):
-        """Continues after the last event; after a compaction, at the present."""
+    def watch(self, etcd, cluster):
+        """Continues after the last event; at the present after a compaction, or where the manual asks for a restart."""
+        if self.life.reuses_revisions and cluster != self.watched_cluster:
+            self.position, self.watched = 0, []
+        self.watched_cluster = cluster
         self.position = self.position or etcd.revision()
         request = encode(*below('w/'), (3, self.position + 1))
         for answer in etcd.answers('Watch/Watch', (1, request), stays_open=True):

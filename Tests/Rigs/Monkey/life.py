@@ -33,7 +33,7 @@ class Life:
         self.troubles, self.timers, self.calm_since = set(), [], 0
         # What the life has done, as far as it changes what is right.
         self.had_users = 'users' in plan.features
-        self.has_failed_over = self.may_hold = False
+        self.reuses_revisions = self.may_hold = False
         self.objects_lost_at = 0
         self.tolerated = set()
 

@@ -5,6 +5,10 @@ from records import dig
 from system import within
 
 
+def is_switching(status):
+    return 'gateways' in status and not status['gateways'].get('switched')
+
+
 class Migration:
     def __init__(self, life, chance, is_standby):
         self.life, self.lab, self.is_standby = life, life.lab, is_standby
@@ -37,7 +41,7 @@ class Migration:
         """Cuts over or cancels; later, rolls back or finishes."""
         status = within(40, self.status)
         phase = status.get('phase')
-        is_moved = phase == self.goal == 'Completed'
+        is_moved = phase == self.goal == 'Completed' and not is_switching(status)
         if phase in ('Cancelled', 'RolledBack', 'Failed') or is_moved and chance.random() < 0.3:
             self.end()
         elif is_moved and self.spec['wayBack']:
@@ -49,15 +53,15 @@ class Migration:
         elif not self.is_standby:
             self.ask('approve', 'Completed')
         elif phase == 'Ready':  # Only what the standby has confirmed must survive.
-            self.life.has_failed_over = True
+            self.life.reuses_revisions |= not self.lab.all('eg')
             self.safe = status.get('applied', 0)
             self.ask('failover', 'Completed', '--yes')
 
     def follow(self):
         """Moves the client to the cluster that serves."""
-        life = self.life
-        target = {'Completed': self.destination, 'RolledBack': self.source}.get(self.status().get('phase'))
-        if target and target != life.current:
+        life, status = self.life, self.status()
+        target = {'Completed': self.destination, 'RolledBack': self.source}.get(status.get('phase'))
+        if target and target != life.current and not is_switching(status):
             life.log(f'  the client moves to {target}')
             life.current, life.history = target, []
             if self.safe is not None:
@@ -65,6 +69,7 @@ class Migration:
                 life.clients.forfeit(self.safe, self.source)
 
     def end(self):
+        within(60, lambda: not is_switching(self.status()))
         self.follow()
         life = self.life
         unused = self.source if life.current == self.destination else self.destination

@@ -99,6 +99,8 @@ def promises(life):
 def check_point(life, source, option, point):
     def is_withdrawn():
         return not any(promise[:2] == (source, option) and point in promise[2] for promise in promises(life))
+    if is_withdrawn():
+        return
     expected, is_time = life.clients.expected(), option == '--at-time'
     words = [*source, option, time_text(point)] if is_time else [*source, option, point, '--key-file', life.key_file]
     if (found := export(life, *words)) is None:

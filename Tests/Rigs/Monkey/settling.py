@@ -5,6 +5,7 @@ import time
 
 from clients import missing
 from etcd import Etcd
+from migration import is_switching
 from records import condition, dig
 from system import listening_ports, processes, within
 
@@ -40,7 +41,7 @@ def difference(life):
     """How the real cluster differs from its record; None if it does not."""
     if move := life.migration:
         status = move.status()
-        if status.get('phase') != (move.goal or 'Ready'):
+        if status.get('phase') != (move.goal or 'Ready') or is_switching(status):
             return f'the migration is {status.get("phase")}, not {move.goal or "Ready"}: {status.get("message")}'
         move.follow()
     record = life.lab.get('ec', life.current)
@@ -73,7 +74,8 @@ def follow_remedy(life, text):
     if needs_gateway:
         life.migration.apply()
     else:
-        life.lab.run(*shlex.split(commands[0]))
+        for command in commands if ', then `' in text else commands[:1]:
+            life.lab.run(*shlex.split(command))
     return True
 
 
@@ -114,9 +116,9 @@ def check_report(life):
         wrong = [f'{finding["code"]}: {finding["message"]}; {finding.get("remedy", "")}' for finding in findings
                  if finding['code'] not in TOLERATED | life.tolerated or finding['severity'] == 'Critical']
         return wrong or [report['state']] * (report['state'] in ('Critical', 'Unknown'))
-    if not within(REPORT_LIMIT, lambda: not problems(), 2):
+    if not within(40, lambda: not problems(), 2):
         has_acted = any([follow_remedy(life, problem) for problem in problems()])
-        if not within(60 * has_acted, lambda: not problems(), 2):
+        if not within(REPORT_LIMIT - 40 * (not has_acted), lambda: not problems(), 2):
             life.complain('red', ' | '.join(problems()))
 
 

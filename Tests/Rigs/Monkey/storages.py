@@ -96,6 +96,6 @@ def step_storage_loses(life, chance):
             life.log(f'  {source} moves to {target}')
             life.objects_lost_at = time.time()
     move(path, away)
-    life.tolerated |= {'RestoreGap', 'BackupLost'}
+    life.tolerated.add('RestoreGap')
     if returns:
         life.trouble('storage', chance.randrange(5, 40), lambda: move(away, path))

@@ -66,9 +66,10 @@ class Service:
         self.start()
 
     def start(self):
+        # Linux shares the processors among sessions, and each member has its own.
         with open(self.log, 'a') as log:
-            self.process = subprocess.Popen(
-                self.words, env=self.environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+            self.process = subprocess.Popen(self.words, env=self.environment, stdin=subprocess.DEVNULL, stdout=log,
+                                            stderr=log, start_new_session=True)
 
     def kill(self):
         process, self.process = self.process, None
