@@ -89,7 +89,7 @@ def settle(life):
         if found != said:
             said, since = found, time.time()
             life.log(f'  waiting: {found[:420]}')
-            if (kind := re.sub(r'\d+', '', found)) not in known:  # A slow machine is no fault.
+            if (kind := re.sub(r'(?<!-)\d+', '', found)) not in known:  # A slow machine is no fault.
                 end = max(end, since + 100)
             known.add(kind)
         if 'Progressing True' not in found and time.time() - since > 20 and follow_remedy(life, found):
