@@ -292,6 +292,8 @@ package struct MigrationStep {
         forget([.record, .prove, .verify, .cutOver])
         status.seeding += 1
         status.refills += 1
+        // The count releases the hold of this attempt, and gives the next one another name.
+        if status.phase == .cutOver { status.cutoverFailures += 1 }
         let pause = MigrationRefill.pause(before: status.refills)
         status.nextFillTime = pause > .zero ? (now + pause).wholeSeconds : nil
         (status.reseedReason, status.recordedAfter, status.proof, status.users) = (why, nil, nil, nil)

@@ -45,6 +45,16 @@ struct MigrationPlanTests {
         return facts
     }
 
+    @Test("A refill during a cut-over ends that attempt, with its hold")
+    func refillInCutOver() {
+        let held = migration(.cutOver) { $0.metadata.finalizers = [EtcdMigration.finalizer] }
+        let diverged = facts(isOpen: true, following: .failed(MigrationFailure("Diverged", "it is ahead", .refill)))
+        let after = MigrationStep.step(held, diverged, now: Timestamp(secondsSinceEpoch: 1_000_000)).record
+        #expect(after.status.phase == .seeding)
+        #expect(after.abandonedHolds == [held.holdID])
+        #expect(after.holdID != held.holdID)
+    }
+
     private func proof(_ verdict: MigrationVerdict, age: Duration = .seconds(1)) -> MigrationProof {
         var proof = MigrationProof()
         proof.verdict = verdict
