@@ -275,6 +275,21 @@ struct ExactReplicationTests {
         }
     }
 
+    @Test("A destination that is ahead of a resting source is refused without a wait for the source")
+    func ahead() async throws {
+        try await withExactPair { pair in
+            try await pair.from.clients[0].put("key", "x")
+            try await pair.whileReplicating { _ = try await pair.prove($0) }
+            try await pair.to.clients[0].put("stranger", "x")
+            var options = ExactReplication.Options()
+            options.patience = .seconds(86400)
+            let spool = try RevisionSpool(directory: pair.spoolDirectory)
+            let replication = ExactReplication(source: pair.from, destination: pair.to, spool: spool, options: options)
+            let error = await #expect(throws: ReplicationError.self) { try await replication.run() }
+            #expect(error?.code == .diverged)
+        }
+    }
+
     @Test("A destination that was not restored from the source is refused before any write")
     func wrongDestination() async throws {
         try await withExactPair { pair in
@@ -302,7 +317,8 @@ struct ExactReplicationTests {
             let keeper = LeaseKeeper(source: pair.from, destination: pair.to, board: board, interval: .seconds(1))
             let spool = try RevisionSpool(directory: pair.spoolDirectory)
             let replay = try ExactReplay(
-                destination: pair.to, spool: spool, options: ExactReplication.Options(), leases: keeper, board: board)
+                source: pair.from, destination: pair.to, spool: spool, options: ExactReplication.Options(),
+                leases: keeper, board: board)
             // The destination has the deletion already.
             try await replay.verifyEvent(at: revision)
         }

@@ -48,12 +48,22 @@ extension ExactReplay {
         while position > spool.last {
             let source = board.now.recorder.sourceRevision
             // The source was read after the destination, so its revision should be at least as high.
-            if source < position, clock.now > deadline {
+            if source < position, await isSourceRecorded(through: source) || clock.now > deadline {
                 throw diverged("it is at revision \(position), but the source is only at \(source)")
             }
             try await Task.sleep(for: .milliseconds(20))
         }
         try await verifyEvent(at: position)
+    }
+
+    /// Whether the source still has the recorded history, and nothing after this revision; false if that is unknown.
+    ///
+    /// Waiting for it would then be in vain, and sealed gateways serve nothing meanwhile.
+    private func isSourceRecorded(through revision: Int64) async -> Bool {
+        guard let source, board.now.recorder.isSynced, spool.last == revision,
+            let head = try? await ClusterHead.read(source, timeout: .seconds(1))
+        else { return false }
+        return head.clusterID == spool.clusterID && head.revision == revision
     }
 
     /// Checks that the last revisions of the destination match the source: written keys exist, and deleted keys do not.
@@ -160,7 +170,7 @@ extension ExactReplay {
     /// The permanent error for a wrong destination, because a revision cannot be undone.
     func diverged(_ what: String) -> ReplicationError {
         ReplicationError(
-            .diverged, name, "\(what); another client wrote to it, or it was replaced",
+            .diverged, name, "\(what); another client wrote to it, a lease expired there, or it was replaced",
             remedy: "refill it from the snapshot and the recorded changes, and block all other clients")
     }
 }

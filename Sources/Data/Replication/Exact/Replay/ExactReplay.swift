@@ -8,6 +8,8 @@ import Transport
 /// The revision of the destination is the only checkpoint, so an interrupted replay continues at the same point. The
 /// replay runs on one thread, which also waits for the connection.
 final class ExactReplay {
+    /// The source; nil if it does not answer.
+    let source: EtcdEndpoints?
     let destination: EtcdEndpoints
     let spool: RevisionSpool
     let options: ExactReplication.Options
@@ -27,9 +29,11 @@ final class ExactReplay {
     private var unsettled: (start: Int64, reached: Int64)?
 
     init(
-        destination: EtcdEndpoints, spool: RevisionSpool, options: ExactReplication.Options, leases: LeaseKeeper,
+        source: EtcdEndpoints?, destination: EtcdEndpoints, spool: RevisionSpool, options: ExactReplication.Options,
+        leases: LeaseKeeper,
         board: ReplayBoard
     ) throws(ReplicationError) {
+        self.source = source
         self.destination = destination
         self.spool = spool
         self.options = options

@@ -36,7 +36,8 @@ struct ReplayRunner: Sendable {
             group.addTask {
                 try await BlockingTask.run {
                     let replay = try ExactReplay(
-                        destination: destination, spool: spool, options: options, leases: keeper, board: board)
+                        source: source, destination: destination, spool: spool, options: options, leases: keeper,
+                        board: board)
                     try await replay.run()
                 }
             }
