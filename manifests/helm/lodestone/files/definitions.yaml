@@ -1975,7 +1975,7 @@ spec:
                 format: int64
                 minimum: 0
                 maximum: 1000000000000
-                description: By how much a failover with method Exact increases the revision of the destination; all earlier revisions are compacted. If not given, 1000000000 for the data of Kubernetes and 0 for other data.
+                description: By how much a failover with method Exact increases the revision of the destination; all earlier revisions are compacted. If not given, 1000000000 for the data of Kubernetes and behind a gateway, and otherwise 0.
               goal:
                 type: string
                 enum:
