@@ -163,7 +163,8 @@ struct MigrationWork {
         }
         let next = store.clusters[change.to]
         life.require(
-            next?.spec.restore == nil || next?.status.restore?.isOpen == true, .verified,
+            next?.spec.restore == nil || next?.status.restore.map { $0.isOpen || $0.phase == .succeeded } == true,
+            .verified,
             "a gateway points to a destination that is not open")
         controller.gateways.edit(name) {
             $0.point(
