@@ -22,10 +22,12 @@ struct MemberFinderTests {
                 #expect(found.members.count == 3 && found.problem == nil)
                 #expect(finder.clientCount == 3)
             }
-            // Work that began before the last change opens a former connection again.
-            var former = target
-            former.tls = TLSOptions(serverName: "round-1")
-            _ = try finder.client(for: etcd.endpoints[0], of: former)
+            // Work that began before a change opens a former connection again.
+            for name in ["round-0", "round-1", "never-listed"] {
+                var former = target
+                former.tls = TLSOptions(serverName: name)
+                _ = try finder.client(for: etcd.endpoints[0], of: former)
+            }
             finder.refresh("test")
             _ = await finder.members(of: target, named: "test", timeout: .seconds(10))
             #expect(finder.clientCount == 3)

@@ -61,8 +61,8 @@ public final class MemberFinder: Sendable {
         var lists: [String: KnownList] = [:]
         /// The clients that were last needed for each cluster.
         var used: [String: Set<ClientKey>] = [:]
-        /// The clients that the last change of each cluster's record made unnecessary.
-        var abandoned: [String: Set<ClientKey>] = [:]
+        /// The clients that were made since the last member list, by the name in their target.
+        var made: [String: Set<ClientKey>] = [:]
     }
 
     let engine: HTTPEngine
@@ -107,6 +107,7 @@ public final class MemberFinder: Sendable {
         return state.withLock { state in
             if let known = state.clients[key] { return known }
             state.clients[key] = client
+            state.made[target.name, default: []].insert(key)
             return client
         }
     }
@@ -182,8 +183,8 @@ public final class MemberFinder: Sendable {
     public func forget(_ name: String) {
         holds.forget(name)
         let used = state.withLock { state in
-            (state.lists[name], state.abandoned[name]) = (nil, nil)
-            return state.used.removeValue(forKey: name) ?? []
+            state.lists[name] = nil
+            return (state.used.removeValue(forKey: name) ?? []).union(state.made.removeValue(forKey: name) ?? [])
         }
         close(used)
     }
@@ -193,11 +194,9 @@ public final class MemberFinder: Sendable {
     private func closeAbandoned(named name: String, for target: ClusterTarget, _ list: [EtcdMember]) {
         let needed = keys(of: target, list)
         let old = state.withLock { state in
-            let abandoned = state.used.updateValue(needed, forKey: name)?.subtracting(needed) ?? []
-            // Work that read the record before its change may ask for a former client again.
-            let former =
-                abandoned.isEmpty ? state.abandoned[name] : state.abandoned.updateValue(abandoned, forKey: name)
-            return abandoned.union(former ?? [])
+            // Work that read the record before any of its changes may have asked for a former client again.
+            let made: Set<ClientKey> = state.made.removeValue(forKey: target.name) ?? []
+            return made.union(state.used.updateValue(needed, forKey: name) ?? [])
         }
         close(old.subtracting(needed))
     }
