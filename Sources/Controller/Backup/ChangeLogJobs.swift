@@ -157,6 +157,8 @@ struct ChangeLogRecording: Job {
                 if stored.revision > ends.last ?? 0 { ends = ends.suffix(Self.recentSegments) + [stored.revision] }
                 return ends
             }
+            progress.untimedThrough =
+                stored.lacksTimes ? stored.revision : course.progress.withLock { $0?.untimedThrough ?? 0 }
             course.progress.withLock { [progress] in $0 = progress }
             handle.report(progress)
             // Commands wait for the log to begin. Later progress can wait for the next pass.

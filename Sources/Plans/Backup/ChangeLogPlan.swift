@@ -16,6 +16,8 @@ package enum ChangeLogPlan {
         let problem: String?
         /// The revisions at which the last segments have ended, so that copies need no listing.
         package var segmentEnds: [Int64] = []
+        /// The end of the last segment that has changes without their times; 0 if there is none.
+        package var untimedThrough: Int64 = 0
 
         package init(revision: Int64, time: Timestamp, problem: String? = nil) {
             (self.revision, self.time, self.problem) = (revision, time, problem)

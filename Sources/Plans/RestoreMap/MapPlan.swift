@@ -83,6 +83,11 @@ struct MapPlan {
         guard isFollowing, map.openGap == nil, let revision = log?.revision, let time = log?.time,
             var last = map.spans.last, revision >= last.lastRevision
         else { return }
+        // Even a short outage can leave times that no restore can place, and only a check finds out which.
+        guard facts.untimedThrough <= max(last.lastRevision, map.checks.readThrough ?? 0) else {
+            map.checks.recordings += 1
+            return
+        }
         (last.lastRevision, last.to) = (revision, last.to.isAhead(of: now) ? time : max(last.to, time))
         map.spans[map.spans.count - 1] = last
     }

@@ -12,6 +12,8 @@ package struct RestoreMapFacts: Sendable {
     package var jobs: [String: JobState<Never, StorageCheck>] = [:]
     /// Whether the recorder runs, and stores changes as they come.
     var isRecording: Bool = false
+    /// The end of its last segment that has changes without their times; 0 if there is none.
+    var untimedThrough: Int64 = 0
 
     /// Finds the storages; `backups` are the records with the label of the cluster.
     package init(
@@ -38,7 +40,10 @@ package struct RestoreMapFacts: Sendable {
         }
         for storage in used { add(storage, as: .other) }
         (self.plan, self.first, self.maps) = (plan, first, maps)
-        if case .running(let progress?) = recording { isRecording = progress.problem == nil }
+        if case .running(let progress?) = recording {
+            isRecording = progress.problem == nil
+            untimedThrough = progress.untimedThrough
+        }
     }
 
     /// The good backups, newest first, and then the lost ones.

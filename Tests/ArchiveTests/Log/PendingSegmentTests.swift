@@ -28,6 +28,12 @@ struct PendingSegmentTests {
                 try pending.add(ChangeBatch(batch, time: received, caughtUpThrough: 0))
                 #expect(pending.take(at: now, reached: reached)?.covered == covered, "\(String(describing: reached))")
             }
+            for (pause, caughtUpThrough, lacksTimes) in [(9, revision, true), (0, revision, false), (9, 0, false)] {
+                let pending = PendingSegment(
+                    of: orders, clusterID: 1, after: revision - 1, knownAt: received - .seconds(pause), limit: 1 << 20)
+                try pending.add(ChangeBatch(batch, time: received, caughtUpThrough: caughtUpThrough))
+                #expect(pending.take(at: now, reached: revision)?.lacksTimes == lacksTimes)
+            }
             for asked in [received - .milliseconds(3), received, now] {
                 for reached in [revision, revision + 1] {
                     let pending = PendingSegment(

@@ -175,6 +175,31 @@ struct StorageCheckTests {
         #expect(Self.run(after: map, at: Self.start).actions.contains(.readSegment(Segment(after: 5, through: 6))))
     }
 
+    @Test(
+        "Between checks, a span does not grow over changes without their times",
+        arguments: [(0, 60), (50, 60), (55, 50)] as [(Int64, Int64)])
+    func untimed(through: Int64, promised: Int64) throws {
+        let now = Self.start + .seconds(10)
+        var cluster = try EtcdCluster(document: [
+            "metadata": ["name": "a"], "spec": ["backup": ["interval": "1h", "log": [:]]],
+            "status": ["backup": ["log": ["revision": 60, "time": .string(now.description)]]],
+        ])
+        var (map, span) = (Self.checked, RestoreSpan())
+        span.lastRevision = 50
+        map.spans = [span]
+        map.role = .first
+        map.checks.recordedTime = Self.start
+        cluster.status.backup?.log?.storage = map.storage
+        var progress = ChangeLogPlan.Progress(revision: 60, time: now)
+        progress.untimedThrough = through
+        let facts = RestoreMapFacts(
+            [], of: cluster, defaultDirectory: "/backups", recording: .running(progress), at: now)
+        var (plan, step) = (MapPlan(map, of: cluster, facts, donors: [], at: now), MapPlan.Draft(cluster))
+        _ = plan.advance(&step)
+        #expect(plan.map.spans.last?.lastRevision == promised)
+        #expect(plan.isFollowing == (promised == 60))
+    }
+
     @Test("When a returning mount hides a backup and its log, the hole begins at the end of the older log")
     func hiddenBackup() {
         let backups = [1, 5].map { (revision: Int64) -> EtcdBackup in

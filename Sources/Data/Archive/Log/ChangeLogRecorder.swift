@@ -29,6 +29,8 @@ public struct ChangeLogRecorder: Sendable {
         public var time: Timestamp
         /// Why the latest changes are not stored; nil if there is no problem.
         public var problem: String?
+        /// Whether a segment was just stored whose changes were caught up too late to know their times.
+        public var lacksTimes: Bool = false
 
         public init(revision: Int64, time: Timestamp, problem: String? = nil) {
             self.revision = revision
@@ -175,6 +177,7 @@ public struct ChangeLogRecorder: Sendable {
             unstored.note(taken: nil)
             last = segment.lastWrite ?? last
             var progress: Progress = Progress(revision: segment.name.through, time: segment.covered ?? start)
+            progress.lacksTimes = segment.lacksTimes
             if !segment.isComplete, Timestamp.now - progress.time > Self.longestSilentLag {
                 progress.problem = lag(progress.revision, reached)
             }

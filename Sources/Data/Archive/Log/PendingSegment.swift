@@ -17,6 +17,8 @@ final class PendingSegment: Sendable {
         var isComplete: Bool
         /// A write near its end, as the members have it at that revision; nil if there is none.
         var lastWrite: KeyValue?
+        /// Whether it has changes that were caught up too late to know their times.
+        var lacksTimes: Bool
     }
 
     /// The largest value of a write that is kept.
@@ -27,6 +29,7 @@ final class PendingSegment: Sendable {
         var times: (first: Timestamp?, last: Timestamp)?
         var lastWrite: KeyValue?
         var endsCaughtUp: Bool = false
+        var lacksTimes: Bool = false
         /// The last time at which no later change than the received ones had happened; nil if that is unknown.
         var knownAt: Timestamp?
     }
@@ -58,6 +61,11 @@ final class PendingSegment: Sendable {
         let isLarge = try state.withLock { (state) throws(ArchiveError) in
             var count = 0
             let caughtUp = LogSegmentWriter.CatchUp(notBefore: state.knownAt.map { min($0, time) })
+            if state.writer.through < batch.caughtUpThrough,
+                state.knownAt.map({ time - $0 > RestoreMap.tolerance }) ?? true
+            {
+                state.lacksTimes = true
+            }
             if state.times == nil {
                 state.times = (state.writer.through < batch.caughtUpThrough ? state.knownAt : time, time)
             }
@@ -122,10 +130,11 @@ final class PendingSegment: Sendable {
             let complete: Timestamp = state.endsCaughtUp ? max(time, times.last + .milliseconds(1)) : time
             let (name, bytes) = state.writer.finished(at: isComplete ? complete : times.last)
             let next: LogSegmentWriter = LogSegmentWriter(of: cluster, clusterID: clusterID, after: name.through)
+            let lacksTimes: Bool = state.lacksTimes
             state = State(writer: next, knownAt: covered)
             return Ready(
                 name: name, bytes: bytes, first: times.first, covered: covered, isComplete: isComplete,
-                lastWrite: lastWrite)
+                lastWrite: lastWrite, lacksTimes: lacksTimes)
         }
         if ready != nil { taken.wake() }
         return ready
