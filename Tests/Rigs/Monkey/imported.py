@@ -55,7 +55,7 @@ class ImportedCluster:
                  'listen-client-urls': self.url(number), 'advertise-client-urls': self.url(number),
                  'listen-peer-urls': self.peer(number), 'initial-advertise-peer-urls': self.peer(number),
                  'initial-cluster': ','.join(f'a-{member}={self.peer(member)}' for member in members),
-                 'initial-cluster-state': state, 'auto-compaction-retention': '1h'}
+                 'initial-cluster-state': state, 'auto-compaction-retention': '1h', 'bcrypt-cost': 4}
         if self.scheme == 'https':
             flags.update({'trusted-ca-file': f'{self.folder}/ca.crt', 'cert-file': f'{self.folder}/tls.crt',
                           'key-file': f'{self.folder}/tls.key', 'client-cert-auth': 'true'})

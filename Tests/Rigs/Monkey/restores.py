@@ -1,17 +1,19 @@
 """The steps that get data back, and the oracles for all that the report promises."""
 import os
 import random
+import re
 import time
 
 from clients import missing
 from etcd import below
 from records import condition, dig, seconds_of, time_text
 from snapshot import read_snapshot
-from storages import location
+from storages import location, stored_bytes
 from system import within
 
 # The log has the times at which the controller received the changes, in the seconds that a restore accepts.
 TIME_SLACK = 15
+ZSTD_MAGIC = bytes.fromhex('28b52ffd')
 
 
 def restore(life, name, *point):
@@ -140,6 +142,20 @@ def check_promises(life):
             check_point(life, source, option, point)
 
 
+def check_sealed(life, write):
+    """A restore also fails if only its backup needs the key, so the segment with the write is read as well."""
+    for found in maps(life):
+        source = [*location(found['storage'], life.current), '--incarnation', found['incarnation']]
+        if write.key in (export(life, *source, '--latest') or {}):
+            life.complain('clear', f'{source[0]} gives the last write without a key')
+    for storage in life.storages:
+        for path in storage.objects(life.current):
+            if (ends := re.search(r'/log/(\d+)-(\d+)', path)) and int(ends[1]) < write.revision <= int(ends[2]):
+                life.judged['seals'] += 1
+                if any(sign in stored_bytes(path) for sign in (ZSTD_MAGIC, write.key.encode())):
+                    life.complain('clear', f'{path} is not encrypted')
+
+
 def check_latest(life):
     """The last write can be restored; with encryption, not without the key."""
     life.clients.pause()
@@ -149,10 +165,8 @@ def check_latest(life):
             return life.complain('restore', f'the log does not catch up: {life.field("status.backup.log")}')
     elif not life.lab.run('backup', life.current):
         return life.complain('restore', 'no backup can be made')
-    for found in maps(life) if life.field('spec.backup.encryption') else []:
-        source = [*location(found['storage'], life.current), '--incarnation', found['incarnation']]
-        if expected[-1].key in (export(life, *source, '--latest') or {}):
-            life.complain('clear', f'{source[0]} gives the last write without a key')
+    if life.field('spec.backup.encryption'):
+        check_sealed(life, expected[-1])
     if restore(life, 'newest', '--latest'):
         check_cluster(life, 'newest', expected)
     else:

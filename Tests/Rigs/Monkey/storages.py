@@ -4,6 +4,7 @@ import hashlib
 import os
 import shutil
 import time
+from pathlib import Path
 
 from etcd import PASSWORD
 from lab import SetUpFailed
@@ -57,6 +58,11 @@ class Bucket:
 
     def come_back(self):
         self.server.start()
+
+
+def stored_bytes(path):
+    """The bytes of an object, in MinIO together with its metadata."""
+    return b''.join(file.read_bytes() for file in [Path(path), *Path(path).rglob('*')] if file.is_file())
 
 
 def location(spec, cluster):

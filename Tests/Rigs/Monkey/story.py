@@ -56,6 +56,7 @@ def create_cluster(life):
         spec['tls'] = {'automatic': True}
     if 'users' in plan.features:
         spec['auth'] = operations.USERS
+    spec['args'] = {'bcrypt-cost': '4'}  # On a busy machine, a usual login takes longer than the client waits.
     if lab.agents:
         spec['placement'] = {'replaceAfter': '30s'}
     return lab.apply('EtcdCluster', 'a', {'version': plan.version, 'size': plan.size, **spec})
