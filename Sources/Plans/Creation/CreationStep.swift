@@ -104,6 +104,7 @@ package enum CreationStep {
             (fresh.phase, fresh.role, fresh.message) = (.pending, .unknown, "")
             // The authority was deleted with the record; all members start with certificates of a new one.
             fresh.settings?.trust = ""
+            fresh.formerSettings?.trust = ""
             return fresh
         }
         (status.members, status.learners) = (

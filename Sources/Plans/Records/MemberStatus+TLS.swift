@@ -13,6 +13,12 @@ extension MemberStatus {
     /// Whether it accepts connections with TLS.
     package var usesTLS: Bool { settings.map { $0.tls != .off } ?? false }
 
+    /// Names these authorities in all of its settings that have TLS but name none yet.
+    mutating func fillTrust(_ trust: String) {
+        if let present = settings, present.tls != .off, present.trust.isEmpty { settings?.trust = trust }
+        if let former = formerSettings, former.tls != .off, former.trust.isEmpty { formerSettings?.trust = trust }
+    }
+
     /// Whether clients and members connect to it with TLS, or without.
     package func isMoved(toTLS isEncrypted: Bool) -> Bool {
         [endpoint, peerURL].allSatisfy { $0.hasPrefix("https://") == isEncrypted }

@@ -72,18 +72,13 @@ package enum CertificateStep {
         if let facts {
             for (index, member) in cluster.status.members.enumerated() {
                 // A member that was never started trusts the present authorities.
-                if member.usesTLS, member.settings?.trust.isEmpty ?? false {
-                    step.record.status.members[index].settings?.trust = facts.trust
-                }
+                step.record.status.members[index].fillTrust(facts.trust)
                 guard lacksOtherPeerURL(member, in: cluster), let url = otherPeerURLs.found[member.name] else {
                     continue
                 }
                 step.record.status.members[index].otherPeerURL = url
             }
-            for (index, learner) in cluster.status.learners.enumerated()
-            where learner.usesTLS && learner.settings?.trust.isEmpty ?? false {
-                step.record.status.learners[index].settings?.trust = facts.trust
-            }
+            for index in cluster.status.learners.indices { step.record.status.learners[index].fillTrust(facts.trust) }
             step.failure = otherPeerURLs.failure
             guard step.failure == nil else { return step }
             step.effects = [.give(facts.members, trusted: facts.trusted)]

@@ -46,6 +46,25 @@ struct RestoreSourceTests {
         #expect((cluster.status.restore?.authEnabled ?? false) == isKnown)
     }
 
+    @Test("A cluster that was deleted during a change of its settings returns without its former authority")
+    func undeletedTrust() {
+        var settings = MemberSettings()
+        settings.tls = .required
+        settings.trust = "own-deleted"
+        var former = EtcdCluster()
+        former.status.members = [MemberStatus(0, of: former, on: "local", at: "127.0.0.1", ports: [10, 20])]
+        former.status.members[0].settings = settings
+        former.status.members[0].formerSettings = settings
+        var facts = CreationFacts()
+        (facts.done, facts.former) = ([.requireReach], former)
+        let cluster = CreationStep.takeOver(EtcdCluster(), facts, now: .now).record
+        #expect(CertificateStep.subjects(of: cluster).map(\.trust) == [nil])
+        var certificates = CertificateFacts()
+        certificates.trust = "own-new"
+        let given = CertificateStep.distribute(cluster, certificates, rootPassword: nil, otherPeerURLs: ([:], nil))
+        #expect(CertificateStep.subjects(of: given.record).map(\.trust) == ["own-new"])
+    }
+
     private static func manifest(_ name: String, _ incarnation: String = "i1") -> BackupManifest {
         var manifest = BackupManifest()
         manifest.name = name
