@@ -181,7 +181,7 @@ struct StorageCheckTests {
     func untimed(through: Int64, promised: Int64) throws {
         let now = Self.start + .seconds(10)
         var cluster = try EtcdCluster(document: [
-            "metadata": ["name": "a"], "spec": ["backup": ["interval": "1h", "log": [:]]],
+            "metadata": ["name": "a"], "spec": ["version": "3.5.30", "backup": ["interval": "1h", "log": [:]]],
             "status": ["backup": ["log": ["revision": 60, "time": .string(now.description)]]],
         ])
         var (map, span) = (Self.checked, RestoreSpan())
