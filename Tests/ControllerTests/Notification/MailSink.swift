@@ -27,7 +27,7 @@ final class MailSink: Sendable {
         }
     }
 
-    /// The thread has ended by now. Before that, it would take the clients of the next socket with this number.
+    /// Closes the socket after its thread, which would otherwise take the clients of the next one with this number.
     deinit { close(descriptor) }
 
     /// Ends the server.

@@ -1,7 +1,7 @@
 import TestSupport
 import Testing
 
-/// A build begins with a look at the compiler.
+/// The compiler is checked before a build.
 struct CompilerCheckTests {
     @Test(
         "An old compiler is refused, and one that was never tested gets a warning",

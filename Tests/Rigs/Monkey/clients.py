@@ -122,7 +122,7 @@ class Clients:
 
 
 def step_short_lease(life, _):
-    """A lease that nobody renews ends, whatever happens meanwhile."""
+    """A lease that no client renews ends, whatever happens meanwhile."""
     key = f'short/{life.step}/'
     try:
         with life.connect() as etcd:

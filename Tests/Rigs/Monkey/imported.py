@@ -1,4 +1,4 @@
-"""A cluster that somebody else runs, and changes without telling Lodestone."""
+"""A cluster that its owner runs, and changes without Lodestone."""
 import contextlib
 import os
 

@@ -1,4 +1,4 @@
-"""The oracles that judge while the life goes on."""
+"""The oracles that judge while the life continues."""
 import contextlib
 import http.client
 import re

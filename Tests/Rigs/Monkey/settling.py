@@ -10,7 +10,7 @@ from records import condition, dig
 from system import listening_ports, processes, within
 
 SETTLE_LIMIT, REPORT_LIMIT = 330, 150
-# Warnings that truly tell of faults a short time ago, of a busy machine, or of a choice of the life.
+# Warnings that rightly report faults a short time ago, a busy machine, or a choice of the life.
 TOLERATED = {'MemberRestarted', 'LeaderChanges', 'ProposalsFailed', 'RequestsFail', 'SlowProbe', 'LogDiskSlow',
              'DatabaseSlow', 'NetworkSlow', 'ControllerBehind', 'WeakerThanSource', 'QuotaFillsUp'}
 
