@@ -1,4 +1,5 @@
 """A migration or a standby, as its owner leads it."""
+import threading
 import time
 
 from records import dig
@@ -15,6 +16,7 @@ class Migration:
         self.source, self.destination = life.current, f'b{life.step}'
         self.name = f'{self.source}-to-{self.destination}'
         self.goal = self.safe = None
+        self.moving = threading.Lock()
         self.spec = {'sourceRef': {'name': self.source}, 'destinationRef': {'name': self.destination},
                      'wayBack': not is_standby and chance.random() < 0.7,
                      'destination': {'size': chance.choice([1, 1, 3])},
@@ -58,7 +60,11 @@ class Migration:
             self.ask('failover', 'Completed', '--yes')
 
     def follow(self):
-        """Moves the client to the cluster that serves."""
+        """Moves the client to the cluster that serves, or waits for the thread that is doing so."""
+        with self.moving:
+            self.move_client()
+
+    def move_client(self):
         life, status = self.life, self.status()
         target = {'Completed': self.destination, 'RolledBack': self.source}.get(status.get('phase'))
         if target and target != life.current and not is_switching(status):
