@@ -18,10 +18,10 @@ struct QuarantineKeeper: Component {
             do {
                 let clusters: [EtcdCluster] = try await store.list(EtcdCluster.self)
                 let limit: Duration = QuarantineRule.limit(age, sparing: clusters)
-                if let waiting = clusters.first(where: QuarantineRule.mayNeedData)?.metadata {
+                if let waiting = clusters.first(where: QuarantineRule.mayNeedData) {
                     logger.info(
                         "Data stays longer in quarantine for an undeletion or a recovery",
-                        ["cluster": .text("\(waiting.namespace)/\(waiting.name)")])
+                        ["cluster": .text(waiting.displayName)])
                 }
                 for entry in try await hosts.purgeQuarantine(olderThan: limit) {
                     logger.info("Deleted from quarantine", ["entry": .text(entry)])
