@@ -66,6 +66,7 @@ class Clients:
     def watch(self, etcd, cluster):
         """Continues after the last event; at the present after a compaction, or where the manual asks for a restart."""
         if self.life.reuses_revisions and cluster != self.watched_cluster:
+            self.check_skips([write for write in self.expected() if write.cluster != cluster])
             self.position, self.watched = 0, []
         self.watched_cluster = cluster
         self.position = self.position or etcd.revision()
@@ -114,8 +115,11 @@ class Clients:
         last = self.acknowledged[-1].revision
         if not within(60, lambda: self.position >= last):
             self.life.complain('watch', f'the watch stays at revision {self.position}, before {last}')
+        self.check_skips(self.expected())
+
+    def check_skips(self, expected):
         watched = list(self.watched)
-        skipped = [w for w in missing(self.expected(), self.seen) if any(w.revision in span for span in watched)]
+        skipped = [w for w in missing(expected, self.seen) if any(w.revision in span for span in watched)]
         self.life.judged['events'] += len(watched)
         if skipped:
             self.life.complain('watch', f'the watch has skipped {len(skipped)} writes, such as {skipped[0]}')
