@@ -32,7 +32,8 @@ struct MigrateFailoverCommand: Command {
             CommandOption("yes", short: "y", \.isSure, "Confirm the loss of writes that were not copied"),
             CommandOption(
                 "revision-bump", \.revisionBump, placeholder: "NUMBER",
-                "Add this number to the revision and compact all older ones; 1000000000 for Kubernetes, else 0"),
+                "Add this number to the revision and compact all older ones; 1000000000 for Kubernetes "
+                    + "or behind a gateway, else 0"),
         ]
         + MigrationChange.options.map { $0.within(\.change) }
     static let examples = [
