@@ -37,6 +37,10 @@ extension ControllerService {
             ]
             return all.flatMap { $0 ?? [] }
         }
+        options.selfBackup = {
+            guard basis.election?.isLeading ?? true else { return current.backupOfLeader.aged(to: .now) }
+            return basis.selfBackup?.report ?? SelfBackupReport(.off)
+        }
         options.recordsAge = { store.standing.map(\.age) ?? .zero }
         options.eventsWritten = { await current.services.events.waitUntilWritten() }
         options.controllers = ControllerList(

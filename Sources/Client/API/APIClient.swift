@@ -219,6 +219,11 @@ struct APIClient: Sendable {
         return findings
     }
 
+    /// Reads the state of the controller's own backup; nil if the controller is too old to report it.
+    func selfBackup() async throws -> SelfBackupReport? {
+        SelfBackupReport(inFindings: try await json("GET", "/findings"))
+    }
+
     /// The etcd versions that are installed on the controller's machine.
     func etcdVersions() async throws -> [String] {
         (try await json("GET", "/etcd-versions")["versions"]?.array ?? []).compactMap(\.string)

@@ -204,9 +204,11 @@ struct ReportCommand: Command {
                 migrations: FleetRecords.between(clusters, migrations), gateways: gateways, findings: findings
             ).with(rollouts)
         }
-        return FleetRecords.ofFleet(
+        var fleet: FleetRecords = FleetRecords.ofFleet(
             clusters: clusters, inspections: inspections, backups: backups, migrations: migrations, gateways: gateways,
             findings: findings
         ).with(rollouts)
+        if isWholeFleet { fleet.selfBackup = try await client.selfBackup() }
+        return fleet
     }
 }

@@ -27,6 +27,7 @@ struct ReportText {
     func lines(_ report: StatusReport) -> [String] {
         var lines = [paint(.bold, "Lodestone status report") + paint(.dim, "  \(report.time)")]
         lines += summary(report.summary)
+        if let backup = report.selfBackup { lines.append(line(backup, at: report.time)) }
         if !report.findings.isEmpty {
             let text = ClusterText(paint: paint, now: report.time)
             lines += [""] + text.findings(report.findings.map { ReportedFinding($0) })
@@ -52,6 +53,21 @@ struct ReportText {
         }
         if !brief.isEmpty { lines += [""] + table.lines(paint) }
         return lines
+    }
+
+    private func line(_ backup: SelfBackupReport, at now: Timestamp) -> String {
+        let style: Paint.Style =
+            switch backup.state {
+            case .stored: .green
+            case .off, .pending: .dim
+            case .failing, .overdue: .yellow
+            case .unknown: .magenta
+            }
+        var parts: [String] = [paint(style, backup.state.rawValue)]
+        if backup.state == .off { parts.append("see \"lodestone advise\"") }
+        if let time = backup.time { parts.append("the newest is \(max(.zero, now - time).ageText) old") }
+        if !backup.location.isEmpty { parts.append("in \(backup.location.inert)") }
+        return "The controller's backup: \(parts.joined(separator: ", "))."
     }
 
     private func migrations(_ migrations: [MigrationReport]) -> [String] {

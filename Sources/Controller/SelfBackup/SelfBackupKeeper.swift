@@ -42,6 +42,8 @@ package final class SelfBackupKeeper: Component {
 
     package var findings: [Finding] { schedule.withLock { $0?.finding(at: .now) }.map { [$0] } ?? [] }
 
+    package var report: SelfBackupReport { schedule.withLock { $0?.report(at: .now) } ?? SelfBackupReport(.pending) }
+
     package var metrics: [MetricFamily] {
         guard let known = schedule.withLock({ $0 }), known.isFailing || known.lastSuccess != nil else { return [] }
         return [

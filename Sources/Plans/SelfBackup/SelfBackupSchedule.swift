@@ -45,10 +45,17 @@ package struct SelfBackupSchedule: Sendable {
         failure = (message, failure?.since ?? time)
     }
 
+    package func report(at now: Timestamp) -> SelfBackupReport {
+        var report: SelfBackupReport = SelfBackupReport(lastSuccess == nil ? .pending : .stored)
+        if finding(at: now) != nil { report.state = isFailing ? .failing : .overdue }
+        (report.location, report.time, report.interval) = (location, lastSuccess?.wholeSeconds, interval)
+        return report
+    }
+
     package func finding(at now: Timestamp) -> Finding? {
         let last: String =
             lastSuccess.map { "its last backup is \((now - $0).ageText) old" } ?? "it has made none since \(start)"
-        let limit: Timestamp = (lastSuccess.map { $0 + interval } ?? start) + .seconds(300)
+        let limit: Timestamp = (lastSuccess.map { $0 + interval } ?? start) + SelfBackupReport.grace
         var finding: Finding
         if let failure {
             finding = Finding(

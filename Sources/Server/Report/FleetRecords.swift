@@ -14,6 +14,8 @@ public struct FleetRecords: Sendable {
     public var rollouts: [EtcdRollout] = []
     /// Findings about the controller and its machine.
     public var findings: [Finding]
+    /// Nil for a part of the fleet.
+    public var selfBackup: SelfBackupReport?
 
     public init(
         clusters: [EtcdCluster] = [], inspections: [EtcdInspection] = [], backups: [EtcdBackup] = [],
@@ -62,8 +64,10 @@ public struct FleetRecords: Sendable {
 
     /// Builds the report for a given time; verdicts that are stale at that time are `Unknown`.
     public func report(at now: Timestamp) -> StatusReport {
-        ReportBuilder(at: now).report(
+        var report: StatusReport = ReportBuilder(at: now).report(
             clusters, inspections: inspections, backups: backups, migrations: migrations, gateways: gateways,
             rollouts: rollouts, findings: findings)
+        report.selfBackup = selfBackup?.aged(to: now)
+        return report
     }
 }

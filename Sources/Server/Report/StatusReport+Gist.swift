@@ -7,6 +7,7 @@ extension StatusReport {
     public var gist: [String] {
         var lines = ["\(summary.serving)/\(summary.members)"]
         lines += findings.map { "\($0.severity.rawValue) \($0.code.rawValue) \($0.members)" }
+        if let selfBackup { lines.append(selfBackup.state.rawValue) }
         lines += clusters.flatMap(\.gist)
         lines += migrations.map { "\($0.name) \($0.state.rawValue) \($0.phase.rawValue) \($0.verdict?.rawValue ?? "")" }
         return lines

@@ -29,6 +29,7 @@ public struct StatusReport: Structure {
     public var summary = FleetSummary()
     /// Findings about the controller and its machine, which belong to no cluster.
     public var findings: [Finding] = []
+    public var selfBackup: SelfBackupReport?
     /// The clusters, most severe state first.
     public var clusters: [ClusterReport] = []
     public var migrations: [MigrationReport] = []
@@ -39,6 +40,7 @@ public struct StatusReport: Structure {
         Field("time", \.time, "The time of the report."),
         Field("summary", \.summary, "The number of clusters, members and findings by state."),
         Field("findings", \.findings, "Findings about the controller and its machine, which belong to no cluster."),
+        Field("selfBackup", \.selfBackup, "The controller's own backup; missing in a report on a part of the fleet."),
         Field("clusters", \.clusters, "The clusters, most severe state first."),
         Field("migrations", \.migrations, "Migrations that are under way or need attention."),
     ]

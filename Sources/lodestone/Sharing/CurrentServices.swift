@@ -15,6 +15,7 @@ final class CurrentServices: Sendable {
         let restorer: KeyRestorer
         /// The findings of the leader, while another controller leads.
         var copied: [Finding] = []
+        var backupOfLeader: SelfBackupReport = SelfBackupReport(.unknown)
 
         init(_ services: ControllerAssembly) {
             (self.services, logs, keys) = (services, services.makeLogReader(), services.makeKeyBrowser())
@@ -33,6 +34,7 @@ final class CurrentServices: Sendable {
     var services: ControllerAssembly { content.withLock { $0.services } }
     /// The findings that belong to no record.
     var findings: [Finding] { content.withLock { $0.services.findings + $0.copied } }
+    var backupOfLeader: SelfBackupReport { content.withLock { $0.backupOfLeader } }
     var logs: MemberLogReader { content.withLock { $0.logs } }
     var keys: KeyBrowser { content.withLock { $0.keys } }
     var restorer: KeyRestorer { content.withLock { $0.restorer } }
@@ -43,8 +45,10 @@ final class CurrentServices: Sendable {
         content.withLock { $0 = Content(services) }
     }
 
-    /// Shows the findings of another controller, which leads.
-    func show(_ findings: [Finding]) { content.withLock { $0.copied = findings } }
+    /// Shows the findings and the own backup of another controller, which leads.
+    func show(_ findings: [Finding], _ backup: SelfBackupReport) {
+        content.withLock { ($0.copied, $0.backupOfLeader) = (findings, backup) }
+    }
 
     /// Why this controller cannot restore a snapshot that it receives; nil if it can.
     func refusal(of election: LeaderElection?) async -> String? {

@@ -103,7 +103,7 @@ struct LeaderPart: Component {
                 try? await machines.load()
                 do {
                     if let copy = try await view.copy(), !election.isLeading {
-                        current.show(copy.findings.filter { !ControllerWatch.codes.contains($0.code) })
+                        current.show(copy.findings.filter { !ControllerWatch.codes.contains($0.code) }, copy.backup)
                         pause = copy.pause
                     }
                 } catch let error as CommandFailure {

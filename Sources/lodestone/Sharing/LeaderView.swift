@@ -22,10 +22,11 @@ struct LeaderView {
 
     /// Copies the statuses of all records.
     ///
-    /// - Returns: The findings that belong to no record, and the time until the next copy; nil if no controller leads.
+    /// - Returns: The findings that belong to no record, the leader's own backup, and the time until the next copy; nil
+    ///   if no controller leads.
     /// - Throws: `EtcdError`, `HTTPClientError` if the leader does not answer; `CommandFailure` if it refuses;
     ///   `JSONError`.
-    func copy() async throws -> (findings: [Finding], pause: Duration)? {
+    func copy() async throws -> (findings: [Finding], backup: SelfBackupReport, pause: Duration)? {
         let start = ContinuousClock.now
         let (all, leader) = try await election.controllers()
         guard let url = all.first(where: { $0.name == leader })?.url else { return nil }
@@ -35,9 +36,11 @@ struct LeaderView {
         try await copy(EtcdCluster.self, from: client)
         try await copy(EtcdInspection.self, from: client)
         var decoding = Decoding()
-        let findings = try await read("/findings", from: client)["findings"]?.array ?? []
+        let answer: Value = try await read("/findings", from: client)
+        let findings: [Value] = answer["findings"]?.array ?? []
         return (
             findings.compactMap { Finding.decode($0, &decoding) },
+            SelfBackupReport(inFindings: answer) ?? SelfBackupReport(.unknown),
             max(Self.interval, (ContinuousClock.now - start) * Self.share)
         )
     }

@@ -22,6 +22,7 @@ struct SelfBackupTests {
         try await waitForFinding("SelfBackupFailing", fixture)
         try writeTextFile(site.file("keys.yaml"), try await fixture.succeed("backup", "key", "new"))
         try await waitForFinding("SelfBackupFailing", fixture, isPresent: false)
+        #expect(try await fixture.call(["status"]).output.contains("The controller's backup: Stored, the newest is"))
     }
 
     private func waitForFinding(_ code: String, _ fixture: ControllerFixture, isPresent: Bool = true) async throws {

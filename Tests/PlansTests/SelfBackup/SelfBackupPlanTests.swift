@@ -30,6 +30,20 @@ struct SelfBackupPlanTests {
         #expect(plan.isDue(["a"], at: start))
     }
 
+    @Test("The report says Stored only of a recent backup")
+    func states() {
+        var plan = SelfBackupSchedule(interval: .seconds(900), location: "/b", start: start)
+        let late: Timestamp = start + .seconds(1201)
+        #expect(plan.report(at: start).state == .pending && plan.report(at: late).state == .overdue)
+        plan.succeed([], at: start)
+        let stored: SelfBackupReport = plan.report(at: start)
+        #expect(stored.state == .stored && stored.time == start && stored.location == "/b")
+        #expect(stored.aged(to: start + .seconds(1200)) == stored && stored.aged(to: late).state == .unknown)
+        #expect(plan.report(at: late).state == .overdue)
+        plan.fail("full", at: start)
+        #expect(plan.report(at: start).state == .failing && plan.report(at: start).time == start)
+    }
+
     @Test("A backup that fails or never ends has a finding")
     func findings() {
         var plan = SelfBackupSchedule(interval: .seconds(900), location: "/b", start: start)

@@ -9,6 +9,7 @@ actor FleetReports {
 
     private let store: RecordStore
     private let findings: @Sendable () async -> [Finding]
+    private let selfBackup: @Sendable () -> SelfBackupReport?
     private let now: @Sendable () -> Timestamp
     private var records: FleetRecords?
     private var built: [ReportScope: StatusReport] = [:]
@@ -23,10 +24,11 @@ actor FleetReports {
 
     init(
         store: RecordStore, findings: @escaping @Sendable () async -> [Finding],
-        now: @escaping @Sendable () -> Timestamp
+        selfBackup: @escaping @Sendable () -> SelfBackupReport?, now: @escaping @Sendable () -> Timestamp
     ) {
         self.store = store
         self.findings = findings
+        self.selfBackup = selfBackup
         self.now = now
     }
 
@@ -46,7 +48,9 @@ actor FleetReports {
         if let report = built[scope] { return report }
         guard let records else { return try await self.report(scope) }
         let start = ContinuousClock.now
-        let report = scope.selection(of: records).report(at: now())
+        var selected: FleetRecords = scope.selection(of: records)
+        if scope.hasFindings { selected.selfBackup = selfBackup() }
+        let report: StatusReport = selected.report(at: now())
         built[scope] = report
         work += .now - start
         return report

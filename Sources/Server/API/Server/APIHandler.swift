@@ -20,6 +20,7 @@ package struct APIHandler: Sendable {
     let shared = SharedForms()
     private let readiness: [ReadinessCheck]
     private let findings: @Sendable () async -> [Finding]
+    private let selfBackup: @Sendable () -> SelfBackupReport?
     private let eventsWritten: @Sendable () async -> Void
     private let reports: FleetReports
     private let etcdVersions: @Sendable () async -> [String]
@@ -54,8 +55,10 @@ package struct APIHandler: Sendable {
         now = options.now
         readiness = options.readiness
         findings = options.findings
+        selfBackup = options.selfBackup
         eventsWritten = options.eventsWritten
-        reports = FleetReports(store: store, findings: options.findings, now: options.now)
+        reports = FleetReports(
+            store: store, findings: options.findings, selfBackup: options.selfBackup, now: options.now)
         etcdVersions = options.etcdVersions
         archives = options.archives
         deletedClusters = options.deletedClusters
@@ -297,7 +300,10 @@ package struct APIHandler: Sendable {
             } catch {
                 throw APIStatus(error)
             }
-        case .findings: return .json(["findings": .array(await findings().map(\.encoded))])
+        case .findings:
+            var answer: Value = ["findings": .array(await findings().map(\.encoded))]
+            if let backup = selfBackup() { answer["selfBackup"] = backup.encoded }
+            return .json(answer)
         case .version: return .json(version)
         case .etcdVersions: return .json(["versions": .array(await etcdVersions().map { .string($0) })])
         case .deletedClusters:

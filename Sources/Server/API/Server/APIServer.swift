@@ -28,6 +28,8 @@ public final class APIServer: Sendable {
         public var readiness: [ReadinessCheck] = []
         /// Returns the findings that concern no single record, for `/findings`.
         public var findings: @Sendable () async -> [Finding] = { [] }
+        /// Returns the state of the controller's own backup, for the users who may read these findings.
+        public var selfBackup: @Sendable () -> SelfBackupReport? = { nil }
         /// Returns the installed etcd versions, for `/etcd-versions`.
         public var etcdVersions: @Sendable () async -> [String] = { [] }
         /// Keeps the release archives of etcd, for `/etcd-archives`.
