@@ -111,7 +111,7 @@ uninstall:
 	@for file in controller.env host.env; do ! cmp -s manifests/systemd/$$file $(DESTDIR)$(SETTINGS)/$$file || \
 		rm -f $(DESTDIR)$(SETTINGS)/$$file; done
 
-# The portable archive, the Debian package, the chart and SHA256SUMS, in DIST.
+# The portable archive with its bill of materials, the Debian package, the chart and SHA256SUMS, in DIST.
 dist:
 	@scripts/dist $(DIST)
 

@@ -37,6 +37,6 @@ enum ProjectFiles {
 
     /// The manual.
     static func docs() async throws -> [File] {
-        try await files(below: ["docs", "README.md", "CONTRIBUTING.md"], endings: [".md"])
+        try await files(below: ["docs", "README.md", "CONTRIBUTING.md", "SECURITY.md"], endings: [".md"])
     }
 }
