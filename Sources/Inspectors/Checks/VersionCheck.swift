@@ -38,6 +38,9 @@ struct VersionCheck: Check {
         }.filter { !$0.defects.isEmpty }
         // The newest version of a member can have a defect too, and no upgrade may lead to it.
         let fixed = ReleaseLine.of(newest).map { max($0.newest, newest) } ?? newest
+        // All findings lead to one version. If no member has a supported one, that is in the next minor version.
+        let isEnded: Bool = ReleaseLine.supported(after: newest) != nil
+        let goal: EtcdVersion = isEnded ? Self.step(from: versions.first ?? newest) : fixed
         var findings: [Finding] = []
         // The controller's own upgrade is no finding.
         let isExpected = evidence.pause(after: evidence.past.workTime) != nil && !evidence.isOpen(.versionsDiffer)
@@ -45,7 +48,8 @@ struct VersionCheck: Check {
             let old = members.filter { $0.version != newest }.map(\.name)
             // The upgrade of an Imported cluster is not known here, and may take its time.
             let isLocal = evidence.cluster?.spec.provider == .local
-            let target = defective.contains { $0.version == newest } ? fixed : newest
+            let target =
+                defective.isEmpty && versions.allSatisfy { ReleaseLine.supported(after: $0) == nil } ? newest : goal
             findings.append(
                 Finding(
                     .versionsDiffer, isLocal ? .warning : .info, members: old,
@@ -59,8 +63,7 @@ struct VersionCheck: Check {
                     .versionUnsupported, .warning, members: ended.map(\.name),
                     "etcd \(oldest.line) gets no fixes any more, not even for vulnerabilities; "
                         + "\(supported.newest) is the nearest supported version",
-                    remedy: Self.upgrade(
-                        to: ended.count < members.count ? fixed : Self.step(from: oldest), from: versions, evidence)))
+                    remedy: Self.upgrade(to: goal, from: versions, evidence)))
         }
         let severities = defective.flatMap { one in one.defects.compactMap { Self.severity(of: $0, in: one.version) } }
         if let severity = severities.max(), let first = defective.first {
@@ -72,7 +75,7 @@ struct VersionCheck: Check {
                 Finding(
                     .versionDefective, severity, members: names, defective.map(Self.problem).joined(separator: " "),
                     remedy:
-                        "\(Self.upgrade(to: fixed, from: versions, evidence)) To read about all defects, run \(list)."))
+                        "\(Self.upgrade(to: goal, from: versions, evidence)) To read about all defects, run \(list)."))
         }
         return CheckOpinion(known.map { Self.describe($0, $1) }.joined(separator: "; "), findings)
     }
@@ -83,15 +86,11 @@ struct VersionCheck: Check {
     private static func upgrade(to wanted: EtcdVersion, from running: [EtcdVersion], _ evidence: CheckupEvidence)
         -> Remedy
     {
-        guard let installed = evidence.installedVersions, !installed.contains(wanted), let oldest = running.min(),
-            let newest = running.max()
+        guard let installed = evidence.installedVersions, !installed.contains(wanted), let newest = running.max()
         else { return evidence.remedies.upgrade(to: wanted) }
-        // A minor version without fixes must be left in any case.
-        let isEnded = ReleaseLine.supported(after: newest) != nil && oldest.line == newest.line
-        let lines = [wanted.line] + (isEnded ? [step(from: newest).line] : [])
         let use = evidence.advisoryUse
         let sound = installed.filter { version in
-            version > newest && lines.contains(version.line)
+            version > newest && version.line == wanted.line
                 && AdvisoryTable.defects(of: version, in: use).allSatisfy { severity(of: $0, in: version) == nil }
         }
         if let best = sound.max() { return evidence.remedies.upgrade(to: best) }

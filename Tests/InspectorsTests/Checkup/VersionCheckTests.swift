@@ -24,7 +24,7 @@ struct VersionCheckTests {
     @Test(
         "An unsupported line and a grave defect that a patch fixes are findings with the version to take",
         arguments: [
-            ("3.4.23", 3, ["VersionUnsupported Warning 3.5.33", "VersionDefective Warning 3.4.45"]),
+            ("3.4.23", 3, ["VersionUnsupported Warning 3.5.33", "VersionDefective Warning 3.5.33"]),
             ("3.4.45", 3, ["VersionUnsupported Warning 3.5.33"]), ("3.3.27", 1, ["VersionUnsupported Warning 3.4.45"]),
             ("3.2.1", 1, ["VersionUnsupported Warning 3.3.27"]), ("3.5.4", 1, ["VersionDefective Warning 3.5.33"]),
             ("3.5.16", 3, ["VersionDefective Warning 3.5.33"]), ("3.5.16", 1, ["VersionDefective Info 3.5.33"]),
@@ -42,8 +42,8 @@ struct VersionCheckTests {
         "A remedy for a Local cluster leads to an installed version without a finding, or adds one first",
         arguments: [
             ("3.4.23", ["3.5.16", "3.5.30"], ["3.5.30", "3.5.30"]),
-            ("3.4.23", ["3.4.45", "3.5.33"], ["3.5.33", "3.4.45"]),
-            ("3.4.23", ["3.5.16"], ["add 3.5.33", "add 3.4.45"]), ("3.5.16", ["3.5.30", "3.6.14"], ["3.5.30"]),
+            ("3.4.23", ["3.4.45", "3.5.33"], ["3.5.33", "3.5.33"]),
+            ("3.4.23", ["3.5.16"], ["add 3.5.33", "add 3.5.33"]), ("3.5.16", ["3.5.30", "3.6.14"], ["3.5.30"]),
             ("3.5.16", ["3.6.14"], ["add 3.5.33"]),
         ] as [(String, [String], [String])])
     func installed(running: String, others: [String], expected: [String]) {
