@@ -3,6 +3,7 @@ import Model
 /// `lodestone events`: lists the events of records.
 struct EventsCommand: Command {
     var target: String?
+    var subject: String?
     var types: [EventType] = []
     var follows = false
     var hidesHeadings: Bool = false
@@ -20,6 +21,9 @@ struct EventsCommand: Command {
     static let discussion = """
         The controller deletes old events. "lodestone describe" shows the events of one record together with its status.
         """
+    static let operands: [Operand<EventsCommand>] = [
+        Operand("RECORD", \.subject, completing: .targets, "Name of a cluster, or KIND/NAME; all records if not given")
+    ]
     static let options: [CommandOption<EventsCommand>] =
         [
             CommandOption(
@@ -32,14 +36,15 @@ struct EventsCommand: Command {
         ] + SelectionOptions.options.map { $0.within(\.selection) }
         + ConnectionOptions.options.map { $0.within(\.connection) }
     static let examples = [
-        CommandExample("lodestone events --for ec/orders", "List the events of the cluster \"orders\"."),
+        CommandExample("lodestone events orders", "List the events of the cluster \"orders\"."),
         CommandExample(
             "lodestone events -A --types Warning -w", "Show warnings of all namespaces, and new ones as they occur."),
     ]
     static let exitCodes = [ExitCode.unreachable]
 
     func complaint() -> String? {
-        output.isDocument && follows ? "-o \(output.rawValue) is not supported with --watch" : nil
+        if subject != nil, target != nil { return "name the record either with --for or without it" }
+        return output.isDocument && follows ? "-o \(output.rawValue) is not supported with --watch" : nil
     }
 
     func run(in session: Session) async throws -> ExitCode {
@@ -81,11 +86,11 @@ struct EventsCommand: Command {
     private func query(_ connection: Connection) throws -> RecordQuery {
         let namespace = selection.isEverywhere ? nil : connection.namespace
         var query = RecordQuery(Event.kind, namespace: namespace)
-        if let target {
+        if let target = target ?? subject {
             let targets = try RecordTargets(
                 RecordTargets.isName(target) ? RecordTargets.clusters([target]) : [target], command: Self.name)
             guard let record = targets.targets.first, let name = record.name else {
-                throw UsageError("--for needs one record as KIND/NAME, such as ec/orders", command: Self.name)
+                throw UsageError("name one record as KIND/NAME, such as ec/orders", command: Self.name)
             }
             query = .events(about: record.kind.kind, named: name, in: namespace)
         }

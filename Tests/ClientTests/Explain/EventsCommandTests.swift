@@ -46,6 +46,9 @@ struct EventsCommandTests {
 
                     """)
             #expect(await run("events --for ec/orders").split(separator: "\n").count == 3)
+            for name in ["orders", "ec/orders"] {
+                #expect(await run("events \(name)").split(separator: "\n").count == 3)
+            }
             #expect(await run("events -A --types Warning").hasPrefix("NAMESPACE   LAST SEEN"))
             #expect(await run("events --types Warning").split(separator: "\n").count == 2)
             #expect(await run("events -o json --for ec/bills").contains("\"reason\": \"Reasonc\""))
