@@ -26,7 +26,7 @@ struct ReportText {
 
     func lines(_ report: StatusReport) -> [String] {
         var lines = [paint(.bold, "Lodestone status report") + paint(.dim, "  \(report.time)")]
-        lines += summary(report.summary)
+        lines += summary(of: report)
         if let backup = report.selfBackup { lines.append(line(backup, at: report.time)) }
         if !report.findings.isEmpty {
             let text = ClusterText(paint: paint, now: report.time)
@@ -83,7 +83,10 @@ struct ReportText {
         return [""] + table.lines(paint)
     }
 
-    private func summary(_ summary: FleetSummary) -> [String] {
+    private func summary(of report: StatusReport) -> [String] {
+        let summary: FleetSummary = report.summary
+        let members: [MemberReport] = report.clusters.filter { !$0.isStale }.flatMap(\.members)
+        let hidden: Int = members.count { $0.status.isVoter && $0.status.isHidden }
         guard summary.clusters > 0 else { return [isSelection ? Self.noMatch : Self.noClusters] }
         let states: [(Int, ReportState, String)] = [
             (summary.critical, .critical, "critical"), (summary.unknown, .unknown, "unknown"),
@@ -92,13 +95,14 @@ struct ReportText {
         ]
         let counts = states.filter { $0.0 > 0 }.map { paint($0.1.style, "\($0.0) \($0.2)") }.joined(separator: ", ")
         let findings: [(Int, Severity, String)] = [
-            (summary.criticalFindings, .critical, "critical"), (summary.warningFindings, .warning, "warning"),
+            (summary.criticalFindings, .critical, "critical"),
+            (summary.warningFindings, .warning, summary.warningFindings == 1 ? "warning" : "warnings"),
             (summary.infoFindings, .info, "info"),
         ]
         let found = findings.filter { $0.0 > 0 }.map { paint($0.1.style, "\($0.0) \($0.2)") }.joined(separator: ", ")
         return [
             "\(summary.clusters) cluster\(summary.clusters == 1 ? "" : "s"): \(counts). "
-                + "\(summary.serving) of \(summary.members) members serve. "
+                + "\(ServingCount(summary.serving, of: summary.members, hidden: hidden)). "
                 + "Findings: \(found.isEmpty ? "none" : found)."
         ]
     }

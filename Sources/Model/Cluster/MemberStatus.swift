@@ -80,6 +80,9 @@ public struct MemberStatus: Structure {
     /// Whether the member counts for the quorum.
     public var isVoter: Bool { role != .learner && !isJoining }
 
+    /// Whether the member's state is unknown, because its URL leads to another member.
+    package var isHidden: Bool { phase == .unreachable && FixedPhrase.otherMember.occurs(in: message) }
+
     public init() {}
 
     public static let fields: [Field<MemberStatus>] = [

@@ -7,6 +7,8 @@ package enum FixedPhrase: Sendable, CustomStringConvertible {
     case subject(String)
     /// Begins the message of a member; the ID follows.
     case foreignCluster
+    /// Ends the message of a member whose URL leads to another member.
+    case otherMember
     /// Begins the finding `HostSilent`; the name follows in quotes.
     case silentHost
     /// Begin the warnings of the API that are the result of a dry run.
@@ -22,6 +24,7 @@ package enum FixedPhrase: Sendable, CustomStringConvertible {
         switch self {
         case .subject(let name): "\(name):"
         case .foreignCluster: "belongs to cluster"
+        case .otherMember: "answers at this URL"
         case .silentHost: "machine"
         case .plan: "plan:"
         case .presentState: "now:"

@@ -269,10 +269,12 @@ package struct ClusterStatusBuilder {
                 .available, .unknown, reason: unknownReason, message: judgement?.message ?? unseen)
         }
         let serving = cluster.status.readyMembers
+        let hidden: Int = cluster.status.members.count { $0.isVoter && $0.isHidden }
+        let count: ServingCount = ServingCount(serving, of: voters(cluster), hidden: hidden, noun: "voting member")
         return serving > 0
             ? Condition(
                 .available, .true, reason: "QuorumServes",
-                message: "\(serving) of \(voters(cluster)) voting members serve; \(quorum) make a quorum")
+                message: "\(count); \(quorum) make a quorum")
             : Condition(.available, .false, reason: "QuorumLost", message: judgement.message)
     }
 

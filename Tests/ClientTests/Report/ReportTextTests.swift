@@ -64,7 +64,7 @@ struct ReportTextTests {
         #expect(
             text(F.report([cluster], [health, consistency])) == """
                 Lodestone status report  2027-01-15T08:00:00Z
-                1 cluster: 1 critical. 2 of 3 members serve. Findings: 1 critical, 2 warning, 1 info.
+                1 cluster: 1 critical. 2 of 3 members serve. Findings: 1 critical, 2 warnings, 1 info.
 
                 orders  Critical  Degraded, etcd 3.4.23, Local, revision 10234
                   MEMBER     ROLE       PHASE        VERSION   DB SIZE    IN USE   REVISION   LAG
