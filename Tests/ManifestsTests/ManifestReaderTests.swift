@@ -55,7 +55,7 @@ struct ManifestReaderTests {
             ("version: 3.4.23\n  sise: 3", "7: E: spec.sise: unknown field \"sise\"; did you mean \"size\"?"),
             ("version: 3.10", "6: E: spec.version: must be a string, not a number; put it in quotes"),
             ("size: 3", "5: E: spec.version: must be given: the etcd version to run, such as \"3.4.23\""),
-            ("version: three", "6: E: spec.version: \"three\" is not a version; write it like \"3.4.23\""),
+            ("version: three", "6: E: spec.version: \"three\" is not a version; write it like \"3.5.30\""),
             ("version: 3.4.23\n  size: 4", "7: E: spec.size: 4 is not supported; use 1, 3, 5 or 7"),
             ("version: 3.4.23\n  size: \"3\"", "7: E: spec.size: must be a whole number, not a string"),
             (
@@ -82,7 +82,7 @@ struct ManifestReaderTests {
             ),
             (
                 "version: 3.4.23\n  storage:\n    quota: 8 GB",
-                "8: E: spec.storage.quota: \"8 GB\" is not a size; write it like \"512Mi\" or \"8Gi\""
+                "8: E: spec.storage.quota: \"8 GB\" is not a size; did you mean \"8Gi\"?"
             ),
             ("version: 3.4.23\n  backup: {}", "7: E: spec.backup: must have an interval or a schedule"),
             (

@@ -1,3 +1,5 @@
+import Model
+
 /// The declaration of one option: its names, its meaning, and the property that stores its value.
 public struct CommandOption<Root>: Sendable {
     /// The long name, without the two dashes.
@@ -31,8 +33,8 @@ public struct CommandOption<Root>: Sendable {
     struct OptionProblem: Error {
         let message: String
 
-        init(_ text: String, expectation: String) {
-            message = "\"\(text)\" is not valid; use \(expectation)"
+        init(_ text: String, expectation: String, likely: String? = nil) {
+            message = "\"\(text)\" is not valid; " + LikelyValue.advice(likely, or: "use \(expectation)")
         }
     }
 
@@ -136,7 +138,7 @@ public struct CommandOption<Root>: Sendable {
 
     private static func read<Content: OptionValue>(_ text: String) throws(OptionProblem) -> Content {
         guard let content = Content(argument: text) else {
-            throw OptionProblem(text, expectation: Content.expectation)
+            throw OptionProblem(text, expectation: Content.expectation, likely: Content.likely(for: text))
         }
         return content
     }

@@ -7,6 +7,8 @@ public protocol OptionValue: Sendable {
 
     /// The valid values, as they follow "use" in an error message.
     static var expectation: String { get }
+    /// The valid text that an invalid one probably means; nil if there is no good guess.
+    static func likely(for text: String) -> String?
     /// The word for the value in usage lines, such as `DURATION`.
     static var placeholder: String { get }
     /// All valid words; empty if the value is not limited to some words.
@@ -17,6 +19,7 @@ public protocol OptionValue: Sendable {
 
 extension OptionValue {
     public static var choices: [String] { [] }
+    public static func likely(for text: String) -> String? { nil }
 }
 
 extension OptionValue where Self: RawRepresentable<String> & CaseIterable {
@@ -56,6 +59,7 @@ extension Duration: OptionValue {
     /// Reads a duration with its unit.
     public init?(argument: String) { self.init(goText: argument) }
     public static var expectation: String { "a duration such as 30s, 5m or 1h30m" }
+    public static func likely(for text: String) -> String? { LikelyValue.duration(text) }
     public static var placeholder: String { "DURATION" }
     /// The duration in the format of Go, such as `1m30s`.
     public var argument: String { goText }

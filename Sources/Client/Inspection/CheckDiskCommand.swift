@@ -47,8 +47,12 @@ struct CheckDiskCommand: Command {
     func complaint() -> String? {
         guard duration > .zero else { return "--duration: \(duration.argument) is not valid; use a time such as 10s" }
         let least: ByteCount = ByteCount(Int64(DiskJudge.fewestBytes))
-        return size < least ? "--size: \(size) is too small; use at least \(least)" : nil
+        let advice: String = LikelyValue.advice(
+            size.bytes < 1024 ? LikelyValue.size(withoutUnit: size) : nil, or: "use at least \(least)")
+        return size < least ? "--size: \(size) is too small; \(advice)" : nil
     }
+
+    var endsWithVerdict: Bool { true }
 
     func run(in session: Session) async throws -> ExitCode {
         let path: String = session.path(directory)

@@ -138,6 +138,7 @@ extension ByteCount: OptionValue {
     /// Reads a size with or without a unit.
     public init?(argument: String) { self.init(argument) }
     public static var expectation: String { "a size such as 500Ki or 10Mi" }
+    public static func likely(for text: String) -> String? { LikelyValue.size(text) }
     public static var placeholder: String { "SIZE" }
     /// The size with its largest whole unit.
     public var argument: String { description }

@@ -259,7 +259,7 @@ public struct EtcdClusterSpec: Structure {
         case .local:
             if let version {
                 if EtcdVersion(version) == nil {
-                    problem("version", .invalid, "\"\(version)\" is not a version; write it like \"3.4.23\"")
+                    problem("version", .invalid, LikelyValue.problem(ofVersion: version))
                 }
             } else if endpoints.isEmpty {
                 problem("version", .required, "must be given: the etcd version to run, such as \"3.4.23\"")

@@ -88,7 +88,7 @@ public struct EtcdHostPool: SpecifiedResource {
             let isPlain = version.allSatisfy { $0.isASCII && $0.isNumber || $0 == "." }
             check(
                 path, isPlain && EtcdVersion(version)?.description == version,
-                "\"\(version)\" is not a version; write it like \"3.5.16\"")
+                LikelyValue.problem(ofVersion: version))
             check(path, Self.isImage(image), "\"\(image)\" is not the name of an image")
         }
         for (index, name) in spec.namespaces.enumerated() {

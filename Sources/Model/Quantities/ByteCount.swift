@@ -67,7 +67,8 @@ extension ByteCount: FieldValue {
         switch value {
         case .string(let text):
             if let size = ByteCount(text) { return size }
-            decoding.problem(.invalid, "\"\(text)\" is not a size; write it like \"512Mi\" or \"8Gi\"")
+            let advice: String = LikelyValue.advice(LikelyValue.size(text), or: "write it like \"512Mi\" or \"8Gi\"")
+            decoding.problem(.invalid, "\"\(text)\" is not a size; \(advice)")
         case .integer(let number) where number >= 0: return ByteCount(number)
         default: decoding.mismatch(expected: "a size like \"8Gi\"", found: value)
         }

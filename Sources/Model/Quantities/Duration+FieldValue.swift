@@ -99,7 +99,9 @@ extension Duration: FieldValue {
             return nil
         }
         if let duration = Duration(goText: text) { return duration }
-        decoding.problem(.invalid, "\"\(text)\" is not a duration; write it like \"30s\", \"5m\" or \"1h30m\"")
+        let advice: String = LikelyValue.advice(
+            LikelyValue.duration(text), or: "write it like \"30s\", \"5m\" or \"1h30m\"")
+        decoding.problem(.invalid, "\"\(text)\" is not a duration; \(advice)")
         return nil
     }
 

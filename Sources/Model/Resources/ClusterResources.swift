@@ -36,7 +36,9 @@ public struct ClusterResources: Structure {
             problems.append(FieldProblem(path.appending("cpu"), .invalid, message))
         }
         if let memory, memory < Self.leastMemory {
-            let message = "\(memory.rounded) is too little for etcd; use at least \(Self.leastMemory)"
+            let advice: String = LikelyValue.advice(
+                LikelyValue.size(withoutUnit: memory), or: "use at least \(Self.leastMemory)")
+            let message = "\(memory.rounded) is too little for etcd; \(advice)"
             problems.append(FieldProblem(path.appending("memory"), .invalid, message))
         }
         if let memory, memory > .gibibytes(1 << 16) {

@@ -42,7 +42,7 @@ public struct FleetChange: Structure {
         if let version, EtcdVersion(version) == nil {
             problems.append(
                 FieldProblem(
-                    path.appending("version"), .invalid, "\"\(version)\" is not a version; write it like \"3.5.30\""))
+                    path.appending("version"), .invalid, LikelyValue.problem(ofVersion: version)))
         }
         guard let patch, !patch.isVacant else {
             return version == nil ? [FieldProblem(path, .required, "must have a version or a patch")] : problems

@@ -20,6 +20,8 @@ public enum RecordRules {
             return [FieldProblem(path, .forbidden, "is set only by the restore of a controller; remove it")]
         }
         if let old, let problem = OriginRules.problem(new, replacing: old, of: kind) { return [problem] }
+        let units: [FieldProblem] = MissingUnitRules.problems(new, replacing: old, of: kind)
+        guard units.isEmpty else { return units }
         return switch kind {
         case EtcdCluster.kind: judge(new, old, problems(ofCluster:replacing:))
         case EtcdInspection.kind: judge(new, old, problems(ofInspection:replacing:))

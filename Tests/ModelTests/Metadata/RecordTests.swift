@@ -64,7 +64,7 @@ struct RecordTests {
             ),
             (
                 #"{"version":"3.4.23","storage":{"quota":"8GB"}}"#,
-                #"spec.storage.quota: "8GB" is not a size; write it like "512Mi" or "8Gi""#
+                #"spec.storage.quota: "8GB" is not a size; did you mean "8Gi"?"#
             ),
             (
                 #"{"version":"3.4.23","inspections":{"health":{"interval":10}}}"#,
