@@ -16,6 +16,8 @@ public struct Session: Sendable {
     private(set) var givenOptions: Set<String> = []
     /// Takes the result for `-o json` and `-o yaml`; nil for text, and in a command with formats of its own.
     public private(set) var result: CommandResult?
+    /// The machine on which commands may look for an etcd; only the session of the process has one by itself.
+    var machine: NodeFiles?
     private let warnings = WarningHistory()
     private let input: @Sendable () throws(FileError) -> [UInt8]
 
@@ -36,13 +38,15 @@ public struct Session: Sendable {
         let environment = Self.processEnvironment()
         let directory = getcwd(nil, 0)
         defer { free(directory) }
-        return Session(
+        var session: Session = Session(
             console: .standard(environment: environment), environment: environment,
             workingDirectory: directory.map { String(cString: $0) } ?? "/",
             program: ProgramName(path: CommandLine.arguments.first ?? ""),
             input: { () throws(FileError) in
                 try InputFile.read(descriptor: STDIN_FILENO, named: "stdin", limit: 16 << 20)
             })
+        session.machine = NodeFiles()
+        return session
     }
 
     /// Returns the session with the colours that `--color` selects.
@@ -87,6 +91,7 @@ public struct Session: Sendable {
             console: console ?? self.console, environment: environment ?? self.environment,
             workingDirectory: workingDirectory, program: program, now: now, input: input
         ).given(givenOptions)
+        session.machine = machine
         session.result = result
         return session
     }

@@ -1,4 +1,6 @@
-/// The etcd of a Kubernetes distribution, as the files on one of its nodes describe it.
+import Model
+
+/// The etcd of a Kubernetes distribution or of a service, as the files on one of its machines describe it.
 ///
 /// All paths are paths on this machine, not in a container.
 struct DistributionEtcd: Sendable, Equatable {
@@ -8,7 +10,7 @@ struct DistributionEtcd: Sendable, Equatable {
         var key: String
     }
 
-    /// The manifest or configuration file that describes the etcd.
+    /// The manifest, the configuration file or the process that describes the etcd.
     var file: String
     /// The client URLs by which other machines reach it, as far as the file has such URLs.
     var endpoints: [String]
@@ -26,6 +28,15 @@ struct DistributionEtcd: Sendable, Equatable {
     var needsClient: Bool = false
     /// The server of k3s or RKE2 that uses this etcd.
     var server: RancherServer?
+    /// The program of the member; nil if it is unknown.
+    var executable: String?
+
+    /// The options that name this etcd.
+    var options: ShellCommand {
+        let trust: [String] = authority.map { ["--cacert", $0] } ?? []
+        let identity: [String] = client.map { ["--cert", $0.certificate, "--key", $0.key] } ?? []
+        return ShellCommand(arguments: endpoints.flatMap { ["--endpoints", $0] } + trust + identity)
+    }
 }
 
 extension DistributionEtcd {
@@ -51,6 +62,18 @@ extension DistributionEtcd {
             // etcd asks for client certificates as soon as it has an authority, whatever --client-cert-auth says.
             needsClient = authority != nil
         }
+    }
+
+    /// The settings of etcd's configuration file that are texts, by the names of their flags.
+    static func flags(inConfiguration document: Value) -> [String: String] {
+        var flags: [String: String] = [:]
+        let parts: [(prefix: String, content: Value?)] = [
+            ("", document), ("", document["client-transport-security"]), ("peer-", document["peer-transport-security"]),
+        ]
+        for part in parts {
+            for (name, value) in part.content?.members ?? [:] { flags[part.prefix + name] = value.string }
+        }
+        return flags
     }
 
     /// The parts of a value with commas.

@@ -27,6 +27,8 @@ struct ImportCommand: Command {
 
         \(MemberOptions.discussion)
 
+        \(EtcdSearch.discussion)
+
         Kubernetes also needs files that are not in etcd: certificate authorities, the keys of service accounts, the
         encryption configuration, and the server token of k3s and RKE2. With --keep-node-files, the command copies them
         into the Secret NAME-node-files, and each backup contains them, encrypted. Run it on each control-plane node,
@@ -145,7 +147,7 @@ struct ImportCommand: Command {
     /// Completes the options from Kubernetes, from the files of a distribution, or from the variables of etcdctl.
     private func find(in session: Session) async throws -> (MemberOptions, ClusterTarget, SecretOrigin?) {
         guard kubernetes.place != nil else {
-            let members = try members.resolved(in: session, command: Self.name)
+            let members = try members.found(in: session, command: Self.name)
             return (members, try members.target(in: session, command: Self.name), nil)
         }
         let reader = try await KubernetesReader(kubernetes, timeout: connection.requestTimeout, in: session)
@@ -190,24 +192,16 @@ struct ImportCommand: Command {
             }
             let isMixed = !health.strangers.isEmpty || health.clusterIDs.count > 1
             let lines = isMixed || failures.isEmpty ? [judgement.message] : failures
-            // The list of members came from an endpoint, so it is only their own addresses that fail.
-            let others = health.members.filter { $0.id != nil && !target.endpoints.contains($0.endpoint) }
-            let remedy =
-                others.first.flatMap { member in
-                    guard !isMixed, member.status.answer == nil, let given = target.endpoints.first else { return nil }
-                    return "if this machine reaches \(member.name) only at another address than it advertises, add "
-                        + "\(ShellCommand(arguments: ["--endpoint-map", "\(member.endpoint)=\(given)"]))"
-                } as String?
+            let remedy: String? = isMixed ? nil : await PublishedPorts(health, target, finder)?.remedy
             let outside = kubernetes.place == nil || isMixed || isDryRun ? nil : KubernetesEtcd.remedy(for: failures)
             throw CommandFailure(
                 (["the cluster cannot be read; nothing was changed"] + lines + [outside ?? remedy].compactMap(\.self))
                     .joined(separator: "\n"), code: health.clusterIDs.isEmpty ? .unreachable : .failure)
         }
-        let count = health.members.count
         try session.console.state(
             (isDenied
                 ? "found etcd" : "found etcd \(Self.version(health).inert), cluster \(health.clusterID?.text ?? "")")
-                + ": \(health.servingMembers.count) of \(count) members serve",
+                + ": \(ServingCount(health))",
             besides: isDryRun ? .yaml : output)
         let onlyReads: Bool = await finder.lacksRoot(target, in: health)
         if onlyReads { try session.warnOnce(ReadOnlyImport.warning(health)) }

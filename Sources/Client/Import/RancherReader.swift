@@ -67,10 +67,7 @@ struct RancherReader: Sendable {
             }
             document = configuration
         }
-        var flags: [String: String] = [:]
-        for part in [document, document["client-transport-security"]] {
-            for (name, value) in part?.members ?? [:] { flags[name] = value.string }
-        }
+        let flags: [String: String] = DistributionEtcd.flags(inConfiguration: document)
         var etcd = DistributionEtcd(flags: flags, in: file, path: files.path)
         guard !etcd.endpoints.isEmpty else {
             throw CommandFailure("\(file.inert) is not a configuration file of etcd: it has no listen-client-urls")

@@ -22,6 +22,8 @@ struct CheckCommand: Command {
 
         \(MemberOptions.discussion)
 
+        \(EtcdSearch.discussion)
+
         No call holds up a member's clients for longer than --hold-limit. The consistency check compares the number of keys
         and the hash of each member at one revision, one member after the other. Only small members compute the hash
         themselves; for others, the command reads a snapshot, which stops no write and gets more time than --timeout. If
@@ -52,6 +54,7 @@ struct CheckCommand: Command {
                 "Output format; use json or yaml in scripts"),
         ]
     static let examples = [
+        CommandExample("lodestone check", "Find and check the etcd of this machine, as root."),
         CommandExample(
             "lodestone check --endpoints http://127.0.0.1:2379", "Run all inspections on the whole cluster."),
         CommandExample("lodestone check --kubeadm", "Check the etcd of this control-plane node, as root."),
@@ -63,8 +66,10 @@ struct CheckCommand: Command {
 
     func complaint() -> String? { members.complaint() }
 
+    var endsWithVerdict: Bool { true }
+
     func run(in session: Session) async throws -> ExitCode {
-        let members = try members.resolved(in: session, command: Self.name)
+        let members = try members.found(in: session, command: Self.name)
         var target = try members.target(in: session, command: Self.name)
         target.metricsURLs = members.metricsURLs(of: target.endpoints, isOnNode: true)
         target.holdLimit = holdLimit
@@ -73,8 +78,13 @@ struct CheckCommand: Command {
         let finder = MemberFinder(engine: engine)
         var report = CheckReport(time: session.now().wholeSeconds, endpoints: target.endpoints)
         // The members are probed in any case: the report always lists them.
-        var seen = await HealthObserver(finder: finder).observe(
-            target, named: "check", timeout: isWanted(.health) ? timeout : min(timeout, .seconds(5)))
+        let patience: Duration = isWanted(.health) ? timeout : min(timeout, .seconds(5))
+        var seen = await HealthObserver(finder: finder).observe(target, named: "check", timeout: patience)
+        if let published = await PublishedPorts(seen, target, finder) {
+            try session.warnOnce(published.warning)
+            target.endpointMap.merge(published.map) { given, _ in given }
+            seen = await HealthObserver(finder: finder).observe(target, named: "check", timeout: patience)
+        }
         report.add(seen)
         target.metricsURLs = members.metricsURLs(of: seen.members.map(\.endpoint), isOnNode: true)
         // The checkup reports a database near its quota too.

@@ -1,5 +1,6 @@
 import Crypto
 import Etcd
+import Glibc
 import Model
 import Observers
 import Transport
@@ -89,6 +90,15 @@ public struct MemberOptions: Sendable {
     ///
     /// - Throws: `UsageError` if nothing names a member, `CommandFailure` if the files name none or cannot be read.
     func resolved(in session: Session, command: String) throws -> MemberOptions {
+        try resolved(in: session, command: command, searching: nil)
+    }
+
+    /// Like ``resolved(in:command:)``, but takes the etcd of this machine if nothing names a member.
+    func found(in session: Session, command: String) throws -> MemberOptions {
+        try resolved(in: session, command: command, searching: session.machine)
+    }
+
+    private func resolved(in session: Session, command: String, searching machine: NodeFiles?) throws -> MemberOptions {
         var options = self
         if let etcd = try distribution.read(in: session) {
             if let server = etcd.server, let data = etcd.dataDirectory, endpoints.isEmpty,
@@ -105,13 +115,27 @@ public struct MemberOptions: Sendable {
         } catch {
             throw UsageError(error.message, command: command)
         }
+        if options.endpoints.isEmpty, let machine { try options.search(machine, in: session) }
         guard !options.endpoints.isEmpty else {
             throw UsageError(
-                "name at least one member with \"--endpoints http://HOST:PORT\"\nor use --kubeadm, --k3s, --rke2 or "
+                (machine == nil ? "" : "no etcd runs on this machine, and it has no etcd.service\n")
+                    + "name at least one member with \"--endpoints http://HOST:PORT\"\nor use --kubeadm, --k3s, --rke2 or "
                     + "$ETCDCTL_ENDPOINTS", command: command)
         }
         if !variables.used.isEmpty { try session.console.note("using \(variables.used.joined(separator: ", "))") }
         return options
+    }
+
+    private mutating func search(_ machine: NodeFiles, in session: Session) throws {
+        let users: [Int] = [Int(getuid()), session.environment["SUDO_UID"].flatMap { Int($0) }].compactMap(\.self)
+        guard var etcd = try EtcdSearch(files: machine, users: users).find() else { return }
+        try complete(from: etcd)
+        if session.environment[Self.passwordVariable] == nil { password = session.environment["ETCDCTL_PASSWORD"] }
+        (etcd.endpoints, etcd.authority) = (endpoints, authority)
+        if let certificate, let key { etcd.client = DistributionEtcd.KeyPair(certificate: certificate, key: key) }
+        try session.console.note(
+            "using the etcd of \(etcd.file.inert), with its data in \(etcd.dataDirectory?.inert ?? ""): \(etcd.options)"
+        )
     }
 
     private mutating func complete(from etcd: DistributionEtcd) throws(CommandFailure) {
@@ -122,7 +146,7 @@ public struct MemberOptions: Sendable {
         guard certificate != nil || !etcd.needsClient else {
             throw CommandFailure(
                 "\(etcd.file.inert): etcd needs a client certificate, but this node has none beside "
-                    + "\(etcd.authority?.inert ?? ""); name one with --cert and --key")
+                    + "\(etcd.authority?.inert ?? "its CA"); name one with --cert and --key")
         }
         for case let file? in [authority, certificate, key] where file.hasPrefix("/") {
             guard try NodeFiles().bytes(file) == nil else { continue }

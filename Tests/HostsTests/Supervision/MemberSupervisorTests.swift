@@ -23,7 +23,8 @@ struct MemberSupervisorTests {
             let command = (readTextFile("/proc/\(pid)/cmdline") ?? "").split(separator: "\0").map(String.init)
             #expect(command == [member.spec.binary] + (try member.spec.arguments()))
             let environment = (readTextFile("/proc/\(pid)/environ") ?? "").split(separator: "\0")
-            #expect(!environment.isEmpty && environment.allSatisfy { $0.hasPrefix("PATH=") })
+            #expect(
+                !environment.isEmpty && environment.allSatisfy { $0.hasPrefix("PATH=") || $0 == "LODESTONE_MANAGED=1" })
             #expect(getsid(pid) == pid)
             #expect(getpgid(pid) == pid)
             let open = directoryEntries("/proc/\(pid)/fd").map { linkTarget("/proc/\(pid)/fd/\($0)") }

@@ -5,9 +5,9 @@ enum Spawn {
     /// The environment of all programs started here.
     ///
     /// No variable is inherited: etcd also reads its flags from variables, so an inherited `ETCD_...` would change the
-    /// settings of a member.
+    /// settings of a member. By `LODESTONE_MANAGED`, `check` and `import` tell these programs from the machine's etcd.
     static let environment: [String] = {
-        var variables = ["PATH=/usr/local/bin:/usr/bin:/bin"]
+        var variables = ["PATH=/usr/local/bin:/usr/bin:/bin", "LODESTONE_MANAGED=1"]
         #if arch(arm64)
         variables.append("ETCD_UNSUPPORTED_ARCH=arm64")  // etcd 3.4 does not start on arm64 without it.
         #endif

@@ -1,0 +1,99 @@
+import Glibc
+import System
+
+/// A running etcd member, as `/proc` shows it.
+struct EtcdProcess: Sendable {
+    let id: Int
+    private let arguments: [String]
+    /// The environment; nil without the right to read it.
+    private let variables: [String: String]?
+    private let files: NodeFiles
+
+    /// The members on this machine, without those that Lodestone has started.
+    static func all(in files: NodeFiles) -> [EtcdProcess] {
+        // Without /proc, the files of the service remain.
+        let ids: [Int] = ((try? File.entries(of: files.path("/proc"))) ?? []).compactMap { Int($0) }
+        return ids.sorted().compactMap { EtcdProcess($0, files) }.filter { !$0.isManaged }
+    }
+
+    /// Reads a process; nil if it has ended, or is another program or a subcommand such as `etcd grpc-proxy`.
+    private init?(_ id: Int, _ files: NodeFiles) {
+        func words(_ name: String) -> [String]? {
+            (try? files.read(files.path("/proc/\(id)/\(name)")))?.split(separator: 0, omittingEmptySubsequences: false)
+                .dropLast().map { String(decoding: $0, as: UTF8.self) }
+        }
+        guard let line = words("cmdline"), let program = line.first, EtcdLaunch.isEtcd(program),
+            line.dropFirst().first?.hasPrefix("-") ?? true, !line.contains("--version")
+        else { return nil }
+        (self.id, self.files, arguments) = (id, files, Array(line.dropFirst()))
+        variables = words("environ").map { words in
+            Dictionary(words.compactMap(UnitSyntax.assignment).map { ($0.name, $0.value) }) { first, _ in first }
+        }
+    }
+
+    /// Its directory in `/proc`.
+    var directory: String { files.path("/proc/\(id)") }
+
+    /// The flags of its command line, without their dashes.
+    var flags: [String: String] { StaticPod.flags(in: arguments) }
+
+    /// Whether its addresses belong to another network than that of this command, as in a container.
+    var hasOwnNetwork: Bool {
+        guard let own = File.target(ofLink: "\(directory)/ns/net") else { return status("NSpid").count > 1 }
+        return own != File.target(ofLink: files.path("/proc/self/ns/net"))
+    }
+
+    /// Whether one of these users or the system has started it.
+    ///
+    /// Anybody can start a program named etcd. Its flags must not make root read a key, or run an executable.
+    func isTrusted(by users: [Int]) -> Bool {
+        guard let owner = status("Uid").first else { return false }
+        return owner < 1000 || users.contains(owner) || unit?.contains("etcd") == true
+    }
+
+    /// How it was started; without the right to read its environment, the files of its service stand in for that.
+    func launch() throws(CommandFailure) -> EtcdLaunch {
+        var service: EtcdLaunch?
+        if variables == nil, let unit { service = try EtcdUnit(files: files, name: unit).launch() }
+        guard variables != nil || service != nil || flags["advertise-client-urls"] ?? flags["config-file"] != nil else {
+            throw CommandFailure(
+                "cannot read the settings of etcd (process \(id)); run the command as root, with sudo, or use "
+                    + "--endpoints URL")
+        }
+        var seen: NodeFiles = files
+        if hasOwnRoot { seen.root = "\(directory)/root" }
+        return EtcdLaunch(
+            source: "process \(id)", arguments: arguments, variables: variables ?? service?.variables ?? [:],
+            directory: File.target(ofLink: "\(directory)/cwd") ?? service?.directory ?? "/",
+            executable: "\(directory)/exe", files: seen)
+    }
+
+    /// `Spawn` sets the variable. The group shows the same to a user who may not read it.
+    private var isManaged: Bool {
+        variables?["LODESTONE_MANAGED"] != nil || groups.joined().contains { $0.hasPrefix("lodestone") }
+    }
+
+    /// The service of the system to which it belongs.
+    private var unit: String? {
+        groups.first { $0.first == "system.slice" }?.first { $0.hasSuffix(".service") }.map(String.init)
+    }
+
+    /// The paths of its control groups, in parts.
+    private var groups: [[Substring]] { lines("cgroup").map { Array($0.split(separator: "/").dropFirst()) } }
+
+    private var hasOwnRoot: Bool {
+        var (own, ours): (stat, stat) = (stat(), stat())
+        guard stat("\(directory)/root", &own) == 0, stat(files.path("/"), &ours) == 0 else { return false }
+        return own.st_dev != ours.st_dev || own.st_ino != ours.st_ino
+    }
+
+    private func status(_ name: String) -> [Int] {
+        let line: Substring = lines("status").first { $0.hasPrefix("\(name):") } ?? ""
+        return line.split(whereSeparator: \.isWhitespace).compactMap { Int($0) }
+    }
+
+    /// The lines of a file; none if the process has ended.
+    private func lines(_ name: String) -> [Substring] {
+        String(decoding: (try? files.read("\(directory)/\(name)")) ?? [], as: UTF8.self).split(separator: "\n")
+    }
+}

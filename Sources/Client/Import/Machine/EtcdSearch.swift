@@ -1,0 +1,56 @@
+import Glibc
+import Model
+
+/// Finds the etcd of this machine if nothing names one; it reads only files, and never chooses among several.
+struct EtcdSearch {
+    let files: NodeFiles
+    /// The users whose own processes count.
+    var users: [Int] = [Int(getuid())]
+
+    /// A paragraph for the help of the commands that search.
+    static let discussion: String = """
+        If neither options nor variables name a member, the command finds the etcd of this machine, with its certificates.
+        It reads the settings of the running process, or else those of etcd.service. This usually needs root.
+        """
+    /// The files by which a node shows that it has an option of its own, which also finds its keys and its token.
+    private static let distributions: [(name: String, file: String)] = [
+        ("kubeadm", "\(NodeLayout.manifests)/etcd.yaml"), ("k3s", "/var/lib/rancher/k3s/server"),
+        ("rke2", "/var/lib/rancher/rke2/server"),
+    ]
+
+    /// The only etcd; nil if the machine has none.
+    ///
+    /// The process comes first, because the files may have changed since its start.
+    ///
+    /// - Throws: `CommandFailure` with the options to use, if the user must choose or a file cannot be read.
+    func find() throws(CommandFailure) -> DistributionEtcd? {
+        if let name = Self.distributions.first(where: { InputFile.exists(files.path($0.file)) })?.name {
+            throw CommandFailure(
+                "this machine is a node of \(name); add --\(name), or name another etcd with --endpoints URL",
+                code: .usage)
+        }
+        let running: [EtcdProcess] = EtcdProcess.all(in: files)
+        guard let first = running.first else { return try EtcdUnit(files: files).launch()?.member() }
+        if running.count == 1, obstacle(first) == nil { return try first.launch().member() }
+        let head: [String] = running.count == 1 ? [] : ["\(running.count) etcd members run on this machine; name one"]
+        let lines: [String] = running.map { "etcd (process \($0.id)) \(obstacle($0) ?? choice($0))" }
+        throw CommandFailure((head + lines).joined(separator: "\n"), code: .usage)
+    }
+
+    /// Why the settings of a process are not used; nil if they are.
+    private func obstacle(_ process: EtcdProcess) -> String? {
+        guard !process.hasOwnNetwork else {
+            return "runs in a container; publish its client port (\"ports\" in Compose), and name that port, such as "
+                + "--endpoints http://127.0.0.1:2379"
+        }
+        return process.isTrusted(by: users) ? nil : "belongs to another user; name it with --endpoints URL"
+    }
+
+    /// The options that select a process.
+    private func choice(_ process: EtcdProcess) -> String {
+        guard let etcd = try? process.launch().member() else {
+            return "has settings that this user cannot read; name it with --endpoints URL"
+        }
+        return "has its data in \(etcd.dataDirectory?.inert ?? ""); use \(etcd.options)"
+    }
+}

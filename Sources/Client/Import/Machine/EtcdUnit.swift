@@ -1,0 +1,79 @@
+/// Reads from the files of a service how systemd starts etcd.
+struct EtcdUnit {
+    let files: NodeFiles
+    /// The name, such as `etcd.service` or `etcd@main.service`.
+    var name: String = "etcd.service"
+
+    /// An earlier directory hides the files of the same name in later ones.
+    private static let directories: [String] = ["/etc", "/run", "/usr/local/lib", "/usr/lib", "/lib"].map {
+        "\($0)/systemd/system"
+    }
+
+    /// The name before `@` or `.service`.
+    private var prefix: String { String(stem.prefix { $0 != "@" }) }
+    private var stem: String { String(name.dropLast(".service".count)) }
+
+    /// The command and the variables; nil if the unit does not exist, is masked, or starts another program.
+    func launch() throws(CommandFailure) -> EtcdLaunch? {
+        let paths: [String] = try paths()
+        guard let unit = paths.first else { return nil }
+        var settings: [String: [String]] = [:]
+        for path in paths {
+            for (key, value) in UnitSyntax.service(try files.bytes(path) ?? []) {
+                settings[key] = value.isEmpty ? [] : settings[key, default: []] + [withoutSpecifiers(value)]
+            }
+        }
+        var variables: [String: String] = [:]
+        for word in settings["Environment", default: []].flatMap(UnitSyntax.words) {
+            if let (name, value) = UnitSyntax.assignment(word) { variables[name] = value }
+        }
+        for file in settings["EnvironmentFile", default: []] {
+            let bytes: [UInt8]? = try files.bytes(files.path(String(file.trimmingPrefix("-"))))
+            variables.merge(UnitSyntax.variables(bytes ?? [])) { $1 }
+        }
+        let line: Substring = (settings["ExecStart"]?.last ?? "").drop { "-+!:@".contains($0) }
+        var words: [String] = UnitSyntax.command(String(line), with: variables)
+        if words.count == 3, words[1] == "-c" { words = UnitSyntax.command(words[2], with: variables) }
+        // Only `env`, `exec` and assignments may stand before etcd: `docker run` would give it other paths and ports.
+        words = Array(words.drop { $0.contains("=") || $0 == "exec" || $0.hasSuffix("/env") })
+        guard let program = words.first, EtcdLaunch.isEtcd(program) else { return nil }
+        return EtcdLaunch(
+            source: unit, arguments: Array(words.dropFirst()), variables: variables,
+            directory: String((settings["WorkingDirectory"]?.last ?? "/").trimmingPrefix("-")),
+            executable: program.hasPrefix("/") ? files.path(program) : nil, files: files)
+    }
+
+    /// The unit's file and its drop-ins, in the order in which they apply.
+    private func paths() throws(CommandFailure) -> [String] {
+        let names: [String] = stem == prefix ? [name] : [name, "\(prefix)@.service"]
+        var (unit, dropIns): (String?, [String: String]) = (nil, [:])
+        for path in names.flatMap({ name in Self.directories.map { files.path("\($0)/\(name)") } }) {
+            if unit == nil, let bytes = try files.bytes(path) {
+                guard !bytes.isEmpty else { return [] }
+                unit = path
+            }
+            for file in try files.names(in: "\(path).d") where file.hasSuffix(".conf") && dropIns[file] == nil {
+                dropIns[file] = "\(path).d/\(file)"
+            }
+        }
+        guard let unit else { return [] }
+        return [unit] + dropIns.sorted { $0.key < $1.key }.map(\.value)
+    }
+
+    private func withoutSpecifiers(_ text: String) -> String {
+        guard text.contains("%") else { return text }
+        let (instance, host): (String, String) = (String(stem.dropFirst(prefix.count + 1)), NodeFiles.hostName)
+        let values: [Character: String] = [
+            "n": name, "N": stem, "p": prefix, "i": instance, "I": instance, "H": host,
+            "l": String(host.prefix { $0 != "." }), "S": "/var/lib", "E": "/etc", "d": "/run/credentials/\(name)",
+            "%": "%",
+        ]
+        var (result, rest): (String, Substring) = ("", text[...])
+        while let letter = rest.popFirst() {
+            let value: String? = letter == "%" ? rest.first.flatMap { values[$0] } : nil
+            result += value ?? String(letter)
+            if value != nil { rest.removeFirst() }
+        }
+        return result
+    }
+}
