@@ -24,6 +24,8 @@ public protocol Command: Sendable {
     static var exitCodes: [ExitCode] { get }
     /// Whether the command has a result, which `-o json` prints; a service has none.
     static var hasResult: Bool { get }
+    /// Whether the exit code is a verdict, so that the command must finish although its reader has left, as `head` does.
+    var endsWithVerdict: Bool { get }
 
     /// Checks options that depend on each other.
     ///
@@ -42,6 +44,7 @@ extension Command {
     /// Only the exit codes of every command.
     public static var exitCodes: [ExitCode] { [] }
     public static var hasResult: Bool { true }
+    public var endsWithVerdict: Bool { false }
     /// Accepts every combination of options.
     public func complaint() -> String? { nil }
 

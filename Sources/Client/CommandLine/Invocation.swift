@@ -24,6 +24,7 @@ struct Invocation<Root: Command>: Sendable {
     /// Runs the command, and prints its result in the format of `-o`.
     func run(in outer: Session) async throws -> ExitCode {
         var session: Session = outer.coloured(common.colour).given(common.given)
+        if command.endsWithVerdict { session = session.forSeveralChanges }
         if let template = common.template { session = session.applying(template) }
         guard common.format.isDocument else { return try await command.run(in: session) }
         let result = CommandResult(console: session.console, format: common.format)

@@ -31,6 +31,8 @@ struct DiffCommand: Command {
         files.isEmpty ? "-f FILE is missing: give a file, a directory, or - for standard input" : nil
     }
 
+    var endsWithVerdict: Bool { true }
+
     func run(in session: Session) async throws -> ExitCode {
         do {
             return try await compare(in: session)

@@ -71,6 +71,8 @@ struct InspectCommand: Command {
         return "\"\(topic)\" is no inspection; use \(InspectionChoice.expectation)"
     }
 
+    var endsWithVerdict: Bool { true }
+
     func run(in session: Session) async throws -> ExitCode {
         let connected = try await connection.connect(in: session)
         let (client, namespace) = (connected.client, connected.namespace)

@@ -83,6 +83,8 @@ struct ReportCommand: Command {
         interval < .milliseconds(100) ? "--interval must be at least 100ms" : nil
     }
 
+    var endsWithVerdict: Bool { !watches }
+
     func run(in session: Session) async throws -> ExitCode {
         let connection = try await connection.connect(in: session)
         do {

@@ -15,5 +15,7 @@ struct StatusCommand: Command {
 
     func complaint() -> String? { report.complaint() }
 
+    var endsWithVerdict: Bool { report.endsWithVerdict }
+
     func run(in session: Session) async throws -> ExitCode { try await report.run(in: session) }
 }

@@ -35,6 +35,8 @@ struct SnapshotDiffCommand: Command {
     ]
     static let exitCodes = [ExitCode.findings]
 
+    var endsWithVerdict: Bool { isFailing }
+
     func run(in session: Session) async throws -> ExitCode {
         let left = try await reading.open(first, in: session)
         let right = try await reading.open(second, in: session)

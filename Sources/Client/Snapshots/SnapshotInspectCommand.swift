@@ -44,6 +44,8 @@ struct SnapshotInspectCommand: Command {
             ? nil : "--depth must be at least 1; --prefixes and --largest must not be negative"
     }
 
+    var endsWithVerdict: Bool { true }
+
     func run(in session: Session) async throws -> ExitCode {
         do {
             let snapshot = try await reading.open(file, in: session)

@@ -30,6 +30,12 @@ struct ClosedOutputTests {
         #expect(closed.code == .success && closed.errors.isEmpty)
     }
 
+    @Test("A verdict is the exit code although the reader has closed the output", arguments: ["table", "json"])
+    func verdict(format: String) async {
+        let line = "check --endpoints http://127.0.0.1:1 --only health --timeout 2s -o \(format)"
+        #expect(await run(line, failing: nil).code == .unreachable)
+    }
+
     @Test("All records are applied and deleted although the reader has closed the output")
     func severalRecords() async throws {
         let controller = try await ControllerFixture()
