@@ -60,7 +60,7 @@ extension PastEvent {
 extension LogSegment.Entry {
     /// The time of the change; nil if it was caught up so late that its time is unknown.
     var knownTime: Timestamp? {
-        !isCaughtUp || notBefore.map { time - $0 <= RestoreMap.tolerance } ?? false ? time : nil
+        !isCaughtUp || RestoreMap.hasTime(received: time, notBefore: notBefore) ? time : nil
     }
 }
 

@@ -63,6 +63,11 @@ package struct RestoreMap: Sendable {
     /// Times that differ by no more are not distinguished.
     package static let tolerance: Duration = .seconds(1)
 
+    /// Whether a change that was caught up has a known time: it arrived soon after the earliest time it can have.
+    package static func hasTime(received: Timestamp, notBefore: Timestamp?) -> Bool {
+        notBefore.map { received - $0 <= tolerance } ?? false
+    }
+
     /// The faults of the contents, and the backups that the version of etcd cannot read.
     package let faults: [RestoreGap]
     /// The highest revision that the storage has or had.

@@ -219,7 +219,7 @@ package struct StorageCheck: Sendable {
         failures = 0
         completeTimes[segment.through] = reading.completeTime
         faults += reading.caughtUp.filter { gap in
-            gap.from.flatMap { from in gap.to.map { $0 - from > RestoreMap.tolerance } } ?? true
+            gap.to.map { !RestoreMap.hasTime(received: $0, notBefore: gap.from) } ?? true
         }
         let changes: [(revision: Int64, time: Timestamp)] =
             reading.changes + [following].compactMap(\.self).filter { $0.revision == segment.through + 1 }

@@ -62,7 +62,7 @@ final class PendingSegment: Sendable {
             var count = 0
             let caughtUp = LogSegmentWriter.CatchUp(notBefore: state.knownAt.map { min($0, time) })
             if state.writer.through < batch.caughtUpThrough,
-                state.knownAt.map({ time - $0 > RestoreMap.tolerance }) ?? true
+                !RestoreMap.hasTime(received: time, notBefore: state.knownAt)
             {
                 state.lacksTimes = true
             }

@@ -43,7 +43,7 @@ package struct RevisionAtTime {
         guard let caughtUp else { return nil }
         let starts: [Timestamp] = backups.filter { $0.content.revision <= last }.map(\.started)
         let since: Timestamp? = (starts + [caughtUp.notBefore].compactMap(\.self)).max()
-        if let since, since >= time || caughtUp.received - since <= Self.tolerance { return nil }
+        if let since, since >= time || RestoreMap.hasTime(received: caughtUp.received, notBefore: since) { return nil }
         let start: String = since.map { "from \($0)" } ?? "up"
         return "the changes \(start) to \(caughtUp.received.nextWholeSecond) were recorded later, without their "
             + "times, so \(time) can mean any state from revision \(last) to revision \(caughtUp.through)"
