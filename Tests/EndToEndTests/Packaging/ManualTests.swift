@@ -19,6 +19,11 @@ struct ManualTests {
     @Test("A reader can follow the tutorial")
     func tutorial() async throws { try await follow("tutorial") }
 
+    @Test(
+        "A reader can follow the recipe for Patroni, whose etcd the commands find by themselves",
+        .enabled(if: access("/usr/bin/patronictl", X_OK) == 0, "run scripts/setup"))
+    func patroni() async throws { try await follow("patroni") }
+
     private func follow(_ part: String) async throws {
         try await withTemporaryDirectory { directory in
             let log = "\(directory)/log"
