@@ -36,6 +36,25 @@ public struct WriteAheadLog: Sendable, Equatable {
         }
     }
 
+    /// The number of bytes at the start of a log file that are whole records with the right checksums.
+    package static func validLength(of path: String) throws(DatabaseError) -> Int {
+        try content(of: path).withUnsafeBytes { file in
+            var (sum, valid): (CRC32C, Int) = (CRC32C(), 0)
+            _ = LogRecord.forEach(in: file) { record in
+                if record.type == LogRecord.start { sum = CRC32C(continuing: record.checksum) }
+                sum.update(record.data)
+                guard sum.value == record.checksum else { return false }
+                valid += 1
+                return true
+            }
+            guard valid > 0 else { return 0 }
+            return LogRecord.forEach(in: file) { _ in
+                valid -= 1
+                return valid > 0
+            }
+        }
+    }
+
     /// Marks all entries as committed, so that `etcd --force-new-cluster` keeps them.
     ///
     /// A follower learns only with the next message of its leader that a majority has an entry. So its last entries may
