@@ -1,5 +1,6 @@
 import Client
 import Glibc
+import Hosts
 import Threads
 
 /// The executable: the controller and the client commands.
@@ -8,14 +9,17 @@ import Threads
 /// cancels the command, which then stops in an orderly way. The second one ends the process immediately.
 @main
 struct Lodestone {
-    /// The commands that use the data directory of the controller.
+    /// The commands that use the data directory of the controller or of a member.
     private static let serviceCommands: [any Command.Type] = [
         ControllerCommand.self, HostCommand.self, HostJoinCommand.self, SecretsKeyRotateCommand.self,
         SecretsKeyListCommand.self, SecretsKeyPruneCommand.self, StoreMoveCommand.self, GatewayCommand.self,
-        ControllerWitnessCommand.self, ControllerRestoreCommand.self, DefinitionsCommand.self,
+        ControllerWitnessCommand.self, ControllerRestoreCommand.self, DefinitionsCommand.self, RehearseCommand.self,
     ]
 
     static func main() {
+        let arguments: [String] = Array(CommandLine.arguments.dropFirst())
+        if arguments.first == Isolation.word { Isolation.execute(Array(arguments.dropFirst())) }
+
         // A write to a closed pipe or socket returns an error instead of a signal.
         signal(SIGPIPE, SIG_IGN)
         var signals = sigset_t()
@@ -35,7 +39,6 @@ struct Lodestone {
         }
 
         // The task must not run on the main actor: its thread waits for signals.
-        let arguments = Array(CommandLine.arguments.dropFirst())
         let work = Task { @concurrent in
             let code = await Program(adding: Self.serviceCommands).run(arguments, in: .process())
             // `exit` would shut down OpenSSL while other threads still close connections.

@@ -80,6 +80,14 @@ package final class UnixSocket: Sendable {
         return (line.dropLast(), passed)
     }
 
+    /// Reads the next bytes of any stream; none if the time limit ends first, and nil at the end.
+    package func readPiece() throws(SystemError) -> [UInt8]? {
+        var chunk: [UInt8] = [UInt8](repeating: 0, count: 65_536)
+        let count: Int = recv(descriptor, &chunk, chunk.count, 0)
+        guard count >= 0 || errno == EAGAIN || errno == EINTR else { throw failure("read") }
+        return count == 0 ? nil : Array(chunk[..<max(0, count)])
+    }
+
     private func failure(_ call: String) -> SystemError {
         .system(call: call, path: path, code: errno == EAGAIN ? ETIMEDOUT : errno)
     }

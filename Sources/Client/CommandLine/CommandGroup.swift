@@ -34,7 +34,7 @@ struct CommandGroup: Sendable {
             title: "Operate a cluster",
             rows: [
                 ("Connect clients", ["endpoints", "expose", "load"]),
-                ("Change members", ["scale", "upgrade", "restart", "move-leader", "remove-member"]),
+                ("Change members", ["scale", "upgrade", "rehearse", "restart", "move-leader", "remove-member"]),
                 ("Free space", ["compact", "defrag", "alarm"]),
                 ("Move the data", ["migrate"]),
             ]),

@@ -39,7 +39,7 @@ struct DocumentationTests {
         let commands = Program.clientCommands
         let leading = LeadingOptions(arguments, commands: commands.map { CommandShape($0) })
         // These commands are not part of the module.
-        let others = [["controller"], ["secrets-key"], ["host", "join"], ["host", "--data-dir"]]
+        let others = [["controller"], ["secrets-key"], ["host", "join"], ["host", "--data-dir"], ["rehearse"]]
         if others.contains(where: { leading.rest.starts(with: $0) || arguments.starts(with: $0) }) { return }
         let found = commands.filter { leading.rest.starts(with: CommandShape($0).words) }
         guard let command = found.max(by: { $0.name.count < $1.name.count }) else {

@@ -160,6 +160,7 @@ final class TestMachine: MemberHost {
     func extract(_ member: MemberIdentity, in entry: String?, version: String) async throws -> SnapshotFigures {
         try await answering().extract(member, in: entry, version: version)
     }
+    func rehearse(_ order: RehearsalOrder) async throws -> String? { try await answering().rehearse(order) }
 }
 
 /// Machines at the addresses 127.0.0.2, 127.0.0.3 and so on, by name.

@@ -2,6 +2,7 @@
 // the CRC32C instruction. Inline functions only, so that there is nothing to compile.
 #ifndef LODESTONE_CPLATFORM_H
 #define LODESTONE_CPLATFORM_H
+#include <linux/filter.h>
 #include <stddef.h>
 #include <spawn.h>
 #include <stdint.h>
@@ -104,5 +105,41 @@ static inline int lodestone_reserve(int descriptor, int64_t size) {
 static inline int lodestone_begin_writing(int descriptor) {
     return (int)syscall(
         SYS_sync_file_range, descriptor, (int64_t)0, (int64_t)0, 3 /* SYNC_FILE_RANGE_WAIT_BEFORE and _WRITE */);
+}
+
+/// Has the kernel kill this process when the thread that started it ends; -1 with errno set on failure.
+static inline int lodestone_end_with_parent(void) { return prctl(PR_SET_PDEATHSIG, 9UL /* SIGKILL */); }
+
+/// Moves the calling thread into an empty network namespace, which needs CAP_SYS_ADMIN; -1 with errno set on failure.
+static inline int lodestone_unshare_network(void) { return (int)syscall(SYS_unshare, 0x40000000 /* CLONE_NEWNET */); }
+
+/// Forbids the calling thread, and all that it starts, every connect() and all sockets but those of AF_UNIX.
+///
+/// These calls then fail with EPERM. The filter needs no privilege and cannot be removed. -1 with errno set on failure.
+static inline int lodestone_forbid_network(void) {
+#if defined(__x86_64__)
+    const uint32_t architecture = 0xC000003E;  // AUDIT_ARCH_X86_64
+#elif defined(__aarch64__)
+    const uint32_t architecture = 0xC00000B7;  // AUDIT_ARCH_AARCH64
+#else
+#error "add the AUDIT_ARCH of this processor"
+#endif
+    // The offsets are those of seccomp_data: the number of the call, the architecture, and the first argument.
+    struct sock_filter rules[] = {
+        BPF_STMT(BPF_LD | BPF_W | BPF_ABS, 4),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, architecture, 0, 7),
+        BPF_STMT(BPF_LD | BPF_W | BPF_ABS, 0),
+        BPF_JUMP(BPF_JMP | BPF_JGE | BPF_K, 0x40000000 /* the calls of x32 */, 5, 0),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, 425 /* io_uring_setup; a ring can open sockets */, 4, 0),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_connect, 3, 0),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_socket, 0, 3),
+        BPF_STMT(BPF_LD | BPF_W | BPF_ABS, 16),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, 1 /* AF_UNIX */, 1, 0),
+        BPF_STMT(BPF_RET | BPF_K, 0x00050001 /* SECCOMP_RET_ERRNO with EPERM */),
+        BPF_STMT(BPF_RET | BPF_K, 0x7fff0000 /* SECCOMP_RET_ALLOW */),
+    };
+    struct sock_fprog filter = {sizeof rules / sizeof rules[0], rules};
+    if (prctl(PR_SET_NO_NEW_PRIVS, 1UL, 0UL, 0UL, 0UL) != 0) return -1;
+    return prctl(PR_SET_SECCOMP, 2UL /* SECCOMP_MODE_FILTER */, &filter);
 }
 #endif

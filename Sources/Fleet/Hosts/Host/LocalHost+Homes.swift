@@ -83,8 +83,11 @@ extension LocalHost {
     ///
     /// The ports are not allocated again within a day.
     public func purgeQuarantine(olderThan age: Duration) async throws -> [Quarantine.Entry] {
-        let quarantine = quarantine
-        let purged = try await BlockingTask.run { try quarantine.purge(olderThan: age) }
+        let (quarantine, root) = (quarantine, root)
+        let purged = try await BlockingTask.run {
+            RehearsalRoom.sweep(root.path)
+            return try quarantine.purge(olderThan: age)
+        }
         // The list of ports may need the space that is free now. After an error, the next call writes it.
         try? forgetPorts(retiredBefore: max(age, .seconds(86400)))
         return purged

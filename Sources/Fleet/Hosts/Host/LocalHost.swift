@@ -86,6 +86,9 @@ public final class LocalHost: MemberHost {
         self.engine = engine
     }
 
+    /// Starts another etcd version on a copy of a member's files.
+    public func rehearse(_ order: RehearsalOrder) async throws -> String? { try await order.obstacle(on: self) }
+
     /// Prevents other controllers from running members in the same directory, as long as this host exists.
     ///
     /// - Throws: `rootInUse` if another controller does so already.

@@ -218,6 +218,14 @@ public protocol MemberHost: Sendable {
     /// Removes the staged snapshot of a cluster, and the copies of surveyed data.
     func removeStaged(for cluster: String) async throws
 
+    // MARK: Upgrades
+
+    /// Starts another etcd version on a copy of a member's files, without a network; the member can be running.
+    ///
+    /// - Returns: why the version does not serve the same data; nil if it does.
+    /// - Throws: why the rehearsal could not be made; `HostError` (`unsupported`) from an older agent.
+    func rehearse(_ order: RehearsalOrder) async throws -> String?
+
     // MARK: Data that is left
 
     /// Applies the log of a stopped member to a copy of its data, and reads the result.

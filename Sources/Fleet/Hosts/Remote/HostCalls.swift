@@ -170,6 +170,12 @@ enum HostCalls {
         return WireNothing()
     }
 
+    // MARK: Upgrades
+
+    static let rehearse = HostCall("rehearse", isLong: true) { (host: Host, order: RehearsalOrder) in
+        try await host.rehearse(order)
+    }
+
     // MARK: Data that is left
 
     static let survey = HostCall("survey", isLong: true) {
@@ -195,7 +201,7 @@ enum HostCalls {
             replay.route, requireRestoreTool.route, createData.route, verifyData.route, staged.route,
             removeStaged.route, survey.route, changedKeys.route, extract.route, connections.route,
             runGateway.route, askGateway.route, gateways.route, removeGateway.route, gatewayLog.route,
-            receiveRelease.route, installRelease.route, removeRelease.route,
+            receiveRelease.route, installRelease.route, removeRelease.route, rehearse.route,
         ]
         return Dictionary(uniqueKeysWithValues: all.map { ($0.name, $0) })
     }()

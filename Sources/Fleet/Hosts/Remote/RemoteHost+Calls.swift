@@ -236,4 +236,9 @@ extension RemoteHost: MemberHost {
     public func extract(_ member: MemberIdentity, in entry: String?, version: String) async throws -> SnapshotFigures {
         try await perform(HostCalls.extract, member, entry, version, staging: member.clusterUID)
     }
+
+    /// Starts another etcd version on a copy of a member's files.
+    public func rehearse(_ order: RehearsalOrder) async throws -> String? {
+        try await perform(HostCalls.rehearse, order)
+    }
 }

@@ -1,0 +1,80 @@
+import Etcd
+import Model
+
+/// Why a new etcd version does not serve the same data as the current one: a pure judgement of a rehearsal.
+package struct UpgradeObstacle: Sendable, Equatable {
+    package enum Reason: String, Sendable {
+        case v2Data = "V2DataPresent"
+        case v2Requests = "V2RequestsInLog"
+        case ended = "MemberEnded"
+        case members = "MembershipDiffers"
+        case data = "DataDiffers"
+    }
+
+    package let reason: Reason
+    /// A clause without a full stop.
+    package let message: String
+    /// Whole sentences.
+    package let remedy: String
+
+    private static let snapshot: String =
+        "restart each member once with its current version and --snapshot-count=1, so that it writes a raft snapshot."
+    private static let replacement: String =
+        "Try the newest patch release. If only this member fails, replace it with a new member before the upgrade."
+
+    /// Explains why a version has ended.
+    init(of version: String, _ end: IsolatedEtcd.Ended) {
+        if end.evidence.contains("custom content in v2store") {
+            reason = .v2Data
+            message = "etcd \(version) does not start, because the v2 store has keys (\(end.evidence))"
+            remedy =
+                "Copy the keys that you need with the migration method V2ToV3, and delete all keys of the API v2. "
+                + "Then \(Self.snapshot)"
+        } else if end.evidence.contains("v2 WAL") {
+            reason = .v2Requests
+            message = "etcd \(version) ends at a request of the API v2 in the write-ahead log (\(end.evidence))"
+            remedy = "Stop all clients of the API v2, and delete its keys. Then \(Self.snapshot)"
+        } else {
+            reason = .ended
+            message = "etcd \(version) ends on this data (\(end.evidence))"
+            remedy = "If the cause is an old entry of the log, \(Self.snapshot) \(Self.replacement)"
+        }
+    }
+
+    /// Compares what a version serves with what the current one serves; nil if that is the same.
+    init?(of version: String, serving new: ServedState, insteadOf old: ServedState) {
+        let figures: [(name: String, new: Int64?, old: Int64?)] = [
+            ("the revision", new.hash.revision, old.hash.revision), ("the number of keys", new.keys, old.keys),
+            ("the compact revision", new.hash.compactRevision, old.hash.compactRevision),
+            ("the hash", Int64(new.hash.hash), Int64(old.hash.hash)),
+            ("the revision of users and roles", new.authRevision, old.authRevision),
+        ]
+        let data: [String] = figures.compactMap { name, new, old in
+            guard let new, let old, new != old else { return nil }
+            return "\(name) is \(new) instead of \(old)"
+        }
+        let members: [String] = Self.differences(of: new.members, from: old.members)
+        guard !(data + members).isEmpty else { return nil }
+        reason = data.isEmpty ? .members : .data
+        message = "with etcd \(version), \((data + members).joined(separator: "; "))"
+        remedy =
+            data.isEmpty && EtcdVersion(version)?.minor == 6
+            ? "etcd 3.5 reads the members from the v2 store, and 3.6 from the database. First upgrade all members to "
+                + "3.5.26 or a later 3.5, which corrects the database. Then \(Self.snapshot)"
+            : Self.replacement
+    }
+
+    private static func differences(of new: [EtcdMember], from old: [EtcdMember]) -> [String] {
+        func name(_ member: EtcdMember) -> String { "\(member.id) (\(member.peerURLs.joined(separator: ", ").inert))" }
+        let changed: [String] = new.compactMap { member in
+            guard let former = old.first(where: { $0.id == member.id }) else {
+                return "the removed member \(name(member)) is a member again"
+            }
+            if former.isLearner != member.isLearner {
+                return "the member \(name(member)) becomes a \(member.isLearner ? "learner" : "voting member")"
+            }
+            return former.peerURLs == member.peerURLs ? nil : "the member \(name(former)) becomes \(name(member))"
+        }
+        return changed + old.filter { !new.map(\.id).contains($0.id) }.map { "the member \(name($0)) is missing" }
+    }
+}
