@@ -6,6 +6,7 @@ struct UpgradeCommand: Command {
     var version: String?
     var isDryRun = false
     var retries: Bool = false
+    var rehearses: Bool = false
     var waits = false
     var timeout = Duration.seconds(3600)
     var connection = ConnectionOptions()
@@ -21,6 +22,9 @@ struct UpgradeCommand: Command {
         one restarts. Each downgrade takes one minor version. Older minor versions have no way back once all members
         run the newer one.
 
+        --rehearse first starts the new version on a copy of each voting member, without a network, and stops unless
+        all copies serve the same data as before. It sets spec.rehearseUpgrades, which stays set for later upgrades.
+
         --retry continues a change of the version or of other settings that has stopped. If no member has the new
         version, the members are compared and backed up again.
 
@@ -33,6 +37,7 @@ struct UpgradeCommand: Command {
     static let options: [CommandOption<UpgradeCommand>] =
         [
             CommandOption("to", \.version, placeholder: "VERSION", "New etcd version, such as 3.5.30"),
+            CommandOption("rehearse", \.rehearses, "Try the version on a copy of each member first"),
             CommandOption("retry", \.retries, "Try a stopped change again; instead of --to"),
             CommandOption("dry-run", \.isDryRun, "Show the plan; nothing is changed"),
             CommandOption("wait", \.waits, "Wait until all members have the version, and show the progress"),
@@ -46,6 +51,7 @@ struct UpgradeCommand: Command {
     static let exitCodes = [ExitCode.unreachable, .timedOut]
 
     func complaint() -> String? {
+        if retries, rehearses { return "--retry keeps spec.rehearseUpgrades; leave out --rehearse" }
         if retries {
             return version != nil || isDryRun ? "--retry keeps spec.version; leave out --to and --dry-run" : nil
         }
@@ -65,10 +71,13 @@ struct UpgradeCommand: Command {
         let record = try await client.change(query, dryRun: isDryRun) { (record: inout EtcdCluster) in
             guard record.spec.provider == .local else {
                 throw CommandFailure(
-                    "etcdcluster/\(cluster) is Imported: upgrade its members with the system that runs them")
+                    "etcdcluster/\(cluster) is Imported: upgrade its members with the system that runs them"
+                        + (rehearses
+                            ? "; to rehearse that, use the command rehearse on the machine of each member" : ""))
             }
             isSame = record.spec.version == version
             record.spec.version = version
+            if rehearses { record.spec.rehearseUpgrades = true }
         }
         let wanted = version ?? ""
         guard !isDryRun else {

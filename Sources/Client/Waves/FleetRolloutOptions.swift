@@ -5,6 +5,7 @@ import Model
 struct FleetRolloutOptions: Sendable, Equatable {
     var version: String?
     var patch: String?
+    var rehearses: Bool = false
     var labels: [String] = []
     var isEverywhere: Bool = false
     var waves: [String] = []
@@ -16,6 +17,8 @@ struct FleetRolloutOptions: Sendable, Equatable {
 
     static let options: [CommandOption<FleetRolloutOptions>] = [
         CommandOption("to", \.version, placeholder: "VERSION", "New etcd version, such as 3.5.30"),
+        CommandOption(
+            "rehearse", \.rehearses, "Try the version on a copy of each member first; sets spec.rehearseUpgrades"),
         CommandOption("patch", \.patch, placeholder: "JSON", "Merge patch of each cluster's spec, as JSON or YAML"),
         CommandOption(
             "selector", short: "l", \.labels, placeholder: "LABELS",
@@ -44,6 +47,12 @@ struct FleetRolloutOptions: Sendable, Equatable {
                 documents[0].members?.isEmpty == false
             else { throw UsageError("--patch must be an object, such as '{\"repair\": \"Manual\"}'", command: command) }
             spec.change.patch = documents[0]
+        }
+        if rehearses {
+            guard version != nil else { throw UsageError("--rehearse needs --to VERSION", command: command) }
+            var patch: Value = spec.change.patch ?? [:]
+            patch["rehearseUpgrades"] = .bool(true)
+            spec.change.patch = patch
         }
         for text in labels {
             guard let (key, value) = Self.label(text), spec.selector[key] ?? value == value else {

@@ -61,6 +61,9 @@ struct RolloutChecker: Job {
         }
         if let next = versions.first.flatMap({ EtcdVersion($0) }) {
             check.v2Keys = try await v2Keys(before: next, of: target)
+            if check.isGood, cluster.spec.rehearses(cluster.status.rollout) {
+                check.rehearsal = try await installed.rehearse(next, for: cluster)
+            }
         }
         return check
     }

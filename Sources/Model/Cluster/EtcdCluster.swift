@@ -145,6 +145,8 @@ public struct EtcdClusterSpec: Structure {
     public var holdLimit: Duration?
     /// Whether damaged members are replaced without a request; Local only.
     public var repair = RepairPolicy.automatic
+    /// Whether a newer etcd version is first started on a copy of each voting member; Local only.
+    public var rehearseUpgrades: Bool?
     public var maintenance: ClusterMaintenance?
     /// Whether the controller advises on the size of the members, or sizes them within bounds.
     public var autopilot: ClusterAutopilot?
@@ -222,6 +224,10 @@ public struct EtcdClusterSpec: Structure {
                 + "reported. Local only. With Manual, the controller still frees space, runs operations and reduces "
                 + "the size; new members, versions and settings wait for the repair."),
         Field(
+            "rehearseUpgrades", \.rehearseUpgrades,
+            "Whether a newer etcd version is first started on a copy of each voting member's directory, without a "
+                + "network. No member gets the version unless all copies serve the same data as before. Local only."),
+        Field(
             "maintenance", \.maintenance,
             "When and how the databases of the members are compacted and defragmented. The work stops until the "
                 + "next window if a member is slow, lags or does not serve, or if the leader changes."),
@@ -297,6 +303,7 @@ public struct EtcdClusterSpec: Structure {
             refuse(!(auth?.users ?? []).isEmpty, "auth.users")
             refuse(!(auth?.roles ?? []).isEmpty, "auth.roles")
             refuse(repair != .automatic, "repair")
+            refuse(rehearseUpgrades == true, "rehearseUpgrades")
             refuse(placement != nil, "placement")
             refuse(hibernated, "hibernated")
         }

@@ -21,7 +21,13 @@ enum RolloutProgress {
             step.record.status.rollout = ClusterRolloutStatus(of: step.record, to: version, at: now)
             step.record.beginChange(.version, "preparing the change to etcd \(version)", at: now)
         case .check: return check(&step, at: now)
-        case .measured(let microseconds): step.record.status.rollout?.readMicroseconds = microseconds
+        case .measured(let microseconds):
+            step.record.status.rollout?.readMicroseconds = microseconds
+            if let change = step.record.status.rollout, step.record.spec.rehearses(change) {
+                step.normal("Rehearsed", "etcd \(change.next) serves the same data on a copy of each voting member")
+            }
+        case .refuse(let refusal):
+            stop(&step, refusal.reason, refusal.description, step.record.adviceAfterRehearsal, at: now)
         case .backUp:
             let backup = EtcdBackup(of: step.record, before: "upgrade", at: now)
             step.effects.append(.backUp(backup))
@@ -79,12 +85,16 @@ enum RolloutProgress {
     /// Compares the members, unless a comparison is running.
     private static func check(_ step: inout ChangeStep.Result, at now: Timestamp) -> Duration {
         let condition = step.record.status.conditions[.progressing]
-        // Until the result is known, a reason why the change cannot continue stays visible.
-        if condition?.status != .false || condition?.reason == "UpToDate" {
-            step.record.showProgress("Comparing", "the data and the reads of all members are being compared", at: now)
-        }
         let rollout = step.record.status.rollout
         let before = rollout?.readMicroseconds
+        // Until the result is known, a reason why the change cannot continue stays visible.
+        if condition?.status != .false || condition?.reason == "UpToDate" {
+            let message: String =
+                before == nil && step.record.spec.rehearses(rollout)
+                ? "the members are being compared, and etcd \(rollout?.next ?? "") is rehearsed on a copy of each"
+                : "the data and the reads of all members are being compared"
+            step.record.showProgress("Comparing", message, at: now)
+        }
         let versions = before == nil ? [rollout?.next ?? "", step.record.spec.version ?? ""] : []
         step.effects.append(.compare(before: before, versions: versions))
         return ChangeStep.interval

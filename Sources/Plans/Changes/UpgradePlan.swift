@@ -21,6 +21,8 @@ package enum RolloutStep: Equatable {
     case check
     /// Note the time of reads before the change, in microseconds.
     case measured(Int64)
+    /// Stop after a rehearsal, which costs too much to repeat without a request.
+    case refuse(ChangeRefusal)
     case backUp
     /// Note the backup.
     case backedUp(String)
@@ -98,7 +100,12 @@ struct UpgradePlan {
             )
         }
         switch check.verdict {
-        case .consistent: return .rollout(.measured(check.reads.values.max() ?? 0))
+        case .consistent:
+            if situation.spec.rehearses(situation.status.rollout) {
+                guard let rehearsal = check.rehearsal else { return .rollout(.check) }
+                if let refusal = rehearsal.refusal { return .rollout(.refuse(refusal)) }
+            }
+            return .rollout(.measured(check.reads.values.max() ?? 0))
         case .diverged:
             return .stop(reason: "MembersDiffer", "no member gets another version, because \(check.message)")
         default: return .wait(reason: "NotCompared", "the members must be compared first: \(check.message)")

@@ -27,6 +27,14 @@ extension EtcdCluster {
             : "\(state). To return to etcd \(rollout.from) on all members, run \(back). To try again, run \(again)"
     }
 
+    /// After a rehearsal has failed, or could not be made.
+    var adviceAfterRehearsal: String {
+        let from: String = status.rollout?.from ?? ""
+        return "All members still run etcd \(from). To keep this version, run \(upgrade(to: from)). To try again, run "
+            + "\(metadata.command("upgrade \(metadata.name) --retry")). To upgrade without a rehearsal, remove "
+            + "spec.rehearseUpgrades"
+    }
+
     /// After the last member got worse with a new version that cannot be undone.
     package var adviceWithoutReturn: String {
         let rollout = status.rollout ?? ClusterRolloutStatus()

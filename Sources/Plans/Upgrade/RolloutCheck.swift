@@ -17,6 +17,8 @@ package struct RolloutCheck: Sendable, Equatable {
     package var v2Keys: [String] = []
     /// Why a host cannot get a version on the way; nothing was compared then.
     package var missingVersion: String?
+    /// nil if no rehearsal was asked for, or if the comparison was not good.
+    package var rehearsal: RehearsalVerdict?
 
     package init(
         time: Timestamp, verdict: Verdict, message: String, reads: [String: Int64] = [:],

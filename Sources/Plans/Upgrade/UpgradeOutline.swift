@@ -74,6 +74,12 @@ package struct UpgradeOutline {
             cluster.status.isFollowing
                 ? "first compare all members; a standby gets no backup, because its source can refill it"
                 : "first compare all members and make a backup; continue only if both are good")
+        if cluster.spec.rehearseUpgrades == true {
+            lines.append(
+                present < last
+                    ? "rehearse each new version on a copy of each voting member; stop if it does not serve the same data"
+                    : "make no rehearsal, because the version is an older one")
+        }
         for (former, next) in zip([present] + path.steps, path.steps) where former.needsRaftSnapshot(before: next) {
             lines.append(
                 "before etcd \(next.line), restart each member once more, so that it writes a raft snapshot")

@@ -15,6 +15,13 @@ struct SpecChange {
 
     func isPart(of spec: EtcdClusterSpec) -> Bool { applied(to: spec.encoded) == spec }
 
+    /// Whether a spec needs no change; a cluster that has the version already has nothing to rehearse.
+    func isNeedless(for spec: EtcdClusterSpec) -> Bool {
+        var rest: Value = patch
+        if patch["version"] != nil, patch["rehearseUpgrades"]?.bool == true { rest["rehearseUpgrades"] = .none }
+        return SpecChange(patch: rest).isPart(of: spec)
+    }
+
     /// The patch that undoes the change of a spec.
     ///
     /// It names single fields where that is enough, so that it keeps what users add beside them.

@@ -114,7 +114,7 @@ package struct WaveSelection {
             entry.end(as: .skipped, WaveReason("Imported", "Lodestone does not run its members"))
         } else if let newer = objection(toDowngrading: cluster, oldest: oldest) {
             entry.end(as: .skipped, newer)
-        } else if change.isPart(of: cluster.spec) {
+        } else if change.isNeedless(for: cluster.spec) {
             entry.end(as: .unchanged, nil)
         } else if case .forbidden(let message)? = answer {
             entry.end(as: .skipped, WaveReason("Forbidden", message))

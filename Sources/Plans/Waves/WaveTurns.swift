@@ -150,7 +150,7 @@ struct WaveTurns {
     mutating func begin(_ entry: inout WaveCluster, _ judge: WaveJudge) {
         guard let subject = facts.subject(of: entry) else { return }
         let cluster = subject.cluster
-        guard !change.isPart(of: cluster.spec) else { return entry.end(as: .unchanged, nil) }
+        guard !change.isNeedless(for: cluster.spec) else { return entry.end(as: .unchanged, nil) }
         guard change.undoing(for: cluster.spec) == former(of: entry) else { return entry.end(as: .edited, .edited) }
         guard let answer = trial(change.patch, cluster) else { return }
         entry.note(WaveReason(answer))

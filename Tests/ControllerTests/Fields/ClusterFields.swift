@@ -54,6 +54,11 @@ enum ClusterFields {
             local.with(["storage": ["medium": "Memory"], "backup": ["interval": "1h"]])
                 .decided(["storage.acceptDataLoss": true, "repair": "Manual"]) { record, _ in afterLossOfMemory(record)
                 },
+            local.decided(["rehearseUpgrades": true]) { record, _ in
+                var change = ClusterRolloutStatus()
+                (change.from, change.next) = ("3.5.30", "3.6.14")
+                return record.spec.rehearses(change)
+            },
             local.decided(["inspections": nil], except: ["inspections.checkup.checks.limits"], by: ownedInspections),
             local.decided(["inspections.checkup.checks.limits": ["warningHours": 7]], by: ownedInspections),
         ]

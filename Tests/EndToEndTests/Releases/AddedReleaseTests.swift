@@ -29,7 +29,11 @@ struct AddedReleaseTests {
             #expect(try await fixture.succeed("versions").contains(/3\.4\.23 +1 +1 .* default\/far/))
             #expect(try await !fixture.succeed("versions", "-n", "other").contains("far"))
 
-            try await fixture.succeed("upgrade", "far", "--to", "3.5.30", "--wait", timeout: .seconds(300))
+            try await fixture.succeed(
+                "upgrade", "far", "--to", "3.5.30", "--rehearse", "--wait", timeout: .seconds(300))
+            try await eventually("the agent has rehearsed") {
+                try await fixture.succeed("events").contains("Rehearsed")
+            }
             try await fixture.succeed("host", "cordon", "rack2")
             try await fixture.wait(for: EtcdHost.self, "rack2", until: "is cordoned") {
                 $0.status.observedGeneration == $0.metadata.generation
@@ -120,12 +124,18 @@ struct AddedReleaseTests {
             try await fixture.apply(ControllerFixture.manifest("orders", size: 1))
             try await fixture.waitForCluster("orders")
             #expect(try await fixture.call(["upgrade", "orders", "--retry"]).errors.contains("has no stopped change"))
+            let pid = try #require(try await fixture.record(EtcdCluster.self, "orders")?.status.members.first?.pid)
+            let rehearsed = try await fixture.call(
+                ["upgrade", "orders", "--to", "3.5.30", "--rehearse", "--wait"], .seconds(300))
+            #expect(rehearsed.status == 1 && rehearsed.errors.contains("RehearsalFailed"), "\(rehearsed)")
+            #expect(try await fixture.record(EtcdCluster.self, "orders")?.status.members.first?.pid == pid)
+            try await fixture.succeed("patch", "ec", "orders", "-p", #"{"spec":{"rehearseUpgrades":null}}"#)
             let stopped = try await fixture.call(["upgrade", "orders", "--to", "3.5.30", "--wait"], .seconds(300))
             #expect(stopped.status == 1 && stopped.errors.contains("`lodestone upgrade orders --retry`"), "\(stopped)")
             try writeTextFile(binaries.file("repaired"), "")
             try await fixture.succeed("upgrade", "orders", "--retry", "--wait", timeout: .seconds(300))
             let cluster = try #require(try await fixture.record(EtcdCluster.self, "orders"))
-            #expect(cluster.status.members.map(\.version) == ["3.5.30"] && cluster.metadata.generation == 2)
+            #expect(cluster.status.members.map(\.version) == ["3.5.30"] && cluster.metadata.generation == 3)
         }
     }
 }

@@ -111,7 +111,8 @@ struct UpgradeTests {
             try await client.put("k", "v")
             let plan = try await fixture.succeed("upgrade", "orders", "--to", newest, "--dry-run")
             #expect(plan.contains("before etcd 3.6, restart") && plan.contains("before etcd 3.7, restart"), "\(plan)")
-            try await fixture.succeed("upgrade", "orders", "--to", newest, "--wait", timeout: .seconds(400))
+            try await fixture.succeed(
+                "upgrade", "orders", "--to", newest, "--rehearse", "--wait", timeout: .seconds(400))
             #expect(try await client.get("k")?.valueText == "v")
             #expect(try await client.status().version == newest)
         }

@@ -11,6 +11,7 @@ struct InheritanceTests {
          "args": {"max-request-bytes": "8000000", "max-txn-ops": "500"}, "learners": {"backups": true},
          "resources": {"memory": "1Gi"}, "tuning": {"batchLimit": 500}, "autopilot": {"mode": "Advise"},
          "backup": {"interval": "1h", "encryption": {"secretRef": {"name": "keys"}}},
+         "rehearseUpgrades": true,
          "inspections": {"health": {"interval": "3s"}}, "repair": "Manual", "maintenance": {"compaction": {"keep": "2h"}},
          "holdLimit": "2s", "paused": true, "hibernated": true, "deletionPolicy": "Delete", "deletionProtection": true}
         """

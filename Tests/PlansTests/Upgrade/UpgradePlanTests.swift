@@ -99,6 +99,27 @@ struct UpgradePlanTests {
         #expect(Self.reason(down) == "wait: MembersMissing")
     }
 
+    @Test("A rehearsal that was asked for must pass, except on the way back")
+    func rehearsal() {
+        func decision(_ verdict: RehearsalVerdict?, from: String = "3.4.23") -> ClusterPlan.Decision {
+            Self.decision {
+                $0.spec.rehearseUpgrades = true
+                $0.status.rollout?.readMicroseconds = nil
+                $0.status.rollout?.from = from
+                Self.check(ago: .seconds(500))(&$0)
+                $0.upgrade.check?.rehearsal = verdict
+            }
+        }
+        #expect(decision(nil) == .rollout(.check))
+        #expect(decision(.passed) == .rollout(.measured(1000)))
+        #expect(decision(nil, from: "3.5.33") == .rollout(.measured(1000)))
+        let failed = ChangeRefusal(reason: "RehearsalFailed", description: "on a copy of m-1: it ends")
+        #expect(decision(.failed(member: "m-1", "it ends")) == .rollout(.refuse(failed)))
+        let notMade = ChangeRefusal(
+            reason: "RehearsalNotMade", description: "the upgrade of m-1 was not rehearsed: full")
+        #expect(decision(.notMade(member: "m-1", "full")) == .rollout(.refuse(notMade)))
+    }
+
     @Test("A version that cannot be reached stops the change before a member is touched")
     func refused() {
         #expect(Self.reason(Self.decision { $0.installed.byHost["h1"] = ["3.4.23"] }) == "stop: VersionMissing")

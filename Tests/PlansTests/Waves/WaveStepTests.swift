@@ -1,7 +1,8 @@
 import Inspectors
 import Model
-import Plans
 import Testing
+
+@testable import Plans
 
 /// The decisions of a rollout over many clusters.
 @Suite struct WaveStepTests {
@@ -343,6 +344,16 @@ import Testing
         try bench.runUntil(.reverted)
         #expect(["c3", "c4", "c5"].map(bench.entry) == ["Edited EditedByUser", "Reverted ", "Changed NoWayBack"])
         #expect(bench["c4"].cluster.spec.args == ["metrics": "basic"] && bench.status.reason == "PartlyReverted")
+    }
+
+    @Test("A rehearsal alone does not make a cluster that has the version a part of the upgrade")
+    func rehearsal() {
+        var cluster = EtcdCluster()
+        cluster.spec.version = "3.5.30"
+        cluster.applyDefaults()
+        #expect(SpecChange(patch: ["version": "3.5.30", "rehearseUpgrades": true]).isNeedless(for: cluster.spec))
+        #expect(!SpecChange(patch: ["version": "3.6.14", "rehearseUpgrades": true]).isNeedless(for: cluster.spec))
+        #expect(!SpecChange(patch: ["rehearseUpgrades": true]).isNeedless(for: cluster.spec))
     }
 
     @Test(

@@ -53,6 +53,32 @@ package struct InstalledEtcd: Sendable {
         try await board.provide(version, for: cluster)
     }
 
+    /// Starts a version on a copy of each voting member, one after the other: each has its own log.
+    ///
+    /// - Throws: `HostError` if a host does not answer, so that the rehearsal is tried again.
+    package func rehearse(_ next: EtcdVersion, for cluster: EtcdCluster) async throws -> RehearsalVerdict {
+        for member in cluster.plannedMembers {
+            let current: String = member.settings?.version ?? member.version
+            var order: RehearsalOrder = RehearsalOrder(cluster.identity(of: member), from: current, to: "\(next)")
+            order.writesSnapshot = EtcdVersion(current)?.needsRaftSnapshot(before: next) ?? false
+            order.v2Deprecation = cluster.spec.args["v2-deprecation"]
+            do {
+                let obstacle: String? = try await board.host(of: member).rehearse(order)
+                if let obstacle { return .failed(member: member.name, obstacle) }
+            } catch let error as HostError where error.code == .unsupported {
+                return .notMade(
+                    member: member.name,
+                    "the agent of machine \"\(error.host)\" is too old for rehearsals; upgrade lodestone there")
+            } catch let error as HostError where error.code != .failed {
+                throw error
+            } catch {
+                try Task.checkCancellation()
+                return .notMade(member: member.name, "\(error)")
+            }
+        }
+        return .passed
+    }
+
     /// Why a version rejects the flags of a cluster; nil if it accepts them, or if no host of the cluster answers.
     package func objection(toFlagsOf cluster: EtcdCluster, by version: String) async throws -> FlagObjection? {
         try await board.objection(toFlagsOf: cluster, by: version).map { FlagObjection($0, of: version) }
