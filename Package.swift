@@ -178,7 +178,7 @@ let package = Package(
                 "Model", "Telemetry", "Transport", "Crypto", "Manifests", "Store", "Etcd", "EtcdStore", "Archive",
                 "Hosts", "Inspectors", "ControllerRuntime", "Members", "Admission", "Services", "Controller", "API",
                 "Client", "Build", "CPlatform", "KeyRestore", "Gateway", "System", "Threads", "Trends", "Plans",
-                "CMalloc",
+                "CMalloc", "Report",
             ], swiftSettings: plans),
 
         // Programs that compare with stock tools; scripts/bench runs them.

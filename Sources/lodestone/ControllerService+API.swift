@@ -68,6 +68,7 @@ extension ControllerService {
         options.pages = MemberPages { await current.services.pages.answer($0) }
         options.traffic = TrafficSource { try await current.services.traffic.traffic(of: $0, in: $1) }
         options.retention = RetentionSource { try await current.services.retention.report(on: $0, in: $1, by: $2) }
+        options.protection = try ProtectionSource(self, basis, ownBackup: options.selfBackup)
         options.trends = TrendSource { await current.services.trends.read($0, $1, isOwn: $2) }
         options.keys = ClusterKeys { query throws(KeyReadingError) in
             try await current.keys.page(query)

@@ -37,10 +37,14 @@ struct ControllerService {
         let releases: ReleaseShelf
         let held: HeldRecords
         /// Nil without `--self-backup`.
-        var selfBackup: SelfBackupKeeper?
+        var fixedSelfBackup: SelfBackupKeeper?
+        /// Nil with `--self-backup`, and for one of several controllers.
+        var placedSelfBackup: PlacedSelfBackup?
         let directories: SharedDirectories = SharedDirectories()
         let ownURL: OwnURL = OwnURL()
         let authors: AuthorLink = AuthorLink()
+
+        var selfBackup: SelfBackupKeeper? { fixedSelfBackup ?? placedSelfBackup?.keeper }
 
         /// The directory of the changes that migrations record.
         var spoolDirectory: String { data + "/members/.migration" }
@@ -126,11 +130,11 @@ struct ControllerService {
             releases: ReleaseShelf(in: data + "/releases", store: store, logger: logger) {
                 await others?.shelves() ?? []
             }, held: HeldRecords(in: store))
-        basis.selfBackup = try await command.selfBackup.keeper(for: self, basis, credentials) {
+        try await addSelfBackup(to: &basis, credentials) {
             guard let election else { return formerTerm }
             return election.term > 0 ? election.term : nil
         }
-        if let keeper = basis.selfBackup { metrics.addCollector { keeper.metrics } }
+        metrics.addCollector { [basis] in basis.selfBackup?.metrics ?? [] }
         if election == nil { await basis.selfBackup?.successors.checkFirst() }
         try await BackupPipeline.clearScratch(data + "/scratch")
         await prepareBackupDirectory(try backupDirectory(in: data))
@@ -154,7 +158,8 @@ struct ControllerService {
                 ]
             }
             ?? loops(services, basis, machines, server.findings)
-        if let keeper = basis.selfBackup { parts.append(keeper.successors) }
+        if let keeper = basis.fixedSelfBackup { parts.append(keeper.successors) }
+        if let placed = basis.placedSelfBackup { parts.append(placed) }
         try await Manager(
             parts + [
                 services.profileSweeper(logger: logger), TrendSweeper(services.trends, store: store, logger: logger),
@@ -164,17 +169,34 @@ struct ControllerService {
         await audit?.close()
     }
 
+    private func addSelfBackup(
+        to basis: inout Basis, _ credentials: APICredentials, term: @escaping @Sendable () -> Int64?
+    ) async throws {
+        let (options, parts): (SelfBackupOptions, Basis) = (command.selfBackup, basis)
+        if !options.location.isEmpty {
+            basis.fixedSelfBackup = try await options.keeper(for: self, parts, credentials, term: term)
+        } else if basis.election == nil {
+            basis.placedSelfBackup = try await PlacedSelfBackup(store: parts.store, archives: try archives(parts)) {
+                try await options.keeper(for: self, parts, credentials, placed: $0, term: term)
+            }
+        }
+    }
+
+    func archives(_ basis: Basis) throws -> BackupArchives {
+        BackupArchives(
+            defaultDirectory: try backupDirectory(in: basis.data), scratchDirectory: basis.data + "/scratch",
+            writer: "lodestone \(Version.current)", engine: basis.engine,
+            grants: command.storages.grants(environment: session.environment, engine: basis.engine),
+            directories: basis.directories)
+    }
+
     func services(_ basis: Basis, _ store: RecordStore) throws -> ControllerAssembly {
         let (data, others) = (basis.data, basis.formerLeaders.map(OtherTrends.init))
         var services = ControllerAssembly(
             store: store, engine: basis.engine,
             local: LocalProvider(
                 basis.host, connector: basis.hosts, isShared: basis.election != nil, releases: basis.releases),
-            archives: BackupArchives(
-                defaultDirectory: try backupDirectory(in: data),
-                scratchDirectory: data + "/scratch", writer: "lodestone \(Version.current)", engine: basis.engine,
-                grants: command.storages.grants(environment: session.environment, engine: basis.engine),
-                directories: basis.directories),
+            archives: try archives(basis),
             spools: MigrationSpools(in: basis.spoolDirectory) { await basis.formerLeaders?.all() ?? [] },
             profileDirectory: data + "/profiles",
             trendDirectory: data + "/trends", otherTrends: { await others?.trends(of: $0, $1) ?? [] },
@@ -188,7 +210,7 @@ struct ControllerService {
         return services
     }
 
-    private func backupDirectory(in data: String) throws -> String {
+    func backupDirectory(in data: String) throws -> String {
         try Self.absolute(command.backupDirectory ?? data + "/backups")
     }
 
@@ -250,7 +272,7 @@ struct ControllerService {
         services.hostCredentials = { try await machines.credentials(for: $0) }
         let loops = ControllerLoops.components(services, options: options, logger: logger, metrics: basis.metrics)
         let parts: [any Component] = [services.endingCutOvers(loops + [machines], logger: logger), basis.held]
-        return basis.selfBackup.map { parts + [$0] } ?? parts
+        return basis.fixedSelfBackup.map { parts + [$0] } ?? parts
     }
 
     /// Creates the authority for machines, and gives its credentials to the connections.

@@ -1,5 +1,5 @@
 package import Archive
-import Model
+package import Model
 package import Transport
 
 /// The options with which a command opens a storage itself: a directory, `s3://BUCKET/PREFIX` or `rclone:REMOTE:PATH`.
@@ -48,6 +48,23 @@ package struct LocationOptions: Sendable {
         return words + (isHostStyle ? ["--s3-host-style"] : [])
     }
 
+    /// The place of a location as a record would name it, without the settings for the access.
+    package func outline(of text: String) -> BackupStorageSpec {
+        var storage: BackupStorageSpec = BackupStorageSpec()
+        let names: [String] = Self.names(text)
+        if text.hasPrefix("rclone:") {
+            (storage.type, storage.rclone) = (.rclone, RcloneStorageSpec(text: String(text.dropFirst("rclone:".count))))
+        } else if text.hasPrefix("s3://") {
+            var s3: S3StorageSpec = S3StorageSpec()
+            (s3.endpoint, s3.bucket) = (endpoint ?? "", names.dropFirst().first ?? "")
+            s3.prefix = names.dropFirst(2).joined(separator: "/")
+            (storage.type, storage.s3) = (.s3, s3)
+        } else {
+            storage.path = "/" + names.joined(separator: "/")
+        }
+        return storage
+    }
+
     /// Opens a location; `scratch` is the directory for files on their way to it.
     ///
     /// - Throws: `CommandFailure`, `ArchiveError`.
@@ -79,8 +96,7 @@ package struct LocationOptions: Sendable {
     private func bucket(at text: String, _ engine: HTTPEngine, in session: Session) throws -> Tree {
         let names: [String] = Array(Self.names(text).dropFirst())
         guard let endpoint, let bucket = names.first else {
-            throw CommandFailure(
-                "\(text) needs a bucket and --s3-endpoint, such as https://s3.eu-central-1.amazonaws.com", code: .usage)
+            throw Self.incomplete(text)
         }
         let time: Timestamp? = versionTime.flatMap { Timestamp($0) }
         if let versionTime, time == nil {
@@ -101,6 +117,11 @@ package struct LocationOptions: Sendable {
             return .s3(place)
         }
         return (Array(names.dropFirst()), place)
+    }
+
+    static func incomplete(_ location: String) -> CommandFailure {
+        CommandFailure(
+            "\(location) needs a bucket and --s3-endpoint, such as https://s3.eu-central-1.amazonaws.com", code: .usage)
     }
 
     private static func names(_ path: String) -> [String] { path.split(separator: "/").map(String.init) }

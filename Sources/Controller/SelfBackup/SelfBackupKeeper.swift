@@ -18,7 +18,7 @@ package final class SelfBackupKeeper: Component {
     private let location: String
     private let interval: Duration
     private let retention: RetentionPolicy
-    private let readKeys: @Sendable () throws -> BackupKeyring
+    private let readKeys: @Sendable () async throws -> BackupKeyring
     /// What the process knows for a restore: its address, its options and the credentials of its API.
     private let describe: @Sendable () -> SelfBackupHeader
     /// Nil while another controller leads.
@@ -29,7 +29,8 @@ package final class SelfBackupKeeper: Component {
     package init(
         store: RecordStore, successors: SuccessorWatch, location: String, interval: Duration,
         retention: RetentionPolicy,
-        readKeys: @escaping @Sendable () throws -> BackupKeyring, describe: @escaping @Sendable () -> SelfBackupHeader
+        readKeys: @escaping @Sendable () async throws -> BackupKeyring,
+        describe: @escaping @Sendable () -> SelfBackupHeader
     ) {
         self.store = store
         self.successors = successors
@@ -80,7 +81,7 @@ package final class SelfBackupKeeper: Component {
     }
 
     func backUp(at now: Timestamp) async throws {
-        let keys: BackupKeyring = try readKeys()
+        let keys: BackupKeyring = try await readKeys()
         try await successors.check()
         let directory: String = store.directory + "/scratch/self-backup"
         // The next backup removes what stays.

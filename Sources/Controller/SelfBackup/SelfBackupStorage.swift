@@ -9,11 +9,11 @@ import Synchronization
 ///
 /// It is opened at its first use, and again after each error.
 package final class SelfBackupStorage: Sendable {
-    private let open: @Sendable () throws -> any BackupStorage
+    private let open: @Sendable () async throws -> any BackupStorage
     private let secret: [UInt8]
     private let opened: Mutex<(any BackupStorage)?> = Mutex(nil)
 
-    package init(secret: [UInt8], open: @escaping @Sendable () throws -> any BackupStorage) {
+    package init(secret: [UInt8], open: @escaping @Sendable () async throws -> any BackupStorage) {
         (self.secret, self.open) = (secret, open)
     }
 
@@ -27,7 +27,7 @@ package final class SelfBackupStorage: Sendable {
     }
 
     func use(_ body: (SelfBackupArchive, ControllerSignals) async throws -> Void) async throws {
-        let storage: any BackupStorage = try opened.withLock({ $0 }) ?? open()
+        let storage: any BackupStorage = if let known = opened.withLock({ $0 }) { known } else { try await open() }
         opened.withLock { $0 = storage }
         do {
             try await body(SelfBackupArchive(in: storage), ControllerSignals(in: storage, secret: secret))

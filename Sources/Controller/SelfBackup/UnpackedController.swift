@@ -44,6 +44,9 @@ package struct UnpackedController {
             try File.makeDirectory(File.parent("\(draft)/\(file)"))
             try File.replace("\(draft)/\(file)", with: Array(text.utf8))
         }
+        if let place = header.place {
+            try File.replace("\(draft)/\(SelfBackupPlace.file)", with: place.encoded.jsonBytes)
+        }
         self.name = name
         self.header = header
         self.storage = storage

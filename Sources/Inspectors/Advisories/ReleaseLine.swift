@@ -32,6 +32,11 @@ public struct ReleaseLine: Sendable, Equatable {
         }
     }
 
+    /// How to add a release if the architecture of the machines is not known.
+    package static func addition(of version: String) -> String {
+        "for amd64, run \(Remedy(inOrder: additions(of: version, for: ["amd64"])))"
+    }
+
     /// The minor version of a release; nil if it is not known.
     public static func of(_ version: EtcdVersion) -> ReleaseLine? { all.first { $0.newest.line == version.line } }
 }

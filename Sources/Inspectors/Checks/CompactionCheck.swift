@@ -1,8 +1,6 @@
 import Model
 
 extension FindingCode {
-    /// Nothing removes old revisions.
-    static let compactionMissing: FindingCode = "CompactionMissing"
     /// Old revisions are removed by two owners with different rules.
     static let compactionDoubled: FindingCode = "CompactionDoubled"
 }

@@ -63,6 +63,8 @@ public struct S3StorageSpec: Structure {
                 + "removes only the records, and a lifecycle rule of the bucket must remove the objects."),
     ]
 
+    package var isOnLoopback: Bool { Server(endpoint)?.isLoopback ?? false }
+
     /// Whether backups would cross the network in plain text without `allowInsecure`.
     package var needsAllowInsecure: Bool {
         Server(endpoint).map { !$0.isEncrypted && !$0.isLoopback && !allowInsecure } ?? false

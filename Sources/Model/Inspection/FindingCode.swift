@@ -157,6 +157,8 @@ public struct FindingCode: OpenName {
     public static let backupInDoubt: FindingCode = "BackupInDoubt"
     /// Backups are in a directory that not all controllers have.
     public static let backupStorageNotShared: FindingCode = "BackupStorageNotShared"
+    /// Nothing removes old revisions.
+    public static let compactionMissing: FindingCode = "CompactionMissing"
     /// Copying to a further storage fails, is more than 15 minutes behind, or was not checked for three hours.
     public static let backupCopyBehind: FindingCode = "BackupCopyBehind"
     /// A backup in a copy is damaged, and could not be replaced by its original.

@@ -156,6 +156,12 @@ public struct EtcdNotifierSpec: Structure {
         Field("suspend", \.suspend, "Whether no messages are sent."),
     ]
 
+    /// Whether the notifier is responsible for a cluster.
+    package func selects(namespace: String, labels: [String: String]) -> Bool {
+        (namespaces.isEmpty || namespaces.contains(namespace))
+            && clusterSelector.allSatisfy { labels[$0.key] == $0.value }
+    }
+
     func validate(at path: FieldPath) -> [FieldProblem] {
         var problems: [FieldProblem] = []
         if [alertmanager != nil, webhook != nil, email != nil, pagerDuty != nil].count(where: \.self) + chats.count != 1

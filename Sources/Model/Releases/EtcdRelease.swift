@@ -72,6 +72,14 @@ public struct EtcdReleaseSpec: Structure {
 
     public var name: String { "\(version)-\(architecture)" }
 
+    /// The architecture in the ELF header (`e_machine`) of a program; nil for other files and processors.
+    package static func architecture(ofProgram head: [UInt8]) -> String? {
+        let machines: [[UInt8]: String] = [
+            [62, 0]: "amd64", [183, 0]: "arm64", [21, 0]: "ppc64le", [0, 22]: "s390x",
+        ]
+        return head.starts(with: "\u{7F}ELF".utf8) ? machines[Array(head.dropFirst(18).prefix(2))] : nil
+    }
+
     /// Whether a text is a SHA-256 in lower-case hexadecimal.
     public static func isChecksum(_ text: String) -> Bool {
         text.utf8.count == 64 && text.utf8.allSatisfy("0123456789abcdef".utf8.contains)

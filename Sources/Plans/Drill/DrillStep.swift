@@ -1,3 +1,4 @@
+import Inspectors
 package import Model
 
 /// What a trial restore needs done or read; the answers are in ``DrillFacts``.
@@ -161,7 +162,8 @@ package struct DrillStep {
             conclude(
                 run, .unknown, "VersionMissing",
                 "\(run.backup) needs etcd \(newest.status.etcdVersion) or newer, which is not installed (installed: "
-                    + "\(known)); add it with `lodestone etcd add`, or install it in the directory of --etcd-dir")
+                    + "\(known)); install it in the directory of --etcd-dir, or add it: "
+                    + ReleaseLine.addition(of: newest.status.etcdVersion))
             return now + Self.pollInterval
         }
         run.version = version

@@ -268,8 +268,7 @@ package struct NotifierPlan: Sendable {
         guard spec.codes.isEmpty || spec.codes.contains(problem.id.code) else { return false }
         // Problems of the controller concern those who are responsible for all clusters.
         guard !problem.id.cluster.isEmpty else { return spec.namespaces.isEmpty && spec.clusterSelector.isEmpty }
-        return (spec.namespaces.isEmpty || spec.namespaces.contains(problem.id.namespace))
-            && spec.clusterSelector.allSatisfy { problem.labels[$0.key] == $0.value }
+        return spec.selects(namespace: problem.id.namespace, labels: problem.labels)
     }
 
     private static func silence(of problem: Problem, _ spec: EtcdNotifierSpec, at now: Timestamp) -> String? {

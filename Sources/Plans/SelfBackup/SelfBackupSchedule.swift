@@ -61,7 +61,7 @@ package struct SelfBackupSchedule: Sendable {
             finding = Finding(
                 .selfBackupFailing, .warning, "the controller cannot back itself up, and \(last): \(failure.message)",
                 remedy:
-                    "Correct the storage or the options --self-backup and --self-backup-key-file of the controller. "
+                    "Correct the storage, its Secrets, or the controller's options --self-backup and --self-backup-key-file. "
                     + "The controller retries every \(pause.goText).")
         } else if now > limit {
             finding = Finding(

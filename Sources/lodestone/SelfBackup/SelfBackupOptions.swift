@@ -38,14 +38,14 @@ struct SelfBackupOptions: Sendable {
     /// How often the controller lists the signals in the storage.
     var checkInterval: Duration { min(interval, .seconds(15)) }
 
-    /// Connects the backups with the parts of a controller; nil if the options ask for none.
+    /// Connects the backups with the parts of a controller, at the place of the options or at that of an import.
     func keeper(
         for service: ControllerService, _ basis: ControllerService.Basis, _ credentials: APICredentials,
-        term: @escaping @Sendable () -> Int64?
-    ) async throws -> SelfBackupKeeper? {
-        guard !location.isEmpty else { return nil }
+        placed: PlacedSelfBackup.Access? = nil, term: @escaping @Sendable () -> Int64?
+    ) async throws -> SelfBackupKeeper {
         let secret: [UInt8] = try await SelfBackupStorage.secret(of: basis.store, credentials.authority)
         let storage: SelfBackupStorage = SelfBackupStorage(secret: secret) {
+            if let placed { return try await placed.storage() }
             var granted: LocationOptions = access
             let grants: StorageGrants = service.command.storages.grants(
                 environment: service.session.environment, engine: basis.engine)
@@ -58,9 +58,10 @@ struct SelfBackupOptions: Sendable {
             storage: storage, interval: checkInterval, data: basis.data, term: term, logger: service.logger,
             halt: { _exit(1) })
         return SelfBackupKeeper(
-            store: basis.store, successors: successors, location: location, interval: interval, retention: retention
+            store: basis.store, successors: successors, location: placed?.place.location ?? location,
+            interval: interval, retention: retention
         ) {
-            try SnapshotOptions.keys(inFile: keyFile, in: service.session)
+            try await placed?.keys() ?? SnapshotOptions.keys(inFile: keyFile, in: service.session)
         } describe: {
             var header: SelfBackupHeader = SelfBackupHeader()
             header.writer = "lodestone \(Version.current)"
@@ -69,6 +70,7 @@ struct SelfBackupOptions: Sendable {
             header.isShared = service.command.records.place == .etcd
             header.authority = credentials.authority.certificatePEM + credentials.authority.privateKeyPEM
             header.adminToken = credentials.adminToken
+            header.place = placed?.place
             return header
         }
     }

@@ -27,19 +27,25 @@ package struct SelfBackupArchive: Sendable {
         }.sorted(by: >)
     }
 
-    /// Stores a backup and reads it back.
+    /// All backups, if a controller may add its own.
     ///
     /// - Throws: with the code `fenced` if the storage has backups of another installation. An empty controller that
     ///   starts with the settings of a lost one must not make the newest backup.
+    package func names(claimedBy installation: String) async throws -> [SelfBackupName] {
+        let present: [SelfBackupName] = try await names()
+        if let other = present.first, !present.contains(where: { $0.installation == installation }) {
+            throw ArchiveError(
+                .fenced, storage.location, "it has the backups of another controller, last from \(other.finishTime)",
+                remedy: "restore that one with `lodestone controller restore`, or use another location")
+        }
+        return present
+    }
+
+    /// Stores a backup and reads it back.
     package func store(
         _ header: SelfBackupHeader, records path: String, as name: SelfBackupName, keys: BackupKeyring
     ) async throws {
-        let present: [SelfBackupName] = try await names()
-        if let other = present.first, !present.contains(where: { $0.installation == name.installation }) {
-            throw ArchiveError(
-                .fenced, storage.location, "it has the backups of another controller, last from \(other.finishTime)",
-                remedy: "restore that one with `lodestone controller restore`, or give --self-backup another location")
-        }
+        let present: [SelfBackupName] = try await names(claimedBy: name.installation)
         // After a restart within the same second, these records are stored already.
         if !present.contains(name) {
             let form: StoredForm = StoredForm(compression: .zstd, key: try keys.current())

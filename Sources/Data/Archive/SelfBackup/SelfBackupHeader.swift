@@ -14,6 +14,7 @@ package struct SelfBackupHeader: Structure {
     package var recordKeys: String = ""
     package var authority: String = ""
     package var adminToken: String = ""
+    package var place: SelfBackupPlace?
 
     package init() {}
 
@@ -27,6 +28,7 @@ package struct SelfBackupHeader: Structure {
         Field("recordKeys", \.recordKeys, "The file with the keys that encrypt Secrets.", required: true),
         Field("authority", \.authority, "The certificate and the key of the API's authority.", required: true),
         Field("adminToken", \.adminToken, "The token of the administrator.", required: true),
+        Field("place", \.place, "The place of these backups, if an import has chosen it and no option."),
     ]
 
     /// Reads the line; an error shows nothing of its content.

@@ -8,10 +8,6 @@ struct ReleaseLayout {
     static let headSize: Int = 20
     /// Official archives have up to 200 entries.
     private static let entryLimit: Int = 10_000
-    /// The numbers of the architectures in an ELF header (`e_machine`).
-    private static let machines: [String: [UInt8]] = [
-        "amd64": [62, 0], "arm64": [183, 0], "ppc64le": [21, 0], "s390x": [0, 22],
-    ]
 
     private(set) var version: String = ""
     private(set) var architecture: String = ""
@@ -53,7 +49,7 @@ struct ReleaseLayout {
             throw ReleaseProblem("it has no program \(tools.joined(separator: " or ")), which restores need")
         }
         for (name, head) in heads.sorted(by: { $0.key < $1.key }) {
-            guard head.starts(with: "\u{7F}ELF".utf8), Array(head.dropFirst(18)) == Self.machines[architecture] else {
+            guard EtcdReleaseSpec.architecture(ofProgram: head) == architecture else {
                 throw ReleaseProblem("\(folder)/\(name) is no program for Linux on \(architecture)")
             }
         }
@@ -61,7 +57,8 @@ struct ReleaseLayout {
 
     private mutating func read(folder name: String) throws(ReleaseProblem) {
         let words = name.split(separator: "-", omittingEmptySubsequences: false).map(String.init)
-        guard words.count == 4, words[0] == "etcd", words[2] == "linux", Self.machines[words[3]] != nil,
+        guard words.count == 4, words[0] == "etcd", words[2] == "linux",
+            EtcdReleaseSpec.architectures.contains(words[3]),
             let release = EtcdVersion(String(words[1].dropFirst())), words[1] == "v\(release)"
         else {
             throw ReleaseProblem(

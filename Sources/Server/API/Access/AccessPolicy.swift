@@ -103,6 +103,18 @@ struct AccessPolicy: Sendable {
         return nil
     }
 
+    /// The bindings that let users who are no administrators read or replace the values of a Secret.
+    func lesserBindings(toSecret secret: ObjectMeta) -> [String] {
+        func allows(_ grant: Grant, _ action: AccessAttributes) -> Bool {
+            grant.holds(in: action.namespace) && grant.rules.contains { $0.allows(action) }
+        }
+        let uses: [AccessAttributes] = [AccessVerb.reveal, .update, .patch].map {
+            AccessAttributes($0, Secret.kind, namespace: secret.namespace, name: secret.name)
+        }
+        let lesser: [Grant] = grants.values.filter { !$0.contains { allows($0, .everything) } }.flatMap(\.self)
+        return Set(lesser.filter { grant in uses.contains { allows(grant, $0) } }.map(\.binding)).sorted()
+    }
+
     private func grants(of user: String, _ groups: [String]) -> [Grant] {
         Self.subjects(user, groups).flatMap { grants[$0] ?? [] }
     }

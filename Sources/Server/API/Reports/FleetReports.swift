@@ -56,6 +56,12 @@ actor FleetReports {
         return report
     }
 
+    /// Lets the next report read the records again.
+    func expire() async {
+        _ = await reading?.value
+        work = .zero
+    }
+
     private func read() async -> Result<Void, StoreError> {
         let start = ContinuousClock.now
         do throws(StoreError) {

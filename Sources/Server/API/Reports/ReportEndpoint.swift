@@ -10,7 +10,7 @@ import Transport
 /// for thousands of clusters. `first` limits the clusters in the first line.
 struct ReportEndpoint: Sendable {
     /// The kinds that a report is built from; a user needs the right to list all of them.
-    private static let kinds = [EtcdCluster.kind, EtcdInspection.kind, EtcdBackup.kind, EtcdMigration.kind]
+    static let kinds: [Kind] = [EtcdCluster.kind, EtcdInspection.kind, EtcdBackup.kind, EtcdMigration.kind]
 
     let access: AccessControl
     let reports: FleetReports

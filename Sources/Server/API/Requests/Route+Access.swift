@@ -68,6 +68,7 @@ extension Route {
                     .get, EtcdCluster.kind, namespace: namespace, name: name, subresource: topic.rawValue))
         case .traffic(let name, let namespace): .holders(of: TrafficSource.action(on: name, in: namespace))
         case .retention(_, let namespace): .holders(of: AccessAttributes(.list, EtcdBackup.kind, namespace: namespace))
+        case .protection(let topic, let name, let namespace): .holders(of: topic.action(on: name, in: namespace))
         case .trends(let name, let namespace): .holders(of: TrendEndpoint.action(on: name, in: namespace))
         // The answer has only the clusters whose trends the user may read.
         case .fleetTrends: .users

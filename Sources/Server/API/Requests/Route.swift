@@ -80,6 +80,8 @@ enum Route {
     case restore(cluster: String, namespace: String)
     /// Kubernetes objects of the past as manifests (`.../etcdclusters/NAME/manifests`).
     case manifests(cluster: String, namespace: String)
+    /// The protection of a cluster (`.../etcdclusters/NAME/checklist`, `.../storage-trial`, `.../self-backup`).
+    case protection(ProtectionEndpoint.Topic, cluster: String, namespace: String)
     case records(RecordTarget)
 
     /// Finds the target of a path.
@@ -182,6 +184,9 @@ enum Route {
         guard name == nil || !kind.kind.isNamespaced || namespace != nil else { throw .unknownPath }
         var subresource: Subresource?
         if kind.kind == EtcdCluster.kind, rest.count == 1, let name, let namespace {
+            if let topic = rest.first.flatMap(ProtectionEndpoint.Topic.init) {
+                return .protection(topic, cluster: name, namespace: namespace)
+            }
             switch rest.first {
             case "snapshot": return .snapshot(cluster: name, namespace: namespace)
             case "state": return .state(cluster: name, namespace: namespace)

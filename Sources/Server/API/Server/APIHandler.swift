@@ -33,6 +33,7 @@ package struct APIHandler: Sendable {
     private let pages: MemberPages
     private let traffic: TrafficSource
     private let retention: RetentionSource
+    private let protection: ProtectionEndpoint
     private let trends: TrendEndpoint
     private let keys: ClusterKeys
     private let restores: KeyRestores
@@ -69,6 +70,8 @@ package struct APIHandler: Sendable {
         pages = options.pages
         traffic = options.traffic
         retention = options.retention
+        protection = ProtectionEndpoint(
+            access: access, admission: admission, store: store, reports: reports, source: options.protection)
         trends = TrendEndpoint(access: access, store: store, source: options.trends)
         keys = options.keys
         restores = options.restores
@@ -237,6 +240,10 @@ package struct APIHandler: Sendable {
             let showsKeys = access.refusal(of: KeyEndpoint.listing(name, in: namespace), to: requester) == nil
             return try await traffic.respond(request, name, in: namespace, showsKeys: showsKeys)
         case .retention(let name, let namespace): return try await retention.respond(request, name, in: namespace)
+        case .protection(let topic, let name, let namespace):
+            guard let requester else { throw .unknownPath }
+            let id: RecordID = RecordID(EtcdCluster.kind, namespace: namespace, name: name)
+            return try await protection.respond(request, topic, id, of: requester)
         case .trends(let name, let namespace): return try await trends.respond(request, name, in: namespace)
         case .fleetTrends:
             guard let requester else { throw .unknownPath }
@@ -286,7 +293,7 @@ package struct APIHandler: Sendable {
             .session, .sessionCode, .changes, .page, .report, .restore, .manifests:
             throw .methodNotAllowed
         case .state, .traffic, .retention, .trends, .fleetTrends: throw .methodNotAllowed
-        case .archives, .versions: throw .methodNotAllowed
+        case .archives, .versions, .protection: throw .methodNotAllowed
         case .liveness: return .text("ok")
         case .readiness: return await readinessAnswer(isDetailed: requester != nil)
         case .metrics:

@@ -49,6 +49,7 @@ public final class APIServer: Sendable {
         public var traffic: TrafficSource = .nothing
         /// The backups that retention keeps and removes.
         package var retention: RetentionSource = .nothing
+        package var protection: ProtectionSource = ProtectionSource()
         /// The figures of clusters over time.
         public var trends: TrendSource = .nothing
         public var keys = ClusterKeys.nothing

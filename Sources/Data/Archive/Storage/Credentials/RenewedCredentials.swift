@@ -48,8 +48,7 @@ package final class RenewedCredentials: Sendable {
     ///
     /// - Throws: `ArchiveError` with the code `misconfigured` if there is no origin.
     package func permanentKeys() throws(ArchiveError) -> S3Credentials? {
-        guard case .keys(let keys) = try issuer.source.origin(), keys.sessionToken == nil else { return nil }
-        return keys
+        try issuer.source.permanentKeys()
     }
 
     /// Valid credentials.

@@ -36,6 +36,12 @@ package struct S3CredentialsSource: Sendable {
             "the environment names none, and neither does a profile \"default\" in \(files.joined(separator: " or "))")
     }
 
+    /// The keys if the origin is keys without an end; nil if they need renewal.
+    package func permanentKeys() throws(ArchiveError) -> S3Credentials? {
+        guard case .keys(let keys) = try origin(), keys.sessionToken == nil else { return nil }
+        return keys
+    }
+
     /// The value of a variable without the white space around it; nil if it is empty.
     func given(_ name: String) -> String? { environment[name].map(Self.trimmed).flatMap { $0.isEmpty ? nil : $0 } }
 
