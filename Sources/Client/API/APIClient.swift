@@ -20,7 +20,7 @@ struct APIClient: Sendable {
     let prefix: String
     private let credentials: CredentialKeeper
     private let proof: ServerProof?
-    private let timeout: Duration
+    private var timeout: Duration
     private let caller: String
     private let start: String
     private var warn: @Sendable (String) throws -> Void
@@ -62,6 +62,13 @@ struct APIClient: Sendable {
     func warning(_ warn: @escaping @Sendable (String) throws -> Void) -> APIClient {
         var client = self
         client.warn = warn
+        return client
+    }
+
+    /// The same client, with another time limit for each request.
+    func waiting(upTo timeout: Duration) -> APIClient {
+        var client: APIClient = self
+        client.timeout = timeout
         return client
     }
 

@@ -9,7 +9,7 @@ struct AdviseCommand: Command {
     var connection: ConnectionOptions = ConnectionOptions()
 
     static let name: String = "advise"
-    static let summary: String = "Show which quota, memory, CPU, size and tuning suit a cluster"
+    static let summary: String = "Show the checklist for production, and which size and tuning suit a cluster"
     static let discussion: String = """
         Each piece of advice has its evidence and the command that applies it. The command itself changes nothing; see
         "lodestone explain ec.spec.autopilot" to let the controller do that.
@@ -21,6 +21,9 @@ struct AdviseCommand: Command {
 
         Advice needs history: one day, four days for slow growth, a week for less memory or CPU, and four weeks for
         fewer members. A kill for memory and a quota that is nearly used need none.
+
+        The checklist shows what is done, what is open, and what only you can check. Without the name of a cluster, the
+        command names only the open items. They do not change the exit code.
         """
     static let operands: [Operand<AdviseCommand>] = [
         Operand(
@@ -50,7 +53,12 @@ struct AdviseCommand: Command {
         let clusters: [EtcdCluster] =
             cluster == nil ? try await client.records(query) : [try EtcdCluster(answer: try await client.get(query))]
         var reports: [ClusterAdvice] = []
-        for cluster in clusters { reports.append(ClusterAdvice(try await evidence(of: cluster, client))) }
+        for cluster in clusters {
+            var advice: ClusterAdvice = ClusterAdvice(try await evidence(of: cluster, client))
+            advice.checklist = try await ProductionList.read(cluster.metadata, isFresh: reports.isEmpty, with: client)
+                .items
+            reports.append(advice)
+        }
         if output.isDocument {
             try session.console.write(output.text(of: ["clusters": .array(reports.map(\.encoded))]))
         } else if reports.isEmpty {

@@ -1,5 +1,6 @@
 import Inspectors
 import Model
+import Report
 
 /// The advice on one cluster, as `lodestone advise` shows it.
 struct ClusterAdvice: Structure {
@@ -9,6 +10,7 @@ struct ClusterAdvice: Structure {
     var fits: [String: String] = [:]
     var unknown: [String: String] = [:]
     var message: String = ""
+    var checklist: [ChecklistItem] = []
 
     init() {}
 
@@ -30,6 +32,7 @@ struct ClusterAdvice: Structure {
         Field("fits", \.fits, "The subjects that need no change, with their evidence."),
         Field("unknown", \.unknown, "The subjects without advice, with the reason."),
         Field("message", \.message, "Why history is missing."),
+        Field("checklist", \.checklist, "The checklist for production."),
     ]
 
     /// Returns the advice as text; the brief form only counts the subjects without any.
@@ -49,6 +52,7 @@ struct ClusterAdvice: Structure {
             }
         }
         return lines + (message.isEmpty || unknown.isEmpty ? [] : ["  History is missing: \(message.inert)"])
+            + ProductionList(items: checklist).lines(paint, isBrief: isBrief)
     }
 }
 

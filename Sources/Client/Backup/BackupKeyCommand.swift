@@ -6,16 +6,19 @@ import Model
 /// `lodestone backup key new`: creates a key that encrypts backups, and prints it as a Secret.
 struct BackupKeyCommand: Command {
     var id: String?
-    var secret = "backup-keys"
+    var secret: String = BackupKeyFile.usualSecret
+    var keyFile: String?
     var namespace: String?
     var previous: String?
 
     static let name = "backup key new"
     static let summary = "Create a key for the encryption of backups and print it as a Secret"
     static let discussion = """
-        The command does not store the key. Apply the printed Secret, and set its name in
-        spec.backup.encryption.secretRef of the cluster. Keep a copy of the Secret on another machine: without the key
-        the backups cannot be read.
+        "lodestone import --to" creates the key of an Imported cluster itself. Use this command for other clusters.
+
+        With --key-file, the command writes a new file that only you can read. Prefer that to a redirection with ">",
+        which would overwrite an earlier key. Apply the Secret, and set its name in spec.backup.encryption.secretRef of
+        the cluster. Keep a copy of the file on another machine: without the key the backups cannot be read.
 
         To add a key to an existing Secret, pass the Secret with --add-to. New backups then use the new key. The old
         keys stay in the Secret, so that older backups can still be read. The controller rejects a Secret without the
@@ -23,6 +26,7 @@ struct BackupKeyCommand: Command {
         """
     static let options: [CommandOption<BackupKeyCommand>] = [
         CommandOption("id", \.id, placeholder: "NAME", "Name of the key; the current time if not given"),
+        CommandOption("key-file", \.keyFile, placeholder: "FILE", "New file for the Secret, instead of printing it"),
         CommandOption("secret", \.secret, placeholder: "NAME", "Name of the Secret"),
         CommandOption(
             "namespace", short: "n", \.namespace, placeholder: "NAME", completing: .namespaces,
@@ -31,10 +35,10 @@ struct BackupKeyCommand: Command {
             "add-to", \.previous, placeholder: "FILE", "Manifest of the existing Secret, or - for standard input"),
     ]
     static let examples = [
-        CommandExample("lodestone backup key new > keys.yaml", "Create the first key."),
+        CommandExample("lodestone backup key new --key-file keys.yaml", "Create the first key."),
         CommandExample(
-            "lodestone get secret backup-keys -o yaml | lodestone backup key new --add-to - | lodestone apply -f -",
-            "Add a new key, which new backups use."),
+            "lodestone backup key new --add-to keys.yaml --key-file keys-2.yaml",
+            "Write a file with the former keys and a new one."),
     ]
 
     func complaint() -> String? {
@@ -45,20 +49,18 @@ struct BackupKeyCommand: Command {
 
     func run(in session: Session) async throws -> ExitCode {
         var record = try base(in: session)
-        let id = id ?? "key-\(session.now().description.filter(\.isNumber).prefix(14))"
-        guard record.data[id] == nil else {
-            throw CommandFailure(
-                "Secret \"\(record.metadata.name)\" already has a key \"\(id)\"; choose another name with --id")
+        try BackupKeyFile.addKey(id, to: &record, at: session.now())
+        if let keyFile, keyFile != "-" {
+            let file: BackupKeyFile = BackupKeyFile(path: session.path(keyFile))
+            try file.create(with: record)
+            session.result?.add(["file": .string(file.path)])
+            try session.console.note(file.reminder)
+        } else {
+            try session.console.write(record.document.yaml)
+            session.result?.add(record.document)
+            try session.console.note(
+                "keep a copy of this Secret on another machine: without the key the backups cannot be read")
         }
-        record.data[id] = Base64.encode(RandomBytes.make(count: SealingKey.byteCount))
-        record.data[BackupKeyring.currentEntry] = Base64.encode(Array(id.utf8))
-        // Check that the printed Secret can be read as a keyring.
-        _ = try BackupKeyring(record)
-        try session.console.write(record.document.yaml)
-        session.result?.add(record.document)
-        try session.console.note(
-            "keep a copy of this Secret on another machine: without the key the backups cannot be read"
-        )
         if previous == nil {
             let (name, metadata) = (record.metadata.name, record.metadata)
             try session.console.note(

@@ -23,7 +23,16 @@ struct ImportCommand: Command {
     static let discussion: String = """
         The command checks that the members answer. It then creates the Secret NAME-import with the certificates and
         the password, and an EtcdCluster with backups, change log and trial restores. It waits for the first backup and
-        prints the report. It writes nothing to etcd, and whatever runs the members now continues to run them.
+        prints the report and the checklist for production. It changes no key in etcd, and whatever runs the members
+        now continues to run them.
+
+        With --to, it sets up all that safe backups need: a key in the file keys.yaml, encryption, node files, an etcd
+        for trial restores, and the controller's own backup. Keep a copy of the key file on another machine. For S3,
+        it stores the access key of AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or of your profile, in a Secret.
+        AWS_ENDPOINT_URL and AWS_REGION can replace --s3-endpoint and --s3-region.
+
+        The controller tries the storage before anything changes. If it then cannot reach the members or make the
+        backup, the record becomes as it was. Compaction and defragmentation stay off unless you ask for them.
 
         \(MemberOptions.discussion)
 
@@ -45,7 +54,7 @@ struct ImportCommand: Command {
 
         With a user that lacks etcd's role root, the record only watches the cluster, and the command says what is missing.
 
-        Findings in the report do not change the exit code.
+        Findings in the report and open items of the checklist do not change the exit code.
         """
     static let operands: [Operand<ImportCommand>] = [
         Operand("NAME", \.cluster, completing: .newRecord(EtcdCluster.kind), "Name of the new EtcdCluster")
@@ -66,13 +75,13 @@ struct ImportCommand: Command {
             "output", short: "o", \.output, only: [.table, .json, .yaml], "Format of the report or the manifests"),
     ]
     static let examples: [CommandExample] = [
-        CommandExample("lodestone import prod --kubeadm", "Import the etcd of this control-plane node, as root."),
         CommandExample(
-            "lodestone import prod --kubeadm --keep-node-files --encryption-secret backup-keys",
-            "Also keep all that a restore on a new machine needs."),
+            "lodestone import prod --kubeadm --to s3://vault --s3-endpoint https://s3.example.com",
+            "Protect the etcd of this control-plane node, as root."),
+        CommandExample("lodestone import prod --kubeadm", "Add the files of a further node, or renewed certificates."),
         CommandExample(
-            "lodestone import edge --k3s --s3-endpoint https://s3.example.com --s3-bucket etcd --s3-secret s3",
-            "Import the etcd of k3s, with backups in a bucket."),
+            "lodestone import edge --k3s --to /mnt/backups --defragment",
+            "Protect the etcd of k3s in a mounted directory, and keep its database small."),
         CommandExample(
             "lodestone import shop --kubernetes shop/etcd", "Import the etcd behind a Service of Kubernetes."),
         CommandExample(
@@ -88,14 +97,14 @@ struct ImportCommand: Command {
             return "\"--keep-node-files\" needs one of \"--kubeadm\", \"--k3s\" and \"--rke2\""
         }
         return members.complaint() ?? kubernetes.complaint(besides: members.distribution)
-            ?? protection.storage.complaint
+            ?? protection.complaint
     }
 
     func run(in session: Session) async throws -> ExitCode {
         let session = session.forSeveralChanges
         let (members, target, origin) = try await find(in: session)
         if isDryRun { return try await printManifests(members, target, origin, in: session) }
-        let connection = try await connection.connect(in: session)
+        let connection: Connection = try await connection.connect(in: session)
         let (health, onlyReads) = try await check(target, in: session)
         if onlyReads { try ReadOnlyImport.refuse(session.givenOptions, protection) }
         let query: RecordQuery = RecordQuery(EtcdCluster.kind, namespace: connection.namespace, name: cluster)
@@ -108,40 +117,60 @@ struct ImportCommand: Command {
             [output] in
             try session.console.state($0, besides: output)
         }
-        do {
-            let stored = try await writer.write(over: existing) {
-                fill(&$0, by: plan, node, onlyReads: onlyReads, in: session)
+        let steps: ImportProtection = try ImportProtection(
+            self, of: plan.metadata, former: existing?.spec.backup, in: session)
+        func fill(_ record: inout EtcdCluster) { Self.fill(&record, by: plan, node, onlyReads ? nil : steps) }
+        // These requests wait for a storage, or for the check of an archive.
+        let patient: APIClient = connection.client.waiting(upTo: self.connection.forBackups.requestTimeout)
+        var hasNewEtcd: Bool = false
+        if let policy = try await writer.check(over: existing, fill).spec.backup, !onlyReads {
+            try await steps.prepare(policy, with: patient)
+            if policy.drill != nil {
+                let version: String = Self.version(health, of: members.installed?.name)
+                hasNewEtcd = try await steps.takeEtcd(
+                    members.installed, version: version, isOnNode: isOnNode, with: patient)
             }
-            for warning in try await warnings(stored, health, connection, isOnNode: isOnNode) {
+        }
+        let follower: ImportFollower = ImportFollower(
+            connection: connection, clusterID: plan.clusterID, isServing: !health.servingMembers.isEmpty,
+            timeout: timeout)
+        let stored: EtcdCluster
+        do {
+            stored = try await writer.write(over: existing, storage: steps.secrets, fill)
+            for warning in try await warnings(stored, health, after: writer, isOnNode: isOnNode, hasNewEtcd: hasNewEtcd)
+            {
                 try session.warnOnce(warning)
             }
-            if origin != nil, !writer.isFollowed {
-                try session.warnOnce(
-                    "the controller does not follow the Secrets in Kubernetes, because you may not reveal all "
-                        + "Secrets; after a renewal, run this command again")
-            }
-            guard waits else {
-                var printed = stored.manifest
-                printed["metadata"]?["managedFields"] = nil
-                if output.isDocument { try session.console.write(output.text(of: printed)) }
-                return .success
-            }
-            let follower = ImportFollower(
-                connection: connection, clusterID: plan.clusterID, isServing: !health.servingMembers.isEmpty,
-                timeout: timeout)
-            if onlyReads {
-                try await follower.watch(stored)
-            } else {
-                try await follow(stored, after: writer, with: follower, in: session)
-            }
+            if waits, onlyReads { try await follower.watch(stored) }
+            if waits, !onlyReads { try await follow(stored, after: writer, with: follower, in: session) }
         } catch {
-            throw try unfinished(error, writer, in: session)
+            throw try await unfinished(error, writer, in: session)
         }
-        var report = ReportCommand()
+        if waits, !onlyReads { try await settle(stored, with: follower, hasNewEtcd: hasNewEtcd, in: session) }
+        try await steps.backUpController(with: patient)
+        return try await conclude(stored, steps, connection, in: session)
+    }
+
+    /// Prints the report and the checklist; without `--wait`, only the record.
+    private func conclude(
+        _ stored: EtcdCluster, _ steps: ImportProtection, _ connection: Connection, in session: Session
+    ) async throws -> ExitCode {
+        guard waits else {
+            var printed: Value = stored.manifest
+            printed["metadata"]?["managedFields"] = nil
+            if output.isDocument { try session.console.write(output.text(of: printed)) }
+            return .success
+        }
+        let list: ProductionList = try await steps.checklist(
+            with: connection.client, atMost: min(timeout, ImportFollower.patience))
+        var report: ReportCommand = ReportCommand()
         (report.clusters, report.output, report.connection) = ([cluster], output, self.connection)
         report.connection.namespace = connection.namespace
-        if !output.isDocument { try session.console.print() }
-        return try await report.run(in: session)
+        guard !output.isDocument else { return try await report.run(in: session) }
+        try session.console.print()
+        let code: ExitCode = try await report.run(in: session)
+        for line in list.lines(session.console.paint, isBrief: false) { try session.console.print(line) }
+        return code
     }
 
     /// Completes the options from Kubernetes, from the files of a distribution, or from the variables of etcdctl.
@@ -208,8 +237,12 @@ struct ImportCommand: Command {
         return (health, onlyReads)
     }
 
-    private static func version(_ health: HealthObservation) -> String {
-        let versions = health.members.compactMap { $0.status.answer?.answer.version }
+    /// The version of the member with a name, or else the newest one.
+    private static func version(_ health: HealthObservation, of name: String? = nil) -> String {
+        let named: [MemberHealth] = health.members.filter { $0.name == name && $0.status.answer != nil }
+        let versions: [String] = (named.isEmpty ? health.members : named).compactMap {
+            $0.status.answer?.answer.version
+        }
         return versions.compactMap { EtcdVersion($0) }.max()?.description ?? versions.first ?? ""
     }
 
@@ -227,12 +260,13 @@ struct ImportCommand: Command {
             clusterID: health?.clusterID?.text ?? "")
     }
 
-    private func fill(
-        _ record: inout EtcdCluster, by plan: ImportPlan, _ node: NodeFileImport, onlyReads: Bool, in session: Session
+    /// Fills in a new or an existing record; without `steps`, it only watches the cluster.
+    private static func fill(
+        _ record: inout EtcdCluster, by plan: ImportPlan, _ node: NodeFileImport, _ steps: ImportProtection?
     ) {
         plan.connect(&record)
-        guard !onlyReads else { return }
-        record.spec.backup = protection.policy(changing: record.spec.backup, given: session.givenOptions)
+        guard let steps else { return }
+        steps.fill(&record.spec)
         node.fill(&record.spec.backup)
     }
 
@@ -252,17 +286,19 @@ struct ImportCommand: Command {
         var record = EtcdCluster()
         record.metadata = plan.metadata
         if onlyReads { try ReadOnlyImport.refuse(session.givenOptions, protection) }
-        fill(&record, by: plan, node, onlyReads: onlyReads, in: session)
+        let steps: ImportProtection = try ImportProtection(self, of: plan.metadata, former: nil, in: session)
+        Self.fill(&record, by: plan, node, onlyReads ? nil : steps)
         _ = try EtcdCluster(document: record.manifest)
-        var documents = [plan.secret?.document, node.secret(of: plan.metadata)?.document, record.manifest].compactMap(
-            \.self)
+        try steps.explainDryRun()
+        let secrets: [Secret] = [plan.secret, node.secret(of: plan.metadata)].compactMap(\.self) + steps.secrets
+        var documents: [Value] = secrets.map(\.document) + [record.manifest]
         // Without a namespace, `apply` uses that of its context.
         for index in documents.indices where connection.namespace == nil {
             documents[index]["metadata"]?["namespace"] = nil
         }
         try session.console.write(
             output == .json ? output.text(of: .list(of: documents)) : documents.map(\.yaml).joined(separator: "---\n"))
-        if target.tls?.clientKey != nil || target.credentials != nil || node.set != nil {
+        if target.tls?.clientKey != nil || target.credentials != nil || node.set != nil || !steps.secrets.isEmpty {
             try session.console.note("the Secret gives access to all data of the cluster; keep this output private")
         }
         return .success
@@ -270,20 +306,26 @@ struct ImportCommand: Command {
 
     /// What will not work as the user may expect.
     private func warnings(
-        _ stored: EtcdCluster, _ health: HealthObservation, _ connection: Connection, isOnNode: Bool
+        _ stored: EtcdCluster, _ health: HealthObservation, after writer: ImportWriter, isOnNode: Bool, hasNewEtcd: Bool
     ) async throws -> [String] {
+        let connection: Connection = writer.connection
         var warnings: [String] = []
+        if writer.plan.origin != nil, !writer.isFollowed {
+            warnings.append(
+                "the controller does not follow the Secrets in Kubernetes, because you may not reveal all Secrets; "
+                    + "after a renewal, run this command again")
+        }
         let endpoints = stored.spec.endpoints.compactMap { try? Endpoint(url: $0) }
         if !isOnNode, let own = endpoints.first(where: \.isOnLoopback) {
             warnings.append("the controller reaches \(own.url) only if it runs on this machine")
         }
         if isOnNode, members.distribution.isGiven, stored.spec.backup?.storage == BackupStorageSpec() {
             warnings.append(
-                "the backups are on this node, and are lost with it; for another place, run the command again with "
-                    + "--s3-endpoint and --s3-bucket, or with --storage-path")
+                "the backups are on this node, and are lost with it; for another place, run the command again with --to"
+            )
         }
         // Without the right to list the versions, the report shows what is missing.
-        if stored.spec.backup?.drill != nil, let installed = try? await connection.client.etcdVersions(),
+        if stored.spec.backup?.drill != nil, !hasNewEtcd, let installed = try? await connection.client.etcdVersions(),
             let obstacle = ImportPlan.drillObstacle(version: Self.version(health), installed: installed)
         {
             warnings.append(obstacle)
@@ -303,9 +345,10 @@ struct ImportCommand: Command {
     private func follow(
         _ stored: EtcdCluster, after writer: ImportWriter, with follower: ImportFollower, in session: Session
     ) async throws {
-        let reached = try await follower.reach(stored)
-        let needsRequest =
-            ImportFollower.needsRequest(stored, after: writer.formerPolicy)
+        let hasFailed: Bool = try await follower.hasFailedBefore(stored)
+        let reached: EtcdCluster = try await follower.reach(stored)
+        let needsRequest: Bool =
+            hasFailed || ImportFollower.needsRequest(stored, after: writer.formerPolicy)
             || writer.hasNewNodeFiles && stored.status.backup?.lastSuccessTime != nil
         if needsRequest || reached.status.backup?.lastSuccessTime == nil {
             try session.console.note("waiting for the backup")
@@ -323,24 +366,51 @@ struct ImportCommand: Command {
             "etcdbackup/\(backup.metadata.name) holds revision \(status.revision ?? 0): \(status.location)",
             besides: output)
         if let files = status.conditions[.nodeFilesFit], files.status != .true { try session.warnOnce(files.message) }
+    }
+
+    /// Waits for the results that the report and the checklist show.
+    private func settle(_ stored: EtcdCluster, with follower: ImportFollower, hasNewEtcd: Bool, in session: Session)
+        async throws
+    {
         try await follower.settle(cluster) {
             try session.console.note("waiting for the change log and the inspections")
         }
+        guard protection.location != nil || hasNewEtcd else { return }
+        func announce() throws { try session.console.note("waiting for the trial restore") }
+        guard hasNewEtcd, stored.status.drill?.history.isEmpty == false else {
+            return try await follower.awaitTrialRestore(cluster, announce: announce)
+        }
+        // After a trial restore without an etcd, the schedule waits up to an hour.
+        var drill: BackupDrillCommand = BackupDrillCommand()
+        (drill.cluster, drill.timeout, drill.connection) = (cluster, timeout, connection)
+        try announce()
+        do {
+            _ = try await drill.run(in: session.silent)
+        } catch let failure as CommandFailure {
+            try session.warnOnce(failure.description)
+        }
     }
 
-    /// Adds to an error which records exist, and how to continue.
-    private func unfinished(_ error: any Error, _ writer: ImportWriter, in session: Session) throws -> any Error {
-        let written = writer.written
+    /// Undoes the writes after a failure, and adds the result to the error; work that is only unfinished continues.
+    private func unfinished(_ error: any Error, _ writer: ImportWriter, in session: Session) async throws -> any Error {
+        let written: [String] = writer.written
         guard !written.isEmpty else { return error }
-        let undo = ", or undo the import with \(writer.connection.command("delete \(Array(written.reversed()))"))"
-        let state =
+        let undo: String =
+            ", or undo the import with \(writer.connection.command("delete \(Array(written.reversed()))"))"
+        var lines: [String] = [
             "\(written.joined(separator: " and ")) \(written.count == 1 ? "exists" : "exist"); run the command again "
-            + "to continue\(writer.isRepeated ? "" : undo)"
+                + "to continue\(writer.isRepeated ? "" : undo)"
+        ]
         guard !Task.isCancelled else {
-            try session.console.note(state)
+            try session.console.note(lines[0])
             return error
         }
-        let code = (error as? CommandFailure)?.code ?? (error as? APIError)?.exitCode ?? .failure
-        return CommandFailure("\(error)\n\(state)", code: code)
+        let code: ExitCode = (error as? CommandFailure)?.code ?? (error as? APIError)?.exitCode ?? .failure
+        do {
+            if code != .timedOut { lines = try await writer.undo() }
+        } catch {
+            lines = ["the import could not be undone: \(error)", "run the command again to continue"]
+        }
+        return CommandFailure((["\(error)"] + lines).joined(separator: "\n"), code: code)
     }
 }

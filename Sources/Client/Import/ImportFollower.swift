@@ -25,7 +25,7 @@ struct ImportFollower: Sendable {
     let timeout: Duration
 
     /// The time for the controller's first answer from the members, and for the first results of its inspections.
-    private static let patience: Duration = .seconds(30)
+    static let patience: Duration = .seconds(30)
 
     /// Judges a record.
     static func state(of cluster: EtcdCluster, clusterID: String, isServing: Bool) -> State {
@@ -57,13 +57,12 @@ struct ImportFollower: Sendable {
             let message = cause ?? cluster.status.conditions[.ready]?.message ?? "it has not reported a result"
             throw CommandFailure(
                 "this machine reaches the members, but the controller does not (\(message)); allow connections from "
-                    + "the controller to \(places), or set spec.endpoints and spec.endpointMap with "
-                    + connection.command("edit ec \(name)"), code: .unreachable)
+                    + "the controller to \(places), or import with --wait=false, and then set spec.endpoints and "
+                    + "spec.endpointMap with \(connection.command("edit ec \(name)"))", code: .unreachable)
         case .otherCluster(let id):
             throw CommandFailure(
-                "the controller finds another cluster at \(places): \(id), not \(clusterID); run "
-                    + "\(connection.command("delete ec \(name)")), and import with addresses that lead to this cluster "
-                    + "from the controller's machine")
+                "the controller finds another cluster at \(places): \(id), not \(clusterID); import with "
+                    + "addresses that lead to this cluster from the controller's machine")
         default: return cluster
         }
     }
@@ -81,6 +80,13 @@ struct ImportFollower: Sendable {
         guard !status.lastBackup.isEmpty else { return cluster.spec.paused || policy?.suspend == true }
         return former?.storage != policy?.storage || former?.encryption != policy?.encryption
             || former?.nodeFiles == nil && policy?.nodeFiles != nil
+    }
+
+    /// Whether a new record meets failed backups, such as those of an import that was undone; they delay the schedule.
+    func hasFailedBefore(_ stored: EtcdCluster) async throws -> Bool {
+        guard stored.status.backup == nil else { return false }
+        let backups: [EtcdBackup] = try await connection.client.visible(in: connection.namespace)
+        return backups.contains { $0.spec.clusterRef.name == stored.metadata.name && $0.status.phase == .failed }
     }
 
     /// Waits for the first scheduled backup, and returns the newest good one.
@@ -117,6 +123,22 @@ struct ImportFollower: Sendable {
         _ = try await wait(cluster, min(timeout, Self.patience)) { $0 == .complete }
     }
 
+    /// Waits for the trial restore that follows the first backup with new settings; the checklist shows its result.
+    func awaitTrialRestore(_ name: String, announce: () throws -> Void) async throws {
+        func isOver(_ cluster: EtcdCluster) -> Bool {
+            guard cluster.spec.backup?.drill?.suspend == false, !cluster.spec.paused else { return true }
+            guard let drill = cluster.status.drill, let last = drill.history.first, drill.running == nil else {
+                return false
+            }
+            return last.verdict != .passed || drill.proof != nil
+        }
+        let query: RecordQuery = RecordQuery(EtcdCluster.kind, namespace: connection.namespace, name: name)
+        let cluster: EtcdCluster = try EtcdCluster(answer: try await connection.client.get(query))
+        guard !isOver(cluster) else { return }
+        try announce()
+        _ = try await follow(cluster, min(timeout, .seconds(600)), until: isOver)
+    }
+
     private func state(of cluster: EtcdCluster) -> State {
         Self.state(of: cluster, clusterID: clusterID, isServing: isServing)
     }
@@ -125,13 +147,19 @@ struct ImportFollower: Sendable {
     private func wait(
         _ cluster: EtcdCluster, _ limit: Duration, until isWanted: (State) -> Bool
     ) async throws -> EtcdCluster {
-        if isWanted(state(of: cluster)) { return cluster }
+        try await follow(cluster, limit, until: { isWanted(state(of: $0)) })
+    }
+
+    private func follow(_ cluster: EtcdCluster, _ limit: Duration, until isWanted: (EtcdCluster) -> Bool) async throws
+        -> EtcdCluster
+    {
+        if isWanted(cluster) { return cluster }
         let query = RecordQuery(EtcdCluster.kind, namespace: connection.namespace, name: cluster.metadata.name)
         let record = FollowedRecord<EtcdCluster>(
             client: connection.client, query: query, limit: limit, late: { $0 },
             gone: "etcdcluster/\(cluster.metadata.name) was deleted during the import")
         do {
-            return try await record.follow(after: cluster.document) { latest, _ in isWanted(state(of: latest)) }.record
+            return try await record.follow(after: cluster.document) { latest, _ in isWanted(latest) }.record
         } catch let failure as CommandFailure where failure.code == .timedOut {
             return try EtcdCluster(answer: try await connection.client.get(query))
         }

@@ -1,4 +1,5 @@
 import Etcd
+import Inspectors
 import Model
 import Observers
 import Transport
@@ -124,7 +125,7 @@ struct ImportPlan: Sendable {
         let line = EtcdVersion(needed.major, needed.minor, 0)
         guard !installed.contains(where: { EtcdVersion($0).map { $0 >= line } ?? false }) else { return nil }
         return "trial restores need etcd \(line.major).\(line.minor) or newer on the controller's machine (installed: "
-            + "\(installed.isEmpty ? "none" : installed.joined(separator: ", "))); put it into the directory of the "
-            + "controller's --etcd-dir, or import with --drill=false. Backups and change log work without it"
+            + "\(installed.isEmpty ? "none" : installed.joined(separator: ", "))). Backups and change log "
+            + "work without it. Add --take-etcd where a member runs, or add a release: \(ReleaseLine.addition(of: version))"
     }
 }

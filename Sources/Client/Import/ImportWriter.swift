@@ -1,6 +1,6 @@
 import Model
 
-/// Writes the Secret and the record of an import, and remembers what exists.
+/// Writes the Secrets and the record of an import, and can take these writes back.
 struct ImportWriter {
     let plan: ImportPlan
     let connection: Connection
@@ -19,34 +19,78 @@ struct ImportWriter {
     /// Whether the files of this node differ from those that the controller had.
     private(set) var hasNewNodeFiles: Bool = false
 
+    /// The former spec, if there was one, and the stored record; nil until it is written.
+    private(set) var change: (old: EtcdClusterSpec?, new: EtcdCluster)?
+    /// The Secrets that were changed, with their former document; nil for a new one.
+    private(set) var replaced: [(query: RecordQuery, old: Value?)] = []
+
     private var query: RecordQuery {
         RecordQuery(EtcdCluster.kind, namespace: connection.namespace, name: plan.metadata.name)
     }
 
-    /// Creates the records, or updates those of the same cluster.
+    /// Returns the record as the controller would store it, and changes nothing.
     ///
-    /// The controller checks the record before the Secret is written, so a refusal leaves nothing behind.
-    ///
-    /// - Parameters:
-    ///   - existing: The record with this name; nil if there is none.
-    ///   - change: Fills in a new or an existing record.
-    /// - Returns: The stored record.
     /// - Throws: `CommandFailure` if an existing record is in the way, and `APIError`.
-    mutating func write(over existing: EtcdCluster?, _ change: (inout EtcdCluster) -> Void) async throws -> EtcdCluster
-    {
+    func check(over existing: EtcdCluster?, _ fill: (inout EtcdCluster) -> Void) async throws -> EtcdCluster {
+        try await store(existing, fill, dryRun: true)
+    }
+
+    /// Creates the records, or updates those of the same cluster, and returns the stored record.
+    mutating func write(
+        over existing: EtcdCluster?, storage: [Secret], _ fill: (inout EtcdCluster) -> Void
+    ) async throws -> EtcdCluster {
         (isRepeated, formerPolicy) = (existing != nil, existing?.spec.backup)
-        let checked = try await store(existing, change, dryRun: true)
-        if let name = checked.spec.backup?.encryption?.secretRef.name { try await demand(name, "--encryption-secret") }
-        if let s3 = checked.spec.backup?.storage.s3 {
-            if let name = s3.caSecretRef?.name { try await demand(name, "--s3-ca-secret") }
-            let credentials: LocalReference? = s3.credentialsSecretRef
-            if let name = credentials?.name, !name.isEmpty { try await demand(name, "--s3-secret") }
-        }
+        for secret in storage { try await write(secret) }
+        // Objects in the storage may need these Secrets also after a failure.
+        replaced.removeAll { $0.old == nil }
         if let secret = plan.secret { try await write(secret) }
         if let nodeFiles { hasNewNodeFiles = try await write(nodeFiles, keepsOtherEntries: true) }
-        let stored = try await store(existing, change, dryRun: false)
+        let stored: EtcdCluster = try await store(existing, fill, dryRun: false)
+        change = (existing?.spec, stored)
         try done("etcdcluster/\(plan.metadata.name)", isNew: existing == nil, isChanged: existing?.spec != stored.spec)
         return stored
+    }
+
+    /// Takes the writes back after a failure, and returns sentences about the result.
+    ///
+    /// - Throws: `CommandFailure` if somebody else has changed the record since, and `APIError`.
+    func undo() async throws -> [String] {
+        let (client, record): (APIClient, String) = (
+            connection.client.warning { _ in }, "etcdcluster/\(plan.metadata.name)"
+        )
+        if let (old, new) = change {
+            // Renewed certificates must arrive also while a storage is down.
+            guard old != new.spec else { return ["\(record) is as it was, and its Secrets are up to date"] }
+            if let old {
+                _ = try await client.change(query) { (cluster: inout EtcdCluster) in
+                    guard cluster.spec == new.spec else { throw CommandFailure("somebody else has changed \(record)") }
+                    cluster.spec = old
+                }
+            } else {
+                _ = try await client.delete(query, uid: new.metadata.uid)
+                // The next import needs the name.
+                let deadline: ContinuousClock.Instant = .now + ImportFollower.patience
+                while .now < deadline, try await client.find(query) != nil {
+                    try await Task.sleep(for: .milliseconds(200))
+                }
+            }
+        }
+        var lines: [String] = ["the import was undone: \(record) \(isRepeated ? "is as it was" : "is not kept")"]
+        for (query, old) in replaced {
+            guard let former = try old.map({ try Secret(answer: $0) }) else {
+                _ = try await client.delete(query)
+                continue
+            }
+            guard !former.isMasked else {
+                lines.append(
+                    "secret/\(former.metadata.name) keeps its new values, because you may not reveal the former ones")
+                continue
+            }
+            _ = try await client.change(query) { (secret: inout Secret) in
+                (secret.data, secret.metadata.annotations) = (former.data, former.metadata.annotations)
+            }
+        }
+        return lines
     }
 
     private func store(
@@ -67,14 +111,6 @@ struct ImportWriter {
         return try EtcdCluster(answer: answer)
     }
 
-    /// Fails if a Secret for the backups is missing, because the first backup would fail.
-    private func demand(_ name: String, _ option: String) async throws {
-        let query = RecordQuery(Secret.kind, namespace: connection.namespace, name: name)
-        guard try await connection.client.find(query) == nil else { return }
-        throw CommandFailure(
-            "\"\(option)\": Secret \"\(name)\" does not exist in namespace \(connection.namespace); create it first")
-    }
-
     /// Creates or updates a Secret, and returns whether that has changed it.
     @discardableResult
     private mutating func write(_ secret: Secret, keepsOtherEntries: Bool = false) async throws -> Bool {
@@ -82,9 +118,11 @@ struct ImportWriter {
         let query = RecordQuery(Secret.kind, namespace: connection.namespace, name: name)
         guard var found = try await connection.client.find(query) else {
             note(try await connection.client.create(secret.document, query))
+            replaced.append((query, nil))
             try done("secret/\(name)", isNew: true, isChanged: true)
             return true
         }
+        let old: Value = found
         // The values are masked for users who may write Secrets but not read them.
         let former: Value? = found["data"]
         found["data"] = secret.document["data"]
@@ -104,6 +142,7 @@ struct ImportWriter {
         let stored = try await connection.client.replace(found, query)
         note(stored)
         let versions = [found, stored].map { $0[path: "metadata", "resourceVersion"] }
+        if versions[0] != versions[1] { replaced.append((query, old)) }
         try done("secret/\(name)", isNew: false, isChanged: versions[0] != versions[1])
         return versions[0] != versions[1]
     }

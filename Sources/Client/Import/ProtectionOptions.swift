@@ -1,7 +1,15 @@
 import Model
 
-/// The options of `import` for backups, change log and trial restores.
+/// The options of `import` for backups, change log, trial restores and maintenance.
 struct ProtectionOptions: Sendable {
+    /// The value of `--to`.
+    var location: String?
+    var keyFile: String = "keys.yaml"
+    var authorityFile: String?
+    var backsUpController: Bool = true
+    var takesEtcd: Bool = false
+    var compacts: Bool = false
+    var defragments: Bool = false
     var interval: Duration = .seconds(3600)
     var keepLast: Int = 24
     var keepDaily: Int = 7
@@ -11,7 +19,29 @@ struct ProtectionOptions: Sendable {
     var encryptionSecret: String?
     var storage: RestoreStorageOptions = RestoreStorageOptions()
 
-    static let options: [CommandOption<ProtectionOptions>] =
+    private static let whole: [CommandOption<ProtectionOptions>] = [
+        CommandOption(
+            "to", \.location, placeholder: "LOCATION",
+            "Protect the cluster with encrypted backups in a directory, s3://BUCKET/PREFIX or rclone:REMOTE:PATH"),
+        CommandOption(
+            "key-file", \.keyFile, placeholder: "FILE", environment: "LODESTONE_BACKUP_KEY_FILE",
+            "With --to: file with the backup key; it is created if it is missing, and never replaced"),
+        CommandOption(
+            "s3-cacert", \.authorityFile, placeholder: "FILE", "With --to: CA of the S3 server, if it is private"),
+        CommandOption(
+            "self-backup", \.backsUpController,
+            "With --to: back up the controller there too; --self-backup=false does not"),
+        CommandOption(
+            "take-etcd", \.takesEtcd,
+            "Give the controller the etcd that runs here, if trial restores lack one; --to does so on the controller's machine"
+        ),
+        CommandOption(
+            "compact", \.compacts, "Remove revisions that are older than an hour; Kubernetes does that itself"),
+        CommandOption(
+            "defragment", \.defragments, "Defragment one member at a time when half of its file and 100 MiB are unused"),
+    ]
+    static let options: [CommandOption<ProtectionOptions>] = whole + details
+    private static let details: [CommandOption<ProtectionOptions>] =
         [
             CommandOption("backup-interval", \.interval, "Time between two backups"),
             CommandOption("keep-last", \.keepLast, "Number of the newest backups to keep"),
@@ -28,6 +58,34 @@ struct ProtectionOptions: Sendable {
                 "Directory for the backups on the controller's machine; its own backup directory if not given"),
         ] + RestoreStorageOptions.options.filter { $0.name != "storage-path" }.map { $0.within(\.storage) }
 
+    /// The problem of a combination; nil if it is valid.
+    var complaint: String? {
+        guard let location else { return authorityFile == nil ? storage.complaint : "\"--s3-cacert\" needs \"--to\"" }
+        // A mistyped URL must not become a directory on the machine whose loss the backups are for.
+        guard location.hasPrefix("/") || LocationOptions.isRemote(location) else {
+            return "\"--to\" must be an absolute path, s3://BUCKET/PREFIX or rclone:REMOTE:PATH"
+        }
+        if [storage.path, storage.bucket, storage.prefix, storage.rclone].contains(where: { $0 != nil }) {
+            return
+                "\"--to\" names the storage; remove \"--storage-path\", \"--s3-bucket\", \"--s3-prefix\" and \"--rclone\""
+        }
+        if !location.hasPrefix("s3://"), storage.isGiven || authorityFile != nil {
+            return "the options for S3 need \"--to s3://BUCKET\""
+        }
+        if authorityFile != nil, storage.authority != nil { return "use either \"--s3-cacert\" or \"--s3-ca-secret\"" }
+        return keyFile == "-" ? "\"--key-file\" must be a file" : nil
+    }
+
+    /// Returns the maintenance of the record; only options on the command line change it.
+    func maintenance(changing existing: ClusterMaintenance?, given: Set<String>) -> ClusterMaintenance? {
+        var rules: ClusterMaintenance = existing ?? ClusterMaintenance()
+        if given.contains("compact") { rules.compaction = compacts ? rules.compaction ?? CompactionRule() : nil }
+        if given.contains("defragment") {
+            rules.defragmentation = defragments ? rules.defragmentation ?? DefragmentationRule() : nil
+        }
+        return rules.compaction == nil && rules.defragmentation == nil ? nil : rules
+    }
+
     /// Returns the backup policy of the record.
     ///
     /// - Parameters:
@@ -40,14 +98,14 @@ struct ProtectionOptions: Sendable {
         if sets("backup-interval") { (policy.interval, policy.schedule) = (interval, nil) }
         if sets("keep-last") { policy.retention.keepLast = keepLast }
         if sets("keep-daily") { policy.retention.daily = keepDaily }
-        if sets("change-log") { policy.log = logsChanges ? policy.log ?? ChangeLogPolicy() : nil }
+        if sets("change-log") || location != nil { policy.log = logsChanges ? policy.log ?? ChangeLogPolicy() : nil }
         if !drills {
             policy.drill = nil
-        } else if sets("drill-interval") || sets("drill") && policy.drill == nil {
+        } else if sets("drill-interval") || (sets("drill") || location != nil) && policy.drill == nil {
             policy.drill = DrillPolicy()
             policy.drill?.interval = drillInterval
         }
-        if storage.isGiven { policy.storage = storage.spec }
+        if storage.isGiven, location == nil { policy.storage = storage.spec }
         if let encryptionSecret {
             policy.encryption = BackupEncryption()
             policy.encryption?.secretRef = LocalReference(name: encryptionSecret)

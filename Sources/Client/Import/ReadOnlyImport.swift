@@ -14,7 +14,12 @@ enum ReadOnlyImport {
         var asking: Set<String> = Set(ProtectionOptions.options.map(\.name) + ["keep-node-files"])
         if !protection.logsChanges { asking.remove("change-log") }
         if !protection.drills { asking.remove("drill") }
-        guard let option = given.intersection(asking).min() else { return }
+        if !protection.compacts { asking.remove("compact") }
+        if !protection.defragments { asking.remove("defragment") }
+        guard let option = given.contains("to") ? "to" : given.intersection(asking).min() else { return }
+        guard !["compact", "defragment"].contains(option) else {
+            throw CommandFailure("\"--\(option)\" needs a user with etcd's role root")
+        }
         throw CommandFailure(
             "\"--\(option)\" needs backups, and etcd sends snapshots only to the role root; use a user with that role, "
                 + "or remove the option to only watch the cluster")

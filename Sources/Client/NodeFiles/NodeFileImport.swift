@@ -14,17 +14,18 @@ struct NodeFileImport {
     ///
     /// - Throws: `CommandFailure` if the backups would not be encrypted, or if a file cannot be read.
     init(_ command: ImportCommand, _ members: MemberOptions, existing: BackupPolicy?, in session: Session) throws {
-        wish = session.givenOptions.contains("keep-node-files") ? command.keepsNodeFiles : nil
         layout = members.distribution.layout(in: session)
+        let isImplied: Bool = command.protection.location != nil && members.distribution.isGiven
+        wish = session.givenOptions.contains("keep-node-files") ? command.keepsNodeFiles : isImplied ? true : nil
         secretName = existing?.nodeFiles?.secretRef.name ?? "\(command.cluster)-node-files"
         guard wish ?? (existing?.nodeFiles != nil), let layout, let etcd = members.installed else {
             set = nil
             return
         }
-        guard command.protection.encryptionSecret != nil || existing?.encryption != nil else {
+        guard isImplied || command.protection.encryptionSecret != nil || existing?.encryption != nil else {
             throw CommandFailure(
                 "\"--keep-node-files\" needs encrypted backups, because the files contain the keys of Kubernetes; "
-                    + "create a Secret with \"lodestone backup key new\", and name it with --encryption-secret")
+                    + "add --to, or name a Secret with --encryption-secret")
         }
         let found: NodeFileSet = try NodeFileCollector.collect(layout, etcd: etcd)
         guard !found.files.isEmpty else {
@@ -56,7 +57,7 @@ struct NodeFileImport {
         guard let set else {
             return try session.console.note(
                 "a restore on a new machine also needs this node's certificate authorities and keys; to keep them in "
-                    + "the backups, add --keep-node-files and --encryption-secret")
+                    + "the backups, add --to, or --keep-node-files and --encryption-secret")
         }
         try session.console.note("backups will contain \(set.files.count) files of the node \(set.node.inert)")
         let unusual: [String] = layout.unusual(among: set.files.map(\.path))

@@ -1,4 +1,5 @@
 import Crypto
+import Inspectors
 import Model
 
 /// `lodestone etcd add`: gives the controller a release archive of etcd.
@@ -44,6 +45,11 @@ struct EtcdAddCommand: Command {
     static let exitCodes: [ExitCode] = [.unreachable]
 
     func complaint() -> String? {
+        if let version = EtcdVersion(String(archive.trimmingPrefix("v"))), archive.hasSuffix(version.description),
+            sums == nil, sha256 == nil
+        {
+            return "give the archive of the release, not its version: \(ReleaseLine.addition(of: version.description))"
+        }
         guard (sha256 == nil) != (sums == nil) else {
             return "give either --sha256 CHECKSUM or --sums SHA256SUMS; the page of the release has that file"
         }
@@ -62,6 +68,20 @@ struct EtcdAddCommand: Command {
                 "the archive with the SHA-256 \(checksum) would be sent to the controller (dry run)")
             return .success
         }
+        let answer: Value = try await Self.send(bytes, checksum: checksum, with: client)
+        let release = try EtcdRelease(answer: answer["release"] ?? .null)
+        session.result?.add(release.document)
+        let (version, architecture) = (release.spec.version, release.spec.architecture)
+        let result = answer["new"] == .bool(true) ? "added" : "was added before; its archive is stored again"
+        try session.console.print("etcd \(version) for \(architecture) \(result)")
+        // The release is added, whether or not the machines can be listed.
+        let hosts: [EtcdHost] = (try? await client.records(RecordQuery(EtcdHost.kind, namespace: nil))) ?? []
+        for warning in Self.warnings(about: release.spec, on: hosts) { try session.warnOnce(warning) }
+        return .success
+    }
+
+    /// Sends an archive in pieces, and returns the controller's answer.
+    static func send(_ bytes: [UInt8], checksum: String, with client: APIClient) async throws -> Value {
         let path = "\(EtcdRelease.archivesPath)/\(checksum)"
         var (position, setbacks) = (0, 0)
         while position < bytes.count {
@@ -72,16 +92,7 @@ struct EtcdAddCommand: Command {
             guard setbacks < 5 else { throw CommandFailure("the controller does not keep the archive; try again") }
             position = received
         }
-        let answer = try await client.json("POST", path)
-        let release = try EtcdRelease(answer: answer["release"] ?? .null)
-        session.result?.add(release.document)
-        let (version, architecture) = (release.spec.version, release.spec.architecture)
-        let result = answer["new"] == .bool(true) ? "added" : "was added before; its archive is stored again"
-        try session.console.print("etcd \(version) for \(architecture) \(result)")
-        // The release is added, whether or not the machines can be listed.
-        let hosts: [EtcdHost] = (try? await client.records(RecordQuery(EtcdHost.kind, namespace: nil))) ?? []
-        for warning in Self.warnings(about: release.spec, on: hosts) { try session.warnOnce(warning) }
-        return .success
+        return try await client.json("POST", path)
     }
 
     private func verifiedArchive(in session: Session) async throws -> (bytes: [UInt8], sha256: String) {

@@ -57,10 +57,12 @@ struct RestoreStorageOptions: Sendable {
         if let missing = needed.first(where: { $0.1 == nil }) {
             return "\"\(missing.0)\" is missing; backups in S3 need an endpoint and a bucket"
         }
-        guard spec.s3?.needsAllowInsecure ?? false else { return nil }
-        return "\"--s3-endpoint\" is not encrypted, so others can read backups on the network; use https, or add "
-            + "\"--s3-allow-insecure\""
+        return spec.s3?.needsAllowInsecure == true ? Self.insecure : nil
     }
+
+    static let insecure: String =
+        "\"--s3-endpoint\" is not encrypted, so others can read backups on the network; use https, or add "
+        + "\"--s3-allow-insecure\""
 
     /// The storage; the controller's own directory if no option is given.
     var spec: BackupStorageSpec {

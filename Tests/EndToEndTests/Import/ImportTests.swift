@@ -6,7 +6,7 @@ import Testing
 @Suite(.timeLimit(.minutes(10)))
 struct ImportTests {
     @Test(
-        "An import with etcdctl's variables leaves nothing when refused, continues after a failure, and keeps its cluster"
+        "An import with etcdctl's variables leaves nothing when refused, is undone after a failure, and keeps its cluster"
     )
     func repeated() async throws {
         try await withRealEtcd { etcd in
@@ -34,18 +34,26 @@ struct ImportTests {
 
                 try writeTextFile(controller.file("file"), "")
                 let failed = try await run("--storage-path", controller.file("file/backups"))
-                #expect(failed.status == 1 && failed.errors.contains("the first backup failed"), "\(failed.errors)")
-                #expect(failed.errors.contains("secret/shop-import and etcdcluster/shop exist;"))
-                #expect(!failed.errors.contains("warning:"), "\(failed.errors)")
-                #expect(failed.errors.contains("undo the import"))
+                #expect(failed.status == 1 && failed.errors.contains("cannot use the storage"), "\(failed.errors)")
+                #expect(try await controller.records(Secret.self).isEmpty)
+                #expect(try await controller.records(EtcdCluster.self).isEmpty)
+
+                // The storage passes its trial, and the backup then fails for its key.
+                try await controller.succeed("create", "secret", "short", "--from-literal", "current=none")
+                let undone = try await run("--encryption-secret", "short")
+                #expect(undone.status == 1 && undone.errors.contains("the import was undone"), "\(undone.errors)")
+                #expect(try await controller.records(Secret.self).map(\.metadata.name) == ["short"])
 
                 let done = try await run("--storage-path", controller.file("backups"))
                 #expect(done.status == 0, "\(done.errors)")
-                #expect(done.output.contains("secret/shop-import unchanged\netcdcluster/shop configured\n"))
+                #expect(done.output.contains("secret/shop-import created\netcdcluster/shop created\n"))
+                #expect(done.output.contains("backups are not encrypted"), "\(done.output)")
                 #expect(done.output.contains("holds revision 2: \(controller.file("backups"))"), "\(done.output)")
                 #expect(!(done.output + done.errors).contains("root:secret"))
                 let spec = try await controller.record(EtcdCluster.self, "shop")?.spec
 
+                let worse = try await run("--encryption-secret", "short", "--defragment")
+                #expect(worse.status == 1 && worse.errors.contains("etcdcluster/shop is as it was"), "\(worse.errors)")
                 try await withRealEtcd { other in
                     let refused = try await run("--endpoints", other.endpoints[0], user: "")
                     #expect(

@@ -34,6 +34,8 @@ struct EtcdProcess: Sendable {
     /// Its directory in `/proc`.
     var directory: String { files.path("/proc/\(id)") }
 
+    var owner: Int? { status("Uid").first }
+
     /// The flags of its command line, without their dashes.
     var flags: [String: String] { StaticPod.flags(in: arguments) }
 
@@ -47,7 +49,7 @@ struct EtcdProcess: Sendable {
     ///
     /// Anybody can start a program named etcd. Its flags must not make root read a key, or run an executable.
     func isTrusted(by users: [Int]) -> Bool {
-        guard let owner = status("Uid").first else { return false }
+        guard let owner else { return false }
         return owner < 1000 || users.contains(owner) || unit?.contains("etcd") == true
     }
 

@@ -1,0 +1,60 @@
+import Glibc
+import Model
+import System
+import Transport
+
+/// The programs of the etcd member that runs on this machine, also in a container, as a release archive.
+struct NodeRelease {
+    private let process: EtcdProcess
+
+    /// Finds the process that serves a data directory.
+    ///
+    /// Anybody can start a program named etcd, and the controller will run this one. So the process must have the
+    /// member's database open, and belong to the owner of that file or to root.
+    init(serving dataDirectory: String) throws(CommandFailure) {
+        func status(_ path: String) -> stat? {
+            var found: stat = stat()
+            return stat(path, &found) == 0 ? found : nil
+        }
+        let database: stat? = status("\(dataDirectory)/member/snap/db")
+        let found: EtcdProcess? = EtcdProcess.all(in: NodeFiles()).first { process in
+            guard let database, let owner = process.owner, [0, Int(database.st_uid)].contains(owner) else {
+                return false
+            }
+            return ((try? File.entries(of: "\(process.directory)/fd")) ?? []).contains { name in
+                status("\(process.directory)/fd/\(name)").map {
+                    ($0.st_dev, $0.st_ino) == (database.st_dev, database.st_ino)
+                } ?? false
+            }
+        }
+        guard let found else {
+            throw CommandFailure("no process named etcd that you may read uses \(dataDirectory.inert)")
+        }
+        process = found
+    }
+
+    /// Packs etcd and the tools beside it; the controller checks that it has this version.
+    ///
+    /// The same programs give the same bytes, so a restored controller accepts them for its record of the release.
+    func archive(version: String) throws -> [UInt8] {
+        let (link, limit): (String, Int) = ("\(process.directory)/exe", Int(EtcdRelease.sizeLimit.bytes))
+        let server: [UInt8] = try InputFile.read(link, limit: limit)
+        var programs: [(path: String, bytes: [UInt8])] = [("etcd", server)]
+        let folder: String = "\(process.directory)/root" + File.parent(File.target(ofLink: link) ?? "/")
+        for name in ["etcdctl", "etcdutl"] {
+            // A link in a container would lead to a file of the node.
+            if let bytes = try? File.read("\(folder)/\(name)", flags: O_NOFOLLOW, upTo: limit) {
+                programs.append((name, bytes))
+            }
+        }
+        guard let architecture = EtcdReleaseSpec.architecture(ofProgram: server) else {
+            throw CommandFailure("etcd has no releases for the processor of this machine")
+        }
+        let writer: TarWriter = TarWriter(
+            directory: "etcd-v\(version)-linux-\(architecture)", time: Timestamp(secondsSinceEpoch: 0))
+        guard let archive = Gzip.file(of: writer.archive(of: programs)) else {
+            throw CommandFailure("too little memory is free to compress the programs")
+        }
+        return archive
+    }
+}
