@@ -80,7 +80,10 @@ END
 
 before_import_check_first() { put_object namespaces/default Namespace '"name":"default"'; }
 
-after_import_import_a_kubeadm_cluster() { shows Succeeded lodestone get eb; }
+after_import_protect_the_backups() { shows 'Checklist for production' lodestone advise prod; }
+
+# The reader uses the new key file from now on.
+after_backups_encrypt_backups() { [ ! -e keys-2.yaml ] || cp keys-2.yaml keys.yaml; }
 
 after_import_keep_the_files_of_the_nodes() { compgen -G '/var/backups/etcd/default/prod/*/*/node-files.json.zst.sealed'; }
 
