@@ -46,6 +46,7 @@ struct DocumentedNamesTests {
                 let words = line.lowercased().filter { $0.isLetter || $0.isNumber || " -".contains($0) }
                 targets.insert("\(file.name)#\(words.split(separator: " ").joined(separator: "-"))")
             }
+            targets.formUnion(file.text.matches(of: /<a id="([a-z]+)">/).map { "\(file.name)#\($0.1)" })
         }
         for file in docs {
             for link in file.text.matches(of: /\]\((?:[a-z.]+\/)?([A-Za-z.-]*)#([a-z0-9-]+)\)/) {

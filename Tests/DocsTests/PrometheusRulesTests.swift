@@ -48,9 +48,13 @@ struct PrometheusRulesTests {
         #expect(links.count == rules.ranges(of: "- alert: ").count)
         for link in links {
             let page = try #require(readTextFile("\(Project.root)/\(link.1)"), "\(link.0)")
-            let anchor = link.2.replacing("{{ $labels.code | toLower }}", with: "logbehind")
+            let anchor = link.2.replacing("{{ $labels.code | toLower }}", with: "alarmnospace")
             let hasAnchor = anchor.isEmpty || page.contains("<a id=\"\(anchor)\">")
             #expect(hasAnchor, "\(link.0)")
+        }
+        for alert in rules.split(separator: "- alert: ") where alert.contains("severity: critical") {
+            let hasSteps = alert.contains("docs/troubleshooting.md#")
+            #expect(hasSteps, "\(alert.prefix { $0 != "\n" })")
         }
     }
 

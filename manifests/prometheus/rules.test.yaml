@@ -288,12 +288,12 @@ tests:
             exp_annotations:
               summary: The controller has the critical finding RecordsFull.
               remedy: Run `lodestone report`, which shows the details and the remedy.
-              runbook_url: "docs/reference.md#recordsfull"
+              runbook_url: "docs/troubleshooting.md#recordsfull"
           - exp_labels: {severity: critical, namespace: a, cluster: b, code: ChangeFailing}
             exp_annotations:
               summary: a/b has the critical finding ChangeFailing.
               remedy: Run `lodestone report -n a`, which shows the details and the remedy.
-              runbook_url: "docs/reference.md#changefailing"
+              runbook_url: "docs/troubleshooting.md#changefailing"
 
   # No controller leads, so no state is known: that has one alert.
   - interval: 30s

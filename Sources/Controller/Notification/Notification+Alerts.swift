@@ -92,7 +92,9 @@ extension Notification {
         var alert = Self.alert(
             Self.labels(of: item), Self.summary(of: item), item.finding?.remedy ?? "", from: item.alert.since ?? time,
             until: end, status: status)
-        alert["annotations"]?["runbook_url"] = .string("docs/reference.md#\(item.alert.code.rawValue.lowercased())")
+        // Each critical finding has causes and steps; only the reference has all the others.
+        let page: String = item.alert.severity == .critical ? "docs/troubleshooting.md" : "docs/reference.md"
+        alert["annotations"]?["runbook_url"] = .string("\(page)#\(item.alert.code.rawValue.lowercased())")
         if let dashboard { alert["generatorURL"] = .string(dashboard.page(of: [item.alert.id])) }
         return alert
     }

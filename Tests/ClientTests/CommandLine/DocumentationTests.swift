@@ -16,6 +16,12 @@ struct DocumentationTests {
                 if line.hasPrefix("```") { isCode.toggle() }
                 if isCode { lines.append((page, String(line))) }
             }
+            // Other pages also name commands without their arguments.
+            if page == "docs/troubleshooting.md" {
+                lines += text.matches(of: /`(lodestone\s[^`]+)`/).map {
+                    (page, String($0.1).replacing("\n", with: " "))
+                }
+            }
         }
         #expect(lines.count > 200, "\(lines.count)")
         for (place, line) in lines {

@@ -70,7 +70,7 @@ struct PrometheusEndToEndTests {
             try await ControllerFixture.run { fixture, _ in
                 try await fixture.apply(Self.cluster(at: etcd.endpoints, checkup: "{enabled: false}"))
                 let alert = try await Self.firing("EtcdQuotaAlmostFull", fixture) { $0["cluster"] == "orders" }
-                #expect(alert[path: "annotations", "runbook_url"] == "docs/reference.md#quotanearlyused")
+                #expect(alert[path: "annotations", "runbook_url"] == "docs/troubleshooting.md#quotanearlyused")
             }
         }
     }

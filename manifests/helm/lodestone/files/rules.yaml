@@ -16,7 +16,7 @@ groups:
         annotations:
           summary: "The controller {{ with $labels.instance }}{{ . }} {{ end }}does not answer. Members keep serving, but unless another controller leads, nothing is inspected, repaired or backed up."
           remedy: "Run `systemctl status lodestone` and read its log."
-          runbook_url: "docs/reference.md#controllermissing"
+          runbook_url: "docs/troubleshooting.md#controllermissing"
 
       - alert: LodestoneWithoutLeader
         expr: max without (instance, pod) (lodestone_leader) == 0
@@ -26,7 +26,7 @@ groups:
         annotations:
           summary: No controller runs the loops. Members keep serving, but nothing is inspected, repaired or backed up.
           remedy: "Check the etcd with the records, and read the logs of the controllers."
-          runbook_url: "docs/reference.md#statusstale"
+          runbook_url: "docs/troubleshooting.md#statusstale"
 
       - alert: LodestoneRecordsOld
         expr: lodestone_store_age_seconds > 60
@@ -36,7 +36,7 @@ groups:
         annotations:
           summary: "The controller {{ $labels.instance }} has records that are {{ $value | humanizeDuration }} old."
           remedy: "Check the connection from this machine to the etcd with the records."
-          runbook_url: "docs/reference.md#controllerunfit"
+          runbook_url: "docs/troubleshooting.md#controllerunfit"
 
       - alert: EtcdQuorumLost
         expr: max without (instance, pod) (lodestone_cluster_phase{phase="QuorumLost"}) == 1
@@ -46,7 +46,7 @@ groups:
         annotations:
           summary: "{{ $labels.namespace }}/{{ $labels.cluster }} has no quorum and rejects all requests."
           remedy: "Run `lodestone describe ec {{ $labels.cluster }} -n {{ $labels.namespace }}`."
-          runbook_url: "docs/reference.md#clusterquorumlost"
+          runbook_url: "docs/troubleshooting.md#clusterquorumlost"
 
       # The last line leaves out members whose failure EtcdCriticalFinding reports.
       - alert: EtcdMemberDown
@@ -60,7 +60,7 @@ groups:
         annotations:
           summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: only {{ $value }} voting members serve."
           remedy: "Run `lodestone describe ec {{ $labels.cluster }} -n {{ $labels.namespace }}`."
-          runbook_url: "docs/reference.md#clusterdegraded"
+          runbook_url: "docs/troubleshooting.md#clusterdegraded"
 
       - alert: EtcdMembersDiverged
         expr: max without (instance, pod) (lodestone_inspection_verdict{verdict="Diverged"}) == 1
@@ -69,7 +69,7 @@ groups:
         annotations:
           summary: "Members of {{ $labels.namespace }}/{{ $labels.cluster }} hold different data."
           remedy: "Run `lodestone describe ec {{ $labels.cluster }} -n {{ $labels.namespace }}`."
-          runbook_url: "docs/reference.md#hashesdiffer"
+          runbook_url: "docs/troubleshooting.md#hashesdiffer"
 
       # A state is known if one controller knows it. The other lines leave out what another alert explains: members that
       # are down, clusters that do not answer, a fleet without a leader, and a controller that is behind.
@@ -88,7 +88,7 @@ groups:
         annotations:
           summary: "The {{ $labels.type }} inspection of {{ $labels.namespace }}/{{ $labels.cluster }} gives no result."
           remedy: "Run `lodestone describe ec {{ $labels.cluster }} -n {{ $labels.namespace }}`."
-          runbook_url: "docs/reference.md#notobserved"
+          runbook_url: "docs/troubleshooting.md#notobserved"
 
       # Most checks rest for up to an hour while the controller changes members. The conditions are those of
       # EtcdStateUnknown.
@@ -118,7 +118,7 @@ groups:
         annotations:
           summary: "{{ $labels.member }} uses {{ $value | humanizePercentage }} of its quota."
           remedy: "Run `lodestone compact {{ $labels.cluster }} -n {{ $labels.namespace }}` and `lodestone defrag {{ $labels.cluster }} -n {{ $labels.namespace }}`, or raise the quota."
-          runbook_url: "docs/reference.md#quotanearlyused"
+          runbook_url: "docs/troubleshooting.md#quotanearlyused"
 
       - alert: EtcdQuotaAlmostFull
         expr: max without (instance, pod) (lodestone_member_db_size_bytes / lodestone_member_quota_bytes) > 0.85
@@ -128,7 +128,7 @@ groups:
         annotations:
           summary: "{{ $labels.member }} uses {{ $value | humanizePercentage }} of its quota; at 100 % the cluster rejects all writes."
           remedy: "Run `lodestone report --cluster {{ $labels.cluster }} -n {{ $labels.namespace }}`, which shows how to free space or raise the quota."
-          runbook_url: "docs/reference.md#quotanearlyused"
+          runbook_url: "docs/troubleshooting.md#quotanearlyused"
 
       - alert: EtcdChangeStopped
         expr: max without (instance, pod) (lodestone_cluster_change_stopped) == 1
@@ -138,7 +138,7 @@ groups:
         annotations:
           summary: "{{ $labels.namespace }}/{{ $labels.cluster }} cannot follow its spec."
           remedy: "Run `lodestone describe ec {{ $labels.cluster }} -n {{ $labels.namespace }}` and read the condition Progressing."
-          runbook_url: "docs/reference.md#changefailing"
+          runbook_url: "docs/troubleshooting.md#changefailing"
 
       - alert: EtcdBackupsFail
         expr: max without (instance, pod) (lodestone_backup_failures) >= 2
@@ -148,7 +148,7 @@ groups:
         annotations:
           summary: "The last {{ $value }} backups of {{ $labels.namespace }}/{{ $labels.cluster }} failed."
           remedy: "Run `lodestone get eb -n {{ $labels.namespace }}` and fix the error."
-          runbook_url: "docs/reference.md#backupfailing"
+          runbook_url: "docs/troubleshooting.md#backupfailing"
 
       # The findings know the schedule: between two weekly backups, an old one is no problem. While failed backups are
       # retried, none is overdue.
@@ -162,7 +162,7 @@ groups:
         annotations:
           summary: "Scheduled backups of {{ $labels.namespace }}/{{ $labels.cluster }} are missing, and no state of the last 26 hours can be restored."
           remedy: "Run `lodestone backup {{ $labels.cluster }} -n {{ $labels.namespace }}`."
-          runbook_url: "docs/reference.md#backupoverdue"
+          runbook_url: "docs/troubleshooting.md#backupoverdue"
 
       - alert: EtcdTrialRestoreFailed
         expr: max without (instance, pod) (lodestone_backup_drill_failed) == 1
@@ -171,7 +171,7 @@ groups:
         annotations:
           summary: "The last trial restore of {{ $labels.namespace }}/{{ $labels.cluster }} failed; its backups cannot be relied on."
           remedy: "Run `lodestone report -n {{ $labels.namespace }}`."
-          runbook_url: "docs/reference.md#drillfailed"
+          runbook_url: "docs/troubleshooting.md#drillfailed"
 
       # After the cut-over, the source stays frozen on purpose.
       - alert: EtcdSourceFrozen
@@ -184,7 +184,7 @@ groups:
         annotations:
           summary: "The migration {{ $labels.namespace }}/{{ $labels.migration }} stops the writes of its source."
           remedy: "Run `lodestone migrate cancel {{ $labels.migration }} -n {{ $labels.namespace }}`."
-          runbook_url: "docs/reference.md#frozenbymigration"
+          runbook_url: "docs/troubleshooting.md#frozenbymigration"
 
       # A difference that delays a cut-over is looked for again after 10 minutes. A completed migration can have only
       # differences that a person accepted.
@@ -198,7 +198,7 @@ groups:
         annotations:
           summary: "Source and destination of the migration {{ $labels.namespace }}/{{ $labels.migration }} hold different data."
           remedy: "Run `lodestone describe em {{ $labels.migration }} -n {{ $labels.namespace }}` and read the condition Proven."
-          runbook_url: "docs/reference.md#migrationproblem"
+          runbook_url: "docs/troubleshooting.md#migrationproblem"
 
       - alert: EtcdMembersWithoutRecord
         expr: max without (instance, pod) (lodestone_orphan_members{process="running"}) > 0
@@ -208,7 +208,7 @@ groups:
         annotations:
           summary: "{{ $value }} members run without a record; nothing inspects, restarts or backs them up."
           remedy: "Run `lodestone report`."
-          runbook_url: "docs/reference.md#orphanmembers"
+          runbook_url: "docs/troubleshooting.md#orphanmembers"
 
       # The finding knows the lifetime: a certificate that is valid for a day and renewed in time is no problem.
       - alert: EtcdCertificateExpires
@@ -221,7 +221,7 @@ groups:
         annotations:
           summary: "A certificate of {{ $labels.member }} expires in {{ $value | humanizeDuration }}; clients and members then cannot connect."
           remedy: "Run `lodestone inspect {{ $labels.cluster }} certificates -n {{ $labels.namespace }}`."
-          runbook_url: "docs/reference.md#certificateexpires"
+          runbook_url: "docs/troubleshooting.md#certificateexpires"
 
       # Clients that know only the gateway have no cluster then. While the cluster itself is down, it has the alert.
       - alert: EtcdGatewayDown
@@ -234,7 +234,7 @@ groups:
         annotations:
           summary: "No instance of the gateway {{ $labels.namespace }}/{{ $labels.gateway }} is known to serve."
           remedy: "Run `lodestone describe eg {{ $labels.gateway }} -n {{ $labels.namespace }}`."
-          runbook_url: "docs/reference.md#gatewaydown"
+          runbook_url: "docs/troubleshooting.md#gatewaydown"
 
       - alert: EtcdClientFloods
         expr: max without (instance, pod, inspection, code) (lodestone_finding{code=~"ClientBytesGrew|ClientRequestsGrew"})
@@ -268,7 +268,7 @@ groups:
         annotations:
           summary: "The host {{ $labels.host }} does not answer; its members are not restarted or repaired."
           remedy: "Run `lodestone describe eh {{ $labels.host }}`."
-          runbook_url: "docs/reference.md#hostsilent"
+          runbook_url: "docs/troubleshooting.md#hostsilent"
 
       # A destination that is still being filled is behind on purpose.
       - alert: EtcdMigrationLags
@@ -281,7 +281,7 @@ groups:
         annotations:
           summary: "The destination of the migration {{ $labels.namespace }}/{{ $labels.migration }} is {{ $value | humanizeDuration }} behind its source."
           remedy: "Run `lodestone describe em {{ $labels.migration }} -n {{ $labels.namespace }}` and read the condition Synced."
-          runbook_url: "docs/reference.md#migrationproblem"
+          runbook_url: "docs/troubleshooting.md#migrationproblem"
 
       - alert: LodestoneNotifierFails
         expr: max without (instance, pod) (lodestone_notifier_failures) > 2
@@ -354,7 +354,7 @@ groups:
         annotations:
           summary: "{{ with $labels.cluster }}{{ $labels.namespace }}/{{ . }}{{ else }}The controller{{ end }} has the critical finding {{ $labels.code }}{{ with or $labels.migration $labels.host }} ({{ . }}){{ end }}."
           remedy: "Run `lodestone report{{ with $labels.namespace }} -n {{ . }}{{ end }}`, which shows the details and the remedy."
-          runbook_url: "docs/reference.md#{{ $labels.code | toLower }}"
+          runbook_url: "docs/troubleshooting.md#{{ $labels.code | toLower }}"
 
       # Such as LogBehind, FleetRolloutStopped, or MigrationProblem for a standby that does not follow its source.
       - alert: EtcdWarningFinding
