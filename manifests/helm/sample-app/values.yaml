@@ -3,6 +3,10 @@ image:
   repository: ""                # required, such as REGISTRY/etcd
   tag: v3.5.30
 
+# An image with a static /bin/busybox, such as REGISTRY/lodestone:1.1.0; the images of etcd have no shell.
+# With it, the application restarts when its Secret changes. Without it, a running Pod keeps its address and its CA.
+shellImage: ""
+
 etcd:
   version: "3.5.30"             # one of etcd.versions in the values of Lodestone's chart
   size: 3

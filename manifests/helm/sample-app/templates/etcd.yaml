@@ -10,7 +10,10 @@ spec:
   placement: {pool: {{ quote . }}}
   {{- end }}
   tls: {automatic: true}
-  backup: {interval: 1h}
+  backup:
+    interval: 1h
+    retention: {keepLast: 24, daily: 7}
+    log: {interval: 5s}         # every change, so that any point in time can be restored
 {{- if .Values.etcd.gateway }}
 ---
 apiVersion: lodestone.dev/v1alpha1
