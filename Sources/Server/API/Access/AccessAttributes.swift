@@ -18,6 +18,9 @@ struct AccessAttributes: Sendable, Hashable {
         target = .path(path)
     }
 
+    /// The action that only a rule for all verbs on all resources in all namespaces allows.
+    static let everything: AccessAttributes = AccessAttributes("*", group: "*", plural: "*")
+
     init(
         _ verb: String, group: String, plural: String, subresource: String = "", namespace: String = "",
         name: String = ""

@@ -108,8 +108,3 @@ struct ProtectionEndpoint: Sendable {
         return answer
     }
 }
-
-extension AccessAttributes {
-    /// The action that only a rule for all verbs on all resources in all namespaces allows.
-    static let everything: AccessAttributes = AccessAttributes("*", group: "*", plural: "*")
-}
