@@ -105,6 +105,9 @@ public enum ControllerLoops {
             parts.events, parts.leaks, parts.trends, parts.budget, parts.pools,
             parts.mirrorLoop(options, logger: logger, metrics: metrics), parts.memberWatch, parts.gatewayOrphans,
             parts.deletionWatch(logger: logger), parts.stoppedWork,
+            // A board that is kept would hold reports in memory between the rounds.
+            FindingLog(
+                problems: { try await parts.makeProblemBoard().current() }, events: parts.events, logger: logger),
             OrphanWatch(store: parts.store, hosts: parts.local.hosts, orphans: parts.orphans, logger: logger),
             QuarantineKeeper(
                 store: parts.store, hosts: parts.local.hosts, age: options.quarantineAge, logger: logger),

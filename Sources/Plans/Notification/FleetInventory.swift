@@ -11,6 +11,8 @@ package struct FleetInventory: Sendable, Equatable {
     /// The names of the machines; nil if they are unknown.
     package var machines: Set<String>?
 
+    var clusterCount: Int { clusters.count }
+
     /// Lists the records of a fleet.
     package init(clusters: [EtcdCluster], inspections: [EtcdInspection], migrations: [EtcdMigration]) {
         func key(_ metadata: ObjectMeta) -> [String] { [metadata.namespace, metadata.name] }

@@ -34,6 +34,7 @@ public actor EventRecorder: Component {
     private var book = EventBook()
     /// The occurrences since the last write.
     private nonisolated let said = Mutex<[EventBook.Occurrence]>([])
+    private nonisolated let changes: Mutex<Int> = Mutex(0)
     /// The numbers of the writes that have begun and not ended, and the number of the last one.
     private var flushes: (open: Set<Int>, last: Int) = ([], 0)
     private var isRunning: Bool = false
@@ -69,6 +70,9 @@ public actor EventRecorder: Component {
         (signals, signal) = AsyncStream.makeStream(bufferingPolicy: .bufferingNewest(1))
     }
 
+    /// The number of warnings, new phases and new verdicts so far; findings often begin or end with them.
+    package nonisolated var changeCount: Int { changes.withLock { $0 } }
+
     public nonisolated func normal(_ record: some Resource, _ reason: String, _ message: String) {
         say("Normal", ObjectReference(to: record), reason, message)
     }
@@ -90,6 +94,9 @@ public actor EventRecorder: Component {
 
     private nonisolated func say(_ type: String, _ object: ObjectReference, _ reason: String, _ message: String) {
         recorded[type].add()
+        if type == "Warning" || reason.hasPrefix("Phase") || reason.hasPrefix("Verdict") {
+            changes.withLock { $0 += 1 }
+        }
         // Kubernetes rejects longer messages.
         let occurrence = EventBook.Occurrence(
             object: object, type: type, reason: reason, message: String(message.prefix(1024)), time: now())
