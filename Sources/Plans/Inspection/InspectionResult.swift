@@ -73,8 +73,10 @@ struct InspectionResult {
             excuseTime = now
         case .silent:
             // The health inspection reports members that do not answer; open findings stay as they are.
+            let isStarting: Bool = run.cluster?.isStarting(at: now) ?? false
             judgement = Judgement(
-                verdict: .unknown, message: "no member answers", findings: status.findings, evidence: [],
+                verdict: .unknown, message: isStarting ? Judgement.startingMessage : "no member answers",
+                findings: status.findings, evidence: [],
                 checks: status.checks)
         }
         if let excuseTime, run.cluster?.isStarting(at: excuseTime) ?? false { judgement = judgement.whileStarting }

@@ -13,6 +13,9 @@ package enum InspectionStep: TimedStage {
     package typealias Effect = InspectionEffect
     typealias Change = Step<EtcdInspection, InspectionEffect>
 
+    /// How long members may wait for their start, as for a Pod, before that is a warning.
+    private static let longestStart: Duration = .seconds(300)
+
     package struct Facts: Sendable {
         /// The readings whose jobs have ended, also by cancellation.
         fileprivate var ended: [DataReading.Kind] = []
@@ -132,6 +135,7 @@ package enum InspectionStep: TimedStage {
         step.record.status.connections = result.connections
         if let keyspace = result.keyspace { step.record.status.keyspace = keyspace }
         show(result.judgement, &step, at: result.ended)
+        announce(since: inspection.status, of: run.cluster, &step)
         let outcome = planNext(after: result, run, &step.record, at: now)
         step.next = outcome
         return step
@@ -206,8 +210,6 @@ package enum InspectionStep: TimedStage {
         let (generation, limit) = (step.record.metadata.generation, step.record.spec.historyLimit)
         var judgement = found.keepingAccusations(of: step.record.status.evidence, step.record.status.findings)
         judgement.name(step.record.status.evidence.differences)
-        let before = step.record.status.verdict
-        let isFirst = step.record.status.lastRunTime == nil
         step.record.status.verdict = judgement.verdict
         step.record.status.message = judgement.message
         step.record.status.findings = judgement.findings.continuing(step.record.status.findings, at: now)
@@ -225,17 +227,33 @@ package enum InspectionStep: TimedStage {
         step.record.status.conditions.set(
             Condition(.ready, status, reason: judgement.verdict.rawValue, message: judgement.message), at: now,
             generation: generation)
-        guard judgement.verdict != before || (isFirst && judgement.verdict.severity != nil) else { return }
-        let reason = "Verdict\(judgement.verdict.rawValue)"
-        if judgement.verdict.severity == nil {
-            step.normal(reason, judgement.message)
+    }
+
+    /// Records a new verdict as an event. Members that start get none, until they have failed or taken too long.
+    private static func announce(since former: EtcdInspectionStatus, of cluster: EtcdCluster?, _ step: inout Change) {
+        func isExcused(_ status: EtcdInspectionStatus) -> Bool {
+            guard status.isStarting, let time = status.lastRunTime else { return false }
+            // A restore takes as long as its data needs, and has its own warnings.
+            return cluster?.status.phase == .restoring
+                || time - (status.conditions[.ready]?.lastTransitionTime ?? time) < longestStart
+        }
+        let status: EtcdInspectionStatus = step.record.status
+        let isNew: Bool =
+            status.verdict != former.verdict || former.lastRunTime == nil || status.isStarting != former.isStarting
+        guard !isExcused(status), isNew || isExcused(former) else { return }
+        let reason: String = "Verdict\(status.verdict.rawValue)"
+        if status.verdict.severity == nil {
+            step.normal(reason, status.message)
         } else {
-            step.warning(reason, judgement.message)
+            let late: String = "the members have not started within \(longestStart.ageText)"
+            step.warning(reason, status.isStarting ? late : status.message)
         }
     }
 }
 
 extension EtcdInspectionStatus {
+    fileprivate var isStarting: Bool { verdict == .unknown && message == Judgement.startingMessage }
+
     /// When the last run began, or up to a second earlier.
     fileprivate var lastStart: Timestamp? { lastRunTime.map { $0 - (lastDuration ?? .zero) } }
 

@@ -33,6 +33,31 @@ struct InspectionStepTests {
         #expect(Self.effects(hasObservation: true) == ["takeObservation", "profileLeaks"])
     }
 
+    @Test(
+        "Members that start cause no warning, and a start that hangs causes one",
+        arguments: [
+            (ClusterPhase.creating, true, [61]), (.creating, false, [300]), (.restoring, false, []),
+            (.failed, false, [0]),
+        ] as [(ClusterPhase, Bool, [Int])])
+    func start(phase: ClusterPhase, hasProcess: Bool, expected: [Int]) {
+        var cluster = EtcdCluster()
+        (cluster.status.phase, cluster.status.members) = (phase, [MemberStatus()])
+        cluster.status.members[0].startTime = hasProcess ? Pass.now : nil
+        for found in [InspectionFacts.noMembers, .silent(HealthObservation(takenAt: Pass.now, members: []))] {
+            var inspection = EtcdInspection()
+            inspection.spec.type = .checkup
+            let warned: [Int] = [0, 30, 61, 299, 300, 400].filter { (second: Int) in
+                let now: Timestamp = Pass.now + .seconds(second)
+                var facts = InspectionStep.Facts(jobs: [:])
+                facts.run = InspectionRun(found, of: cluster, began: now, news: MemberNews(doubt: nil))
+                let step = InspectionStep.step(inspection, facts, now: now)
+                inspection = step.record
+                return step.events.contains(where: \.isWarning)
+            }
+            #expect(warned == expected)
+        }
+    }
+
     @Test("Only readings that have ended are collected, and none while the inspection is suspended")
     func readings() {
         let jobs: [DataReading.Kind: JobState<Never, DataReading>] = [.keyspace: .cancelled, .writes: .running(nil)]
