@@ -31,7 +31,7 @@ struct BackupCheck: Check {
         let good = own.filter { $0.status.phase == .succeeded && $0.status.completionTime != nil }
             .sorted { $1.isOlder(than: $0) }
         guard let newest = good.first, let time = newest.status.completionTime else {
-            return .notApplicable("no backup exists")
+            return .notApplicable("no backup existed when this checkup ran")
         }
         let message = "the newest backup is of \(time)"
         let recent = good.dropFirst().filter { time - ($0.status.completionTime ?? time) <= Self.memory }

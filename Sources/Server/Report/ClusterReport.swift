@@ -141,6 +141,7 @@ public struct BackupReport: Structure {
     public var revision: Int64?
     public var size: ByteCount?
     public var kept = 0
+    public var location: String = ""
     public var nextTime: Timestamp?
     public var lock: LockReport?
     public var isOverdue = false
@@ -165,6 +166,7 @@ public struct BackupReport: Structure {
         Field("revision", \.revision, "The revision of the newest good backup."),
         Field("size", \.size, "The size of the newest good backup."),
         Field("kept", \.kept, "The number of good backups that are kept."),
+        Field("location", \.location, "The storage to which new backups go; missing until it has one."),
         Field("nextTime", \.nextTime, "When the next backup is due."),
         Field("lock", \.lock, "What object lock protects; missing if the newest good backup has no lock."),
         Field("overdue", \.isOverdue, "Whether the next backup is overdue."),

@@ -9,6 +9,7 @@ extension ReportBuilder {
         report.isScheduled = policy.map { !$0.suspend } ?? false
         report.nextTime = report.isScheduled ? status?.nextTime : nil
         report.kept = status?.kept ?? 0
+        report.location = cluster.restoreMap?.storage.location ?? ""
         report.name = status?.lastBackup ?? ""
         report.time = status?.lastSuccessTime
         report.revision = status?.revision
@@ -101,8 +102,14 @@ extension ReportBuilder {
     private func logFinding(of cluster: EtcdCluster, _ backups: [EtcdBackup]) -> Finding? {
         let logged: Condition? = cluster.status.conditions[.logged]
         var cause: String? = logged?.status == .false ? logged?.message : nil
+        var since: Timestamp? = logged?.lastTransitionTime
+        // The condition has its figures before the error, which lists would cut off.
+        if let error = cluster.status.backup?.log?.message, !error.isEmpty, cause?.hasSuffix(error) ?? false {
+            cause = error
+        }
         if cause == nil, let allowed = cluster.spec.backup?.log?.longestLag, let loss = excessLoss(of: cluster, backups)
         {
+            since = now - loss + allowed
             let known: String? = cluster.restoreMap?.openGap?.message ?? cluster.status.backup?.log?.message
             cause =
                 "the last \(loss.ageText) would be lost, and spec.backup.log allows \(allowed.ageText); "
@@ -113,7 +120,8 @@ extension ReportBuilder {
             Finding(
                 .logBehind, .warning, "the change log is behind, so the latest changes cannot be restored: \($0)",
                 remedy: "Fix the reported error. The log then continues by itself; if it has a gap, the "
-                    + "controller makes a new backup.")
+                    + "controller makes a new backup."
+            ).begun(at: since)
         }
     }
 
@@ -129,7 +137,8 @@ extension ReportBuilder {
             .backupLost, .critical, "\(which): \(newest.status.conditions[.stored]?.message ?? "")",
             remedy: "Restore the files in the storage. If that is impossible, run "
                 + "\(cluster.metadata.command("backup \(cluster.metadata.name)")), then "
-                + "\(cluster.metadata.command("delete eb \(newest.metadata.name)")).")
+                + "\(cluster.metadata.command("delete eb \(newest.metadata.name)"))."
+        ).begun(at: lost.compactMap { $0.status.conditions[.stored]?.lastTransitionTime }.min())
     }
 
     /// Reports backups that cannot be read, because their key is missing.
@@ -191,6 +200,8 @@ extension ReportBuilder {
             findings.append(files)
         }
         if let doubt = doubtFinding(backups, report, of: cluster) { findings.append(doubt) }
+        let firstFailure: Timestamp? = backups.filter { $0.status.phase == .failed }.map(finished)
+            .filter { $0 >= report.time ?? $0 }.min()
         if let status = cluster.status.backup, status.failures > 0 {
             let count = status.failures == 1 ? "the last backup" : "the last \(status.failures) backups"
             let reason = status.lastError.isEmpty ? "" : ": \(status.lastError)"
@@ -198,7 +209,8 @@ extension ReportBuilder {
                 Finding(
                     .backupFailing, .warning, "\(count) failed\(reason)",
                     remedy: "Fix the reported error, then run \(makeBackup). "
-                        + "\(cluster.metadata.command("get eb")) lists the failed backups."))
+                        + "\(cluster.metadata.command("get eb")) lists the failed backups."
+                ).begun(at: firstFailure))
             return findings
         }
         let last = backups.filter { [.succeeded, .failed].contains($0.status.phase) }
@@ -207,9 +219,18 @@ extension ReportBuilder {
             findings.append(
                 Finding(
                     .backupFailed, .warning, "backup \(last.metadata.name) failed: \(last.status.message)",
-                    remedy: "Fix the reported error, then run \(makeBackup)."))
+                    remedy: "Fix the reported error, then run \(makeBackup)."
+                ).begun(at: firstFailure))
         }
         return findings
+    }
+}
+
+extension Finding {
+    fileprivate func begun(at time: Timestamp?) -> Finding {
+        var finding: Finding = self
+        finding.since = time?.wholeSeconds
+        return finding
     }
 }
 

@@ -268,7 +268,7 @@ struct ReportBuilderTests {
         }
         #expect(failing.findings.map(\.finding.message) == ["the last 2 backups failed: no space left on device"])
         let failed = only({ _ in }, nil, [F.backup("b", finished: 10, .failed)])
-        #expect(codes(failed) == ["BackupFailed"])
+        #expect(codes(failed) == ["BackupFailed"] && failed.findings.first?.finding.since == F.ago(10))
         let repeated = only({ _ in }, nil, [F.backup("b", finished: 20, .failed), F.backup("c", finished: 10)])
         #expect(repeated.findings.isEmpty && repeated.backup.name == "c")
         var doubtful = F.backup("c", finished: 10)

@@ -30,7 +30,7 @@ public final class StagingFile: Sendable {
     public init(in directory: String, owner: String, root: String? = nil) throws(ArchiveError) {
         let path = "\(directory)/\(Self.prefix)\(owner)-\(String(UInt64.random(in: 0 ... .max), radix: 36))"
         let descriptor = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0o600)
-        guard descriptor >= 0 else { throw .system("creating a file", path, errno: errno) }
+        guard descriptor >= 0 else { throw .system("creating a file", directory, errno: errno) }
         guard Self.lock(descriptor, at: path) else {
             close(descriptor)
             throw .system("creating a file", path, errno: ENOENT)
@@ -71,6 +71,9 @@ public final class StagingFile: Sendable {
         discard()
     }
 
+    /// What errors name; the file itself is gone when a person reads them.
+    private var place: String { root ?? File.parent(path) }
+
     /// The number of written bytes.
     public var byteCount: Int { state.withLock { $0.written } }
 
@@ -85,7 +88,7 @@ public final class StagingFile: Sendable {
         }
         guard code == ENOSPC || code == EDQUOT else { return }
         throw ArchiveError(
-            .storageFull, File.parent(path), "there is no space for the \(byteCount) bytes of the backup")
+            .storageFull, place, "there is no space for the \(byteCount) bytes of the backup")
     }
 
     /// Appends bytes.
@@ -98,7 +101,7 @@ public final class StagingFile: Sendable {
             state.written += bytes.count
             return PacedWriting.pace(state.descriptor, after: state.written - bytes.count..<state.written)
         }
-        guard code == 0 else { throw .system("writing \(bytes.count) bytes", path, errno: code) }
+        guard code == 0 else { throw .system("writing \(bytes.count) bytes", place, errno: code) }
     }
 
     /// Appends bytes.
@@ -114,7 +117,7 @@ public final class StagingFile: Sendable {
     public func synchronize() throws(ArchiveError) {
         try state.withLock { (state) throws(ArchiveError) in
             let descriptor = state.descriptor
-            try FileTree.perform("writing the file to disk", path, try File.sync(descriptor, path))
+            try FileTree.perform("writing the file to disk", place, try File.sync(descriptor, path))
         }
     }
 
