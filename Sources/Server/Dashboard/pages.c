@@ -135,17 +135,26 @@ static const unsigned char rollouts_js[] = {
 static const unsigned char rules_js[] = {
 #embed "pages/rules.js"
 };
+static const unsigned char selfbackup_js[] = {
+#embed "pages/selfbackup.js"
+};
 static const unsigned char sizing_js[] = {
 #embed "pages/sizing.js"
 };
 static const unsigned char sparklines_js[] = {
 #embed "pages/sparklines.js"
 };
+static const unsigned char storages_js[] = {
+#embed "pages/storages.js"
+};
 static const unsigned char style_css[] = {
 #embed "pages/style.css"
 };
 static const unsigned char time_js[] = {
 #embed "pages/time.js"
+};
+static const unsigned char timeline_js[] = {
+#embed "pages/timeline.js"
 };
 static const unsigned char traffic_js[] = {
 #embed "pages/traffic.js"
@@ -211,10 +220,13 @@ static const struct lodestone_page pages[] = {
     {"rights.js", rights_js, sizeof rights_js},
     {"rollouts.js", rollouts_js, sizeof rollouts_js},
     {"rules.js", rules_js, sizeof rules_js},
+    {"selfbackup.js", selfbackup_js, sizeof selfbackup_js},
     {"sizing.js", sizing_js, sizeof sizing_js},
     {"sparklines.js", sparklines_js, sizeof sparklines_js},
+    {"storages.js", storages_js, sizeof storages_js},
     {"style.css", style_css, sizeof style_css},
     {"time.js", time_js, sizeof time_js},
+    {"timeline.js", timeline_js, sizeof timeline_js},
     {"traffic.js", traffic_js, sizeof traffic_js},
     {"trends.js", trends_js, sizeof trends_js},
     {"verdicts.js", verdicts_js, sizeof verdicts_js},

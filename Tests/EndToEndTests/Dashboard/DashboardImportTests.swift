@@ -21,6 +21,7 @@ struct DashboardImportTests {
                     try await Self.checkImport(browser, fixture, etcd, certificates.server)
                     try await Self.checkPast(browser, fixture, etcd)
                     try await Self.checkRestore(browser, etcd)
+                    try await Self.checkTimeline(browser, fixture)
                     try await Self.checkCreation(browser, fixture)
                     #expect(try await browser.run("return window.hostile ?? 'unchanged'") == "unchanged")
                     // The browser itself logs each refused request.
@@ -159,6 +160,35 @@ struct DashboardImportTests {
         try await wait(for: "deleted", in: ".versions", browser)
         try await browser.run("location.hash = arguments[0]", .string("\(page)/logs"))
         try await browser.wait(for: "does not have their logs")
+    }
+
+    /// A click and a key on the lane of a copy give commands, and that of its oldest time restores the oldest state.
+    private static func checkTimeline(_ browser: Browser, _ fixture: ControllerFixture) async throws {
+        let copy: Value = [
+            "name": "offsite", "storage": ["type": "Directory", "path": .string(fixture.file("second"))],
+        ]
+        try await fixture.patch(EtcdCluster.self, "prod", ["spec": ["backup": ["copies": [copy]]]])
+        try await browser.run("location.hash = '#/backups'")
+        try await browser.wait(for: "offsite: Copied", timeout: .seconds(120))
+        try await wait(for: "Off", in: ".self", browser)
+        try await browser.run("location.hash = arguments[0]", .string(page))
+        let script = """
+            const lane = document.querySelector("[aria-label^='Copy offsite']");
+            if (!lane?.querySelector(".any")) return null;
+            const read = () => document.querySelector(".recovery .command code").textContent;
+            lane.dispatchEvent(new PointerEvent("pointerdown", { clientX: lane.getBoundingClientRect().right }));
+            const clicked = read();
+            document.activeElement.dispatchEvent(new KeyboardEvent("keydown", { key: "Home" }));
+            return [clicked, read()];
+            """
+        try await eventually("the copy has a span", timeout: .seconds(120), poll: .milliseconds(500)) {
+            try await browser.run(script) != .null
+        }
+        let commands: [String] = try await browser.run(script).array?.compactMap(\.string) ?? []
+        try #require(Set(commands).count == 2, "\(commands)")
+        try await fixture.succeed(
+            all: commands[1].split(separator: " ").dropFirst().map(String.init) + ["--size", "1"])
+        #expect(try await fixture.succeed("value", "prod-restored", "/app/shop/cart").contains("three pears"))
     }
 
     /// A created cluster runs, and shows its connections and the log of its member.

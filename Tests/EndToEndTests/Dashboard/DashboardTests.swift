@@ -127,6 +127,9 @@ struct DashboardTests {
         kill(try #require(fixture.members.first), SIGKILL)
         try await browser.wait(for: "2 of 3 voting members serve", timeout: .seconds(5))
         #expect(try await browser.run("return document.querySelector('.body .c-state').innerText") != "OK")
+        try await eventually("the controller logs the finding", timeout: .seconds(90), poll: .milliseconds(500)) {
+            readTextFile(fixture.file("controller.log"))?.contains("has begun code=MembersDownWhilePaused") ?? false
+        }
     }
 
     /// A user logs in with a token, and the page ends when the token is revoked.

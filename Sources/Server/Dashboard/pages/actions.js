@@ -198,21 +198,27 @@ function migrate({ report, spec, versions, namespace, scope }) {
 }
 
 /** Proposes a new cluster with the state of another one at a time, or of one backup. */
-export function restore({ report, record, scope, namespace, point, backup }) {
+export function restore({ report, record, scope, namespace, point, revision, backup }) {
   const { spec, status } = record, name = entry("Name of the new cluster", `${report.name}-restored`), members = choice("Members", ["1", "3", "5", "7"], Math.max(3, spec.size ?? 3));
   const version = backup?.status.etcdVersion ?? spec.version ?? status.version, policy = spec.backup;
-  const source = backup ? { backupRef: { name: backup.metadata.name } }
+  const source = backup ? { backupRef: { name: backup.metadata.name }, time: point }
     : {
       cluster: { name: report.name, incarnation: acceptedIncarnation(record) },
       storage: policy?.storage,
       encryption: policy?.encryption,
-      ...(point ? { time: point } : { latest: true }),
+      ...(point ? { time: point } : revision ? { revision } : { latest: true }),
     };
-  const from = backup ? `--from-backup ${backup.metadata.name}` : `--source-cluster ${report.name} ${point ? `--at-time ${point}` : "--latest"}`;
+  const from = restoreSource(report.name, { point, revision, backup });
+  let when = revision ? `at revision ${num(revision)}` : "at the latest stored time";
+  if (point) when = `at ${stamp(point)}`;
+  else if (backup) {
+    const { startTime, completionTime, size: length } = backup.status;
+    when = `in the backup of ${stamp(startTime ?? completionTime)}, ${bytes(size(length))}`;
+  }
   propose({
     title: `Restore ${report.name} into a new cluster`, action: "Restore", inputs: { name, members },
     text: (values) => `lodestone restore ${values.name} ${from} --size ${values.members}${scope}`,
-    facts: (values) => [`${values.name} gets the state of ${report.name} ${backup ? `in the backup of ${stamp(backup.status.startTime ?? backup.status.completionTime)}` : point ? `at ${stamp(point)}` : "at the latest stored time"}${backup ? `, ${bytes(size(backup.status.size))}` : ""}.`,
+    facts: (values) => [`${values.name} gets the state of ${report.name} ${when}.`,
       `It inherits the settings of ${report.name}: TLS, users, quota, flags and backups.`, "If the data is that of Kubernetes, its revision is raised, so that clients read everything again.",
       `${report.name} is not changed.`, "Clients can connect after the data of every member was verified."],
     steps: (values) => [{ method: "POST", path: records("etcdclusters", namespace).split("?")[0], body: {
@@ -222,4 +228,10 @@ export function restore({ report, record, scope, namespace, point, backup }) {
     } }],
     done: (created) => { location.hash = `#/clusters/${encodeURIComponent(namespace)}/${encodeURIComponent(created.metadata.name)}`; },
   });
+}
+
+/** The options of `lodestone restore` that name a state of a cluster. */
+export function restoreSource(name, { point, revision, backup }) {
+  const at = point ? ` --at-time ${point}` : revision ? ` --at-revision ${revision}` : "";
+  return backup ? `--from-backup ${backup.metadata.name}${at}` : `--source-cluster ${name}${at || " --latest"}`;
 }

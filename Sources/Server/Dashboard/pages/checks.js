@@ -29,12 +29,15 @@ export function checkState(check, findings, isCurrent) {
 }
 
 /** Each check with its figures and findings, and the figures of each member. */
-export function checkList(status, isCurrent) {
+export function checkList(status, isCurrent, backupTime) {
   if (!status?.checks?.length) return status && [h("h2", "Checks"), h("p.aside", status.message || "No checkup has run yet.")];
   const findings = status.findings ?? [], members = (status.evidence ?? []).filter((member) => member.figures);
+  // A checkup from before the first backup has nothing to say about backups.
+  const checks = status.checks.filter(({ name, verdict }) =>
+    name !== "backup" || meaning(verdict) !== "Unknown" || !backupTime || backupTime < status.lastRunTime);
   const known = (text) => text ?? h("span.unknown", "unknown");
   return [h("h2", "Checks", h("span.aside", ", from the checkup ", age(status.lastRunTime, { suffix: " ago", limit: isCurrent ? 0 : 1 }))),
-    h("ul.checks", status.checks.map((check) => h("li", h("b", check.name), badge(checkState(check, findings, isCurrent)),
+    h("ul.checks", checks.map((check) => h("li", h("b", check.name), badge(checkState(check, findings, isCurrent)),
       h("div", h("p", check.message?.replaceAll("`", "")), findings.filter((finding) => finding.check === check.name && finding.message !== check.message).map((finding) => h("p.aside", finding.message)))))),
     members.length > 0 && table("Figures of the members", [["Member"], ["WAL fsync, 99 %", "n"], ["Commit, 99 %", "n"], ["Open files", "n"], ["Certificate expires"]],
       members.map(({ member, figures }) => [member, known(figures.fsync), known(figures.commit), known(figures.openFiles && num(figures.openFiles)), figures.certificateExpires ? stamp(figures.certificateExpires) : "–"]))];

@@ -3,7 +3,7 @@ import { ask, askAll, recordPath, records } from "./api.js";
 import { feed } from "./feed.js";
 import { age, clock, now, stamp } from "./time.js";
 import { actions, changeOf, silencesOf } from "./actions.js";
-import { badge, bytes, command, count, gauge, mark, meaning, num, oldRecords, remedy, size, stateOf, words } from "./parts.js";
+import { badge, brief, bytes, command, count, gauge, mark, meaning, num, oldRecords, remedy, size, stateOf, words } from "./parts.js";
 import { checkList, connectionList, quotaOf, quotaUse } from "./checks.js";
 import { eventList, happenings } from "./events.js";
 import { addressOf, heading, pageLinks, scopeOf } from "./places.js";
@@ -13,6 +13,7 @@ import { recovery } from "./recovery.js";
 import { inspectionList } from "./verdicts.js";
 import { loadRights, missingRight } from "./rights.js";
 import { adviceList, follow as followAdvice, resourceList, resourcesOf } from "./sizing.js";
+import { locationOf } from "./storages.js";
 import { trendSection } from "./trends.js";
 import { workList, workOn } from "./work.js";
 
@@ -24,7 +25,8 @@ export function clusterPage(query, namespace, name) {
   const head = part("div.title", (cluster, state) => [badge(state), heading(namespace, name),
       h("span.aside", `${cluster.provider}, etcd ${cluster.version || "unknown"}, ${words(cluster.phase)}`), cluster.observedTime && h("span.aside", "checked ", age(cluster.observedTime, { suffix: " ago", limit: state === "Hibernated" ? 0 : 120e3 }))]);
   const article = (finding, offers) => h("article", { class: finding.severity.toLowerCase() },
-    h("h2", mark(finding.severity === "Critical" ? "Critical" : finding.severity === "Info" ? "OK" : "Attention"), h("span", finding.message)),
+    h("h2", mark(finding.severity === "Critical" ? "Critical" : finding.severity === "Info" ? "OK" : "Attention"), h("span", brief(finding))),
+    brief(finding) !== finding.message && h("p", finding.message),
     finding.remedy && h("p", h("b", "Remedy: "), remedy(finding.steps, (step) => button(step, offers, finding.code))),
     h("p.aside", words(finding.code), finding.since && [", since ", clock(finding.since), " UTC, ", age(finding.since)]));
   let isOpen = false; // Symptoms stay unfolded when their figures change.
@@ -72,7 +74,7 @@ export function clusterPage(query, namespace, name) {
     trends.hidden = !more.cluster;
     resources.show(sizes, feed.isSilent);
     advice.show(more.cluster?.spec.autopilot?.mode, more.cluster?.status?.autopilot, missingRight(namespace, "patch", "etcdclusters", name));
-    checks.show(checkup?.status, isCurrent);
+    checks.show(checkup?.status, isCurrent, cluster.backup?.time);
     connections.show(checkup?.status?.connections, checkup?.status?.lastRunTime, isCurrent);
     window.show(cluster, more.backups, more.cluster, missingRight(namespace, "create", "etcdclusters"));
     verdicts.show(cluster.inspections ?? [], more.inspections.map(({ metadata, status }) => [metadata.name, status?.history ?? []]), feed.isSilent);
@@ -167,7 +169,7 @@ function factList(cluster, record, quota, scope, silences) {
     ["Provider", cluster.provider], ["etcd", cluster.version], ["Cluster ID", status.clusterID], ["Leader", cluster.leader], ["Revision", num(cluster.revision)],
     ["Quota", quota && bytes(quota)], ["Gateway", cluster.gateways?.map(({ name, state, endpoints = [] }) => h("div", h("a", { href: addressOf(cluster.namespace, cluster.name, "traffic") }, name), `: ${words(state)}`, endpoints.map((url) => h("div", url))))],
     ["Backups", record && (backup ? [backup.interval ? `every ${backup.interval}` : backup.schedule, backup.log && `, change log every ${backup.log.interval ?? "5s"}`] : "not scheduled")],
-    ["Stored in", place && (place.path ?? [place.s3?.bucket, place.s3?.prefix, place.rclone?.remote, place.rclone?.path].filter(Boolean).join("/"))], ["Encrypted", backup && (backup.encryption ? "yes" : "no")],
+    ["Stored in", cluster.backup?.location ?? locationOf(place)], ["Encrypted", backup && (backup.encryption ? "yes" : "no")],
     ["Autopilot", record && cluster.provider === "Local" && (spec.autopilot?.mode ?? "Off")],
     ["Paused", cluster.paused && "yes: the controller makes no changes"],
     ["Silenced", silences.length > 0 && silences.map(({ notifier, until, reason }) => h("div", notifier, until && ` until ${stamp(until)}`, reason && `: ${reason}`))],

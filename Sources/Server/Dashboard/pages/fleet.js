@@ -1,11 +1,12 @@
 import { h, fill, part } from "./h.js";
 import { feed } from "./feed.js";
 import { age, now } from "./time.js";
-import { badge, count, gauge, mark, num, pips, size, stateOf, states } from "./parts.js";
+import { badge, brief, count, gauge, mark, num, pips, size, stateOf, states } from "./parts.js";
 import { list, nameOf } from "./list.js";
 import { causes, causesOf, fleetMap, work } from "./rail.js";
 import { lossHelp, lossOf } from "./recovery.js";
 import { visibleRollouts } from "./rollouts.js";
+import { selfBackup } from "./selfbackup.js";
 import { figures, sparklines } from "./sparklines.js";
 
 /** The fleet, worst first: the page that answers "What needs me now?". */
@@ -28,10 +29,11 @@ export function fleet(query) {
     h("p.aside", serving),
   ]);
   const own = part("section.own", (findings) => findings?.length > 0 && [h("h2", "Controller"), h("ul", findings.map((finding) => h("li", { title: finding.remedy }, mark(finding.severity === "Critical" ? "Critical" : "Attention"), finding.message)))]);
+  const saved = selfBackup();
   const why = causes((code) => { view.cause = view.cause === code ? "" : code; change(); });
   const [busy, map] = [work(), fleetMap()];
   const rollouts = visibleRollouts(() => node.isConnected && update());
-  const node = h("div.page.fleet", h("div.head", summary, rows.again, h("div.acts", h("a.button", { href: "#/import" }, "Import…"), h("a.button", { href: "#/create" }, "Create…")), search), h("div.split", rows, h("aside.rail", { "aria-label": "Causes and work in progress" }, own, why, busy, map)));
+  const node = h("div.page.fleet", h("div.head", summary, rows.again, h("div.acts", h("a.button", { href: "#/import" }, "Import…"), h("a.button", { href: "#/create" }, "Create…")), search), h("div.split", rows, h("aside.rail", { "aria-label": "Causes and work in progress" }, own, why, busy, saved, map)));
 
   function change() {
     const next = new URLSearchParams([...[...view.states].map((name) => ["state", name]), ...(view.cause ? [["cause", view.cause]] : []), ...(view.text ? [["q", view.text]] : []), ...(view.trend === "used" ? [] : [["trend", view.trend]])]);
@@ -46,6 +48,7 @@ export function fleet(query) {
     summary.show({ ...counts, total: feed.isWhole ? clusters.length : all.clusters ?? 0 }, feed.isSilent ? "The present state is not known." : members ? `${num(serving)} of ${num(members)} voting members serve` : "", [...view.states]);
     rows.show(clusters.filter((cluster) => isWanted(cluster, view)), hint(clusters), isNew);
     sparks.update();
+    saved.show(feed.report?.selfBackup, feed.isSilent);
     own.show(feed.report?.findings);
     if (!feed.isWhole) return;
     why.show(clusters, view.cause);
@@ -84,7 +87,7 @@ const news = (cluster) => cluster.findings?.find((finding) => finding.severity =
 function problem(cluster) {
   const [worst, ...more] = causesOf(cluster);
   if (!worst) return h("span", stateOf(cluster) === "OK" ? news(cluster)?.message : cluster.message || cluster.phase);
-  return h("span", { title: cluster.findings.map((finding) => finding.message).join("\n") }, worst.message.replaceAll("`", ""), more.length > 0 && h("span.more", `; ${more.length} more`));
+  return h("span", { title: cluster.findings.map((finding) => finding.message).join("\n") }, brief(worst), more.length > 0 && h("span.more", `; ${more.length} more`));
 }
 
 const columnsWith = (figure, trend) => [

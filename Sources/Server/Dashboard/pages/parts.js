@@ -98,6 +98,14 @@ export function command(text) {
   return h("span.command", code, button);
 }
 
+/** A finding for a row. A row would cut off a chain of errors before its cause, so it gets only both ends. */
+export function brief({ message }) {
+  const links = message.replaceAll("`", "").split("; ")[0].split(": ");
+  const cause = links.at(-1);
+  const isChain = links.length > 2 && message.length > 80 && /^[^()"]+$/.test(cause);
+  return isChain ? `${links[0].split(", so ")[0]}: ${cause}` : message.replaceAll("`", "");
+}
+
 /** A message of the controller, whose parts between backticks are code. */
 export const prose = (text = "") => text.split("`").map((piece, index) => (index % 2 ? h("code", piece) : piece));
 

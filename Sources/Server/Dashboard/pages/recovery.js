@@ -1,13 +1,15 @@
 // What can be restored: the figure for lists, and the timeline of one cluster.
-import { h, s, fill, part } from "./h.js";
+import { h, fill, part } from "./h.js";
 import { age, clock, now, readTime, stamp } from "./time.js";
-import { restore } from "./actions.js";
+import { restore, restoreSource } from "./actions.js";
 import { restoreKeys, restoreObstacle } from "./keyrestore.js";
 import { instant, written } from "./past.js";
 import { addressOf, scopeOf } from "./places.js";
 import { act } from "./propose.js";
 import { missingRight } from "./rights.js";
-import { bytes, command, count, drawing, mark, num, size, ticks } from "./parts.js";
+import { command, count, mark, num } from "./parts.js";
+import { stateAt, storagesOf } from "./storages.js";
+import { timeline } from "./timeline.js";
 
 export const lossHelp = "The most that is lost if all members fail now. A change log is stored more often than " +
   "it is reported, so the real loss is usually smaller.";
@@ -47,15 +49,14 @@ export function lossRank(cluster) {
 
 /** The timeline of a cluster: choose a point in time, then read its keys, or restore some or all of them. */
 export function recovery() {
-  let cluster = null, record = null, obstacle = "", good = [], chosen = null, proved = "", refused = "";
-  let first = 0, last = 0, any = Infinity, end = 0;
-  let earlier = [];
-  let gaps = [];
+  let cluster = null, record = null, obstacle = "", chosen = null, refused = "";
+  let storages = [];
+  let chosenIndex = null;
+  let first = 0;
+  let end = 0;
   const sentence = h("p"), answer = part("output", (lead, text) => [lead && h("b", lead), text]), how = part("div.acts", (text, isKnown, missing) => text && [command(text), isKnown && act("Restore into a new cluster…", missing, () => how.open())]);
   const field = h("input", { id: "moment", size: 20, spellcheck: "false", autocomplete: "off", "aria-label": "Point in time to restore, in UTC, such as 2026-12-18 14:49:29", onchange: read });
-  const picture = drawing(70, "", draw);
-  for (const [name, value] of Object.entries({ role: "slider", tabindex: 0, "aria-label": "Point in time to restore" })) picture.setAttribute(name, value);
-  picture.addEventListener("keydown", move);
+  const picture = timeline(choose);
   answer.setAttribute("for", "moment");
   const choice = h("div.moment", field, h("span.aside", "UTC"), answer);
   const link = (label, missing, ...page) => (missing ? act(label, missing) : h("a.button", { href: addressOf(cluster.namespace, cluster.name, ...page) }, label));
@@ -64,25 +65,15 @@ export function recovery() {
     act("Restore keys…", missing, () => restoreKeys({ namespace: cluster.namespace, name: cluster.name, point }))]);
   const box = h("section.recovery", h("h2", "Recovery"), sentence, picture, choice, some, how);
 
-  function draw(across) {
-    const width = Math.max(end - first, 1000), x = (time) => 1 + ((time - first) / width) * (across - 2);
-    const band = (a, b, name) => b > a && s("rect", { class: name, x: x(a), y: 24, width: Math.max(1.5, x(b) - x(a)), height: 20 });
-    const point = (event) => choose(first + ((event.clientX - picture.getBoundingClientRect().left - 1) / (across - 2)) * width);
-    return s("svg.window", { width: across, height: 70, onpointerdown: point, onpointermove: (event) => event.buttons && point(event) },
-      band(first, Math.min(any, last), "some"), band(any, last, "any"),
-      earlier.map((span) => band(span.from, span.to, "any")),
-      gaps.map((gap) => band(Math.max(first, gap.from), Math.min(last, gap.to), "lost")),
-      band(last, end, isAtRisk(cluster) ? "lost" : "rest"), ticks(first, end, x, across, 44),
-      good.map((backup) => s("path.backup", { class: isInDoubt(backup) ? "doubt" : "", d: `M${x(backup.time)} 18v26` }, s("title", `${backup.name}: revision ${num(backup.status.revision)}, ${bytes(size(backup.status.size))}, ${stamp(backup.time)}`))),
-      good.filter((backup) => backup.name === proved).map((backup) => s("path.tested", { d: `M${x(backup.time) - 4} 10l3 3 6-7` }, s("title", "A trial restore of this backup passed."))),
-      s("path.cursor", { d: `M${x(chosen ?? last)} 12v36` }));
-  }
+  /** The chosen storage; before a choice, the first one that restores something. */
+  const index = () => (storages[chosenIndex] ? chosenIndex : storages.findIndex((one) => one.last > 0));
+  const moment = () => Math.max(first, chosen ?? storages[index()].last);
 
   /** Takes the typed time, or says that it is none and keeps the choice. */
   function read() {
-    const time = readTime(field.value, chosen ?? last);
+    const time = readTime(field.value, moment());
     if (time != null && time > first - 1000 && time < end + 1000) {
-      choose(time);
+      choose(index(), time);
       field.value = written(chosen);
     } else {
       refused = `"${field.value}" is not a time from ${stamp(first)} to ${stamp(end)}. The choice is unchanged.`;
@@ -90,95 +81,93 @@ export function recovery() {
     }
   }
 
-  function choose(time) {
-    refused = "";
-    chosen = Math.floor(Math.max(first, Math.min(end, time)) / 1000) * 1000;
+  function choose(storage, time) {
+    [refused, chosenIndex] = ["", storage];
+    if (time != null) chosen = Math.floor(Math.max(first, Math.min(end, time)) / 1000) * 1000;
     explain();
-    picture.redraw();
-  }
-
-  /** The arrows move by a hundredth of the timeline, with Shift by a second; Page Up and Page Down go from backup to backup. */
-  function move(event) {
-    const time = chosen ?? last, step = event.shiftKey ? 1000 : Math.max(1000, (end - first) / 100);
-    const next = { ArrowLeft: time - step, ArrowRight: time + step, Home: first, End: last, PageUp: good.findLast((one) => one.time < time - 1000)?.time, PageDown: good.find((one) => one.time > time + 1000)?.time }[event.key];
-    if (next == null) return;
-    event.preventDefault();
-    choose(next);
   }
 
   /** Says whether the chosen time can be restored, and shows the command. */
   function explain() {
-    const time = chosen ?? last, before = good.findLast((backup) => backup.time <= time);
+    const time = moment();
+    const storage = storages[index()];
+    const state = stateAt(storage, time);
+    const proved = cluster.drill?.verdict === "Passed" ? cluster.drill.backup : "";
+    picture.show({ storages, index: index(), time, start: first, end, proved, isAtRisk: isAtRisk(cluster) });
     if (!refused && document.activeElement !== field) field.value = written(time);
-    const say = (lead, text) => (refused ? answer.show("", refused) : answer.show(lead, text));
-    const target = `lodestone restore ${cluster.name}-restored${scope(cluster)}`;
-    const isEarlier = earlier.some((span) => span.from <= time && time <= span.to);
-    const gap = gaps.find((one) => one.from < time && time < one.to);
-    const point = instant(time), isLogged = isEarlier || (any < last && time >= any);
-    const nearest = earlier.findLast((span) => span.to < time && span.to > (before?.time ?? 0));
-    const fallback = nearest ? { atTime: instant(nearest.to) } : before && { backup: before.name };
-    const cause = gap ? `This time cannot be restored: ${gap.message}. ` : "";
-    some.show(isLogged ? { atTime: instant(Math.min(time, last)) } : fallback,
-      missingRight(cluster.namespace, "get", "etcdclusters/keys", cluster.name), restoreObstacle(cluster.namespace, cluster.name));
-    for (const [name, value] of Object.entries({ valuemin: first / 1000, valuemax: end / 1000, valuenow: time / 1000, valuetext: stamp(time) })) picture.setAttribute(`aria-${name}`, typeof value === "number" ? Math.round(value) : value);
-    if (time > last) {
-      say("Not stored yet.", ` The latest point in time is ${clock(last)}.`);
-      any < last ? offer(`${target} --source-cluster ${cluster.name} --latest`, {}) : offer(before && `${target} --from-backup ${before.name}`, { backup: before });
-    } else if (time >= any || isEarlier) {
-      say("", "This point in time can be restored.");
-      offer(`${target} --source-cluster ${cluster.name} --at-time ${point}`, { point });
-    } else if (nearest) {
-      say(cause, `The nearest earlier point in time is ${stamp(nearest.to)}.`);
-      offer(`${target} --source-cluster ${cluster.name} --at-time ${fallback.atTime}`, { point: fallback.atTime });
-    } else {
-      say(cause, before ? `The nearest earlier state is the backup of ${stamp(before.time)}.` : "No backup is that old.");
-      offer(before && `${target} --from-backup ${before.name}`, { backup: before });
-    }
+    answer.show(...(refused ? ["", refused] : verdict(storage, time, state)));
+    const { namespace, name } = cluster;
+    some.show(state && pointIn(state), missingRight(namespace, "get", "etcdclusters/keys", name),
+      restoreObstacle(namespace, name));
+    const source = state && sourceOf(storage, time, state);
+    how.show(source && `lodestone restore ${name}-restored${scope(cluster)} ${restoreSource(name, source)}`,
+      Boolean(record), obstacle);
+    how.open = () => restore({ report: cluster, record, scope: scope(cluster), namespace, ...source });
   }
 
-  /** Shows a command, and the button that does the same. */
-  function offer(text, choice) {
-    how.show(text, Boolean(record), obstacle);
-    how.open = () => restore({ report: cluster, record, scope: scope(cluster), namespace: cluster.namespace, ...choice, backup: choice.backup?.record });
+  /** What a restore must name to get a state; nothing for the latest one. */
+  function sourceOf(storage, time, { backup, revision, time: stored }) {
+    if (backup) return { backup };
+    if (revision) return { revision };
+    if (storage.isLogged && time > storage.last) return {};
+    if (storage.role !== "Other" && (!record || record.spec.backup)) return { point: instant(stored) };
+    // The spec does not name this storage, but the record of a backup does.
+    const base = storage.marks.findLast((one) => Date.parse(one.backup.status.completionTime) < stored);
+    return { point: instant(stored), backup: (base ?? storage.marks[0])?.backup };
   }
 
   box.show = (report, backups, stored, missing) => {
     [cluster, record, obstacle] = [report, stored, missing];
-    const { recoverableFrom, recoverableTo, loggedFrom, logged } = cluster.backup ?? {};
-    for (const node of [picture, choice]) node.hidden = !recoverableTo;
-    if (!recoverableTo) {
-      some.show(null);
-      const gap = cluster.backup?.gaps?.at(-1);
-      fill(sentence, mark("Unknown"), gap ? ` Nothing can be restored from the first storage: ${gap.message}.`
-        : " No backup exists, so nothing can be restored.");
-      how.show(`lodestone backup ${cluster.name}${scope(cluster)}`, false);
-      return;
-    }
-    const maps = (record?.status?.backup?.maps ?? []).filter((map) => map.role !== "Copy");
-    const unusable = maps.flatMap((map) => map.faults ?? []).map((fault) => fault.backup);
-    good = backups.filter((backup) => backup.status?.phase === "Succeeded")
-      .filter((backup) => !unusable.includes(backup.status.location?.split("/").at(-1) ?? null))
-      .map((backup) => ({ record: backup, name: backup.metadata.name, time: Date.parse(backup.status.startTime ?? backup.status.completionTime), status: backup.status })).sort((a, b) => a.time - b.time);
-    last = Date.parse(recoverableTo);
-    first = Math.min(Date.parse(recoverableFrom ?? recoverableTo), good[0]?.time ?? Infinity);
-    any = logged && loggedFrom ? Date.parse(loggedFrom) : Infinity;
-    const withTimes = (part) => ({ ...part, from: Date.parse(part.from) || 0, to: Date.parse(part.to) || Infinity });
-    earlier = (cluster.backup.earlierSpans ?? []).map(withTimes);
-    gaps = (cluster.backup.gaps ?? []).map(withTimes);
+    storages = storagesOf(cluster, record, backups, now());
+    const last = Math.max(...storages.map((one) => one.last));
+    first = Math.min(...storages.map((one) => one.first));
     end = cluster.state === "Hibernated" ? last : Math.max(now(), last);
-    proved = cluster.drill?.verdict === "Passed" ? cluster.drill.backup : "";
-    fill(sentence, any < last ? ["Any point in time from ", h("b", stamp(any)), " to ", h("b", clock(last)), ", ", reach(cluster, " ago")]
-      : ["The state of each backup. The newest is from ", h("b", stamp(last)), ", ", reach(cluster, " ago")], `. ${count(cluster.backup.kept ?? good.length, "backup")}. `, cluster.drill && tested(cluster.drill));
-    if (gaps.length) sentence.append(` ${count(gaps.length, "gap")} before that.`);
-    if (cluster.backup.unchecked) fill(sentence, mark("Unknown"), " The storage cannot be checked.");
-    explain();
-    picture.redraw();
+    fill(sentence, summary(cluster, last > 0));
+    for (const node of [picture, choice]) node.hidden = last < 0;
+    if (last > 0) return explain();
+    some.show(null);
+    how.show(!cluster.backup?.recoverableTo && `lodestone backup ${cluster.name}${scope(cluster)}`, false);
   };
   return box;
 }
 
 const scope = (cluster) => scopeOf(cluster.namespace);
-const isInDoubt = (backup) => backup.status.conditions?.some((condition) => condition.type === "Consistent" && condition.status === "False");
+
+function pointIn({ backup, revision, time }) {
+  if (backup) return { backup: backup.metadata.name };
+  return revision ? { atRevision: revision } : { atTime: instant(time) };
+}
+
+/** What stands in the way of a time, and what a restore gets. */
+function verdict(storage, time, state) {
+  const gap = storage.gaps.find((one) => one.from < time && time < one.to);
+  let lead = "";
+  if (storage.isUnchecked) lead = "The storage cannot be checked, so a restore may fail. ";
+  else if (gap && state?.time !== time) lead = `This time is in a gap: ${gap.message}. `;
+  else if (state && time > storage.last && storage.role !== "Other") lead = "Not stored yet. ";
+  if (!state) return [lead, storage.last > 0 ? "This storage has nothing that old." : "This storage restores nothing."];
+  const what = state.backup ? "the backup of" : state.revision ? `revision ${num(state.revision)} of` : "that of";
+  let text = `The nearest earlier state on the timeline is ${what} ${stamp(state.time)}.`;
+  if (state.time === time) {
+    text = state.revision ? `This is ${what} ${stamp(time)}.` : "This point in time can be restored.";
+  }
+  return [lead, storage.role === "Copy" ? `${text} A restore reads a copy if the first storage cannot give it.` : text];
+}
+
+/** What the first storage restores. */
+function summary(cluster, hasStates) {
+  const { recoverableTo: to, loggedFrom, logged, unchecked, kept = 0, gaps = [] } = cluster.backup ?? {};
+  if (!to) {
+    if (!gaps.length && !hasStates) return [mark("Unknown"), " No backup exists, so nothing can be restored."];
+    const cause = gaps.length ? `: ${gaps.at(-1).message}` : "";
+    return [mark("Unknown"), ` Nothing can be restored from the first storage${cause}.`];
+  }
+  if (unchecked) return [mark("Unknown"), " The first storage cannot be checked."];
+  const extent = logged && loggedFrom < to
+    ? ["Any point in time from ", h("b", stamp(loggedFrom)), " to ", h("b", clock(to))]
+    : ["The state of each backup. The newest is from ", h("b", stamp(to))];
+  return [extent, ", ", reach(cluster, " ago"), `. ${count(kept, "backup")}. `, cluster.drill && tested(cluster.drill)];
+}
 
 function tested(drill) {
   if (!drill.verdict) return h("span.aside", "No trial restore has run yet.");
