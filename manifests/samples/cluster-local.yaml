@@ -7,7 +7,7 @@ metadata:
     team: payments
 spec:
   provider: Local
-  version: "3.4.23"            # must be installed: <etcd-dir>/3.4.23/etcd, or on the PATH
+  version: "3.5.30"            # must be installed: <etcd-dir>/3.5.30/etcd, or on the PATH
   size: 3                      # 1, 3, 5 or 7
   storage:
     quota: 4Gi

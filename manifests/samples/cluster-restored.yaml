@@ -5,7 +5,7 @@ metadata:
   name: billing-restored
 spec:
   provider: Local
-  version: "3.4.23"            # not older than the etcd of the backup
+  version: "3.5.30"            # not older than the etcd of the backup
   size: 3
   restore:
     storage:

@@ -1,4 +1,4 @@
-# A cluster with backups in a bucket of an S3-compatible object storage. docs/backups.md lists the permissions that the
+# A cluster with backups in a bucket of an S3-compatible object storage. docs/storages.md lists the permissions that the
 # bucket's user needs, and explains object lock and versions.
 apiVersion: v1
 kind: Secret
@@ -13,7 +13,7 @@ kind: EtcdCluster
 metadata:
   name: ledger
 spec:
-  version: "3.4.23"
+  version: "3.5.30"
   size: 3
   backup:
     interval: 1h

@@ -11,7 +11,7 @@ spec:
     name: orders2
   # Settings that are not given are those of the source.
   destination:
-    version: 3.4.23
+    version: 3.5.30
     size: 3
   method: Exact
   cutover:

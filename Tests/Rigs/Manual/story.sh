@@ -104,7 +104,9 @@ before_restore_find_what_changed() {
 
 after_restore_restore_keys() { shows '"prices"' prod get /registry/configmaps/shop/prices; }
 
-after_restore_overwrite_keys_and_undo_it() { shows '"Version" : 4' prod get /app/limits -w fields; }
+after_restore_overwrite_keys() { shows good prod get /app/limits; }
+
+after_restore_undo_a_restore_of_keys() { shows '"Version" : 4' prod get /app/limits -w fields; }
 
 after_restore_print_manifests_instead() { shows 'name: prices' cat shop.yaml; }
 
@@ -124,8 +126,8 @@ before_restore_restore_into_a_new_cluster() {
 }
 
 after_restore_restore_into_a_new_cluster() {
-    eventually shows good lodestone value copy /app/limits
-    lodestone delete ec copy --unprotect
+    eventually shows good lodestone value prod2 /app/limits
+    lodestone delete ec prod2 --unprotect
 }
 
 after_tutorial_create_a_cluster() { shows 3/3 lodestone get ec shop; }
