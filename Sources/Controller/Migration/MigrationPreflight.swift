@@ -153,11 +153,7 @@ struct MigrationPreflight: MigrationJob {
                     + "spec.auth.secretRef of EtcdCluster \"\(source.cluster.metadata.name)\"")
         }
         guard migration.spec.cutover.freeze != .alarm || migration.spec.cutover.mode == .never else {
-            throw refusal(
-                "FreezeUnsafe",
-                "the source requires users, and etcd skips some permission checks while an alarm is active; if "
-                    + "all clients use a gateway, set spec.cutover.freeze to Gateway; otherwise set "
-                    + "spec.cutover.freeze to None, and stop all writers yourself before you approve the cut-over")
+            throw refusal("FreezeUnsafe", SourceFreeze.unsafeWithUsers)
         }
     }
 

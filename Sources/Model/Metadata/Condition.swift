@@ -37,6 +37,8 @@ public struct ConditionType: OpenName {
     public static let steady: ConditionType = "Steady"
     /// The destination of a migration applies revisions faster than the source makes them; only while it is behind.
     public static let catchingUp: ConditionType = "CatchingUp"
+    /// False, with the cause, from a failed cut-over until the migration ends or no cut-over is wanted.
+    public static let cutOver: ConditionType = "CutOver"
     /// The old source follows the destination, so that a rollback keeps all writes.
     public static let wayBack: ConditionType = "WayBack"
     /// The migration has frozen its source, which rejects writes.

@@ -6,6 +6,10 @@ enum MigrationConditions {
     /// `failure` says why the replication has been waiting for some time.
     static func set(in migration: inout EtcdMigration, failure: String? = nil, at now: Timestamp) {
         let generation = migration.metadata.generation
+        let cutover: MigrationCutover = migration.spec.cutover
+        if migration.status.phase.isOver || cutover.mode == .never || cutover.mode == .manual && !cutover.approved {
+            migration.status.conditions.removeAll { $0.type == .cutOver }
+        }
         for condition in conditions(of: migration, failure: failure) {
             migration.status.conditions.set(condition, at: now, generation: generation)
         }

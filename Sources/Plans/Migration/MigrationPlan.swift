@@ -253,7 +253,10 @@ package enum MigrationPlan {
         if spec.method == .snapshot, status.cutoverFailures >= 3 {
             return .end(.failed, "3 cut-over attempts failed; the last reason: \(status.reseedReason)")
         }
-        if let time = status.nextCutoverTime, time > now { return .wait("the cut-over is retried at \(time)") }
+        if let time = status.nextCutoverTime, time > now {
+            let cause: String = status.conditions[.cutOver].map { "; \($0.message)" } ?? ""
+            return .wait("the cut-over is retried at \(time)\(cause)")
+        }
         return switch spec.method {
         case .exact where spec.reverses == nil: .advance(.opening)
         case .exact, .copy: verifying(facts)

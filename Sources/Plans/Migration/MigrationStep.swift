@@ -369,6 +369,7 @@ package struct MigrationStep {
         status.proof = failure.proof ?? status.proof
         status.message = "the cut-over failed and is retried: \(failure)"
         step.warning(failure.reason, status.message)
+        set(Condition(.cutOver, .false, reason: failure.reason, message: "the last cut-over failed: \(failure)"))
         guard spec.method == .snapshot else { return advance(to: .replaying) }
         (status.frozenRevision, status.recordedAfter) = (nil, nil)
         status.seeding += 1

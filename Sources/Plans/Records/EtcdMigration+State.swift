@@ -97,6 +97,10 @@ extension EtcdMigration {
         if spec.goal == .failedOver, status.observedGeneration != metadata.generation {
             status.failures = min(status.failures, 1)
         }
+        // The change may remove the cause of a failed cut-over.
+        if let failed = status.conditions[.cutOver], failed.observedGeneration != metadata.generation {
+            status.nextCutoverTime = nil
+        }
         status.observedGeneration = metadata.generation
     }
 

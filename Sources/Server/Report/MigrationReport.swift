@@ -51,6 +51,7 @@ public struct MigrationReport: Structure {
         if synced?.status == .false, synced?.reason == "SourceHistoryChanged" { return .critical }
         if status.conditions[.steady]?.status == .false { return .attention }
         if status.conditions[.catchingUp]?.status == .false { return .attention }
+        if status.conditions[.cutOver]?.status == .false { return .attention }
         if let ready = status.conditions[.ready], ready.status == .false, ready.reason == "NotFollowing" {
             return .attention
         }

@@ -49,6 +49,15 @@ struct MigrationReportTests {
         #expect((finding?.remedySteps.description.hasPrefix("Reduce the writes to orders") == true) == isReported)
     }
 
+    @Test("A migration whose cut-over has failed is not OK while it follows, and its finding has the cause")
+    func failedCutOver() {
+        let synced = Condition(.synced, .true, reason: "CaughtUp", message: "0 behind")
+        let failed = Condition(.cutOver, .false, reason: "Unsupported", message: "the source requires users")
+        let report = MigrationReport(migration(.ready, [synced, failed]), at: Self.now)
+        #expect(report.state == .attention)
+        #expect(report.finding?.finding.message.hasSuffix(": the source requires users") == true)
+    }
+
     @Test(
         "Different data is critical until all differences are accepted",
         arguments: [([], 1, .critical), (["Leases"], 1, .ok), (["Leases"], 2, .critical), (["Users"], 1, .critical)]

@@ -13,6 +13,12 @@ public import Model
 /// member or a controller that hung. The migration that made it then asks a quorum and lifts it, also after its end. A
 /// freeze without a migration record stays, because another Lodestone may need it.
 public struct SourceFreeze: Sendable {
+    /// Why a source that requires users is not frozen, and what to do instead.
+    package static let unsafeWithUsers: String =
+        "the source requires users, and etcd skips some permission checks while an alarm is active; if "
+        + "all clients use a gateway, set spec.cutover.freeze to Gateway; otherwise set "
+        + "spec.cutover.freeze to None, and stop all writers yourself before the cut-over is approved or retried"
+
     /// The default tag, for a freeze without a specific owner: the letters `lodest` and two bytes.
     public static let commonTag: MemberID = RaisedAlarm.commonFreezeTag
 
@@ -51,8 +57,7 @@ public struct SourceFreeze: Sendable {
         guard try await !hasAuthentication() else {
             throw ReplicationError(
                 .unsupported, ClusterHead.name(source),
-                "authentication is enabled, and a freeze would weaken it on this etcd release",
-                remedy: "block its writers on the network instead, then cut over manually")
+                Self.unsafeWithUsers)
         }
         let raised = try await ask { (client) throws(EtcdError) in try await client.alarms() }
         let replaced = raised.filter { $0.kind == .corrupt && $0.memberID == former && $0 != alarm }
