@@ -75,6 +75,12 @@ struct InspectionObserver: Sendable {
         _ cluster: EtcdCluster, _ target: ClusterTarget, for inspection: EtcdInspection, _ key: String
     ) async -> InspectionFacts? {
         if target.endpoints.isEmpty, target.knownMembers.isEmpty { return .noMembers }
+        // The pass that starts the members creates the inspections before it stores the name of the client certificate.
+        if cluster.isStarting(at: .now), cluster.status.tls?.clientSecret.isEmpty ?? true,
+            target.knownMembers.contains(where: { $0.endpoint.hasPrefix("https://") })
+        {
+            return .discarded
+        }
         let (type, record) = (inspection.spec.type, RecordID(of: inspection))
         let timeout = inspection.spec.timeout ?? .seconds(5)
         if type == .health, inspection.metadata.annotations[EtcdInspection.requestKey] != nil {

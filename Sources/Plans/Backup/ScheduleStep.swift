@@ -58,6 +58,9 @@ package struct ScheduleStep {
     /// What ``RetentionStep`` begins with; nil if nothing is removed in this pass.
     package var retention: RetentionFacts?
 
+    /// It is shorter than the time after which a backup is overdue.
+    private static let longestWaitForUsers: Duration = .seconds(45)
+
     /// Takes the next step for the backups of a cluster.
     package static func step(_ cluster: EtcdCluster, _ facts: ScheduleFacts, now: Timestamp) -> ScheduleStep {
         var step = Step<EtcdCluster, ScheduleEffect>(cluster)
@@ -98,7 +101,11 @@ package struct ScheduleStep {
         let isFormed = !cluster.status.clusterID.isEmpty && cluster.metadata.deletionTimestamp == nil
         // After a gap the change log needs a new backup; failures still delay it.
         let isNeeded: Bool = need == .needsBackup || lacksEncryption(current, by: policy)
-        let next = isNeeded && !plan.isRunning ? plan.retry(at: now) : due
+        var next: Timestamp? = isNeeded && !plan.isRunning ? plan.retry(at: now) : due
+        // A first backup would lack the users, or fail because authentication is switched on while it runs.
+        if plan.hasNone, cluster.lackOfUsers != nil, let first = step.record.status.backup?.nextTime {
+            next = next.map { max($0, first + longestWaitForUsers) }
+        }
         if let next, next <= now, isFormed, !cluster.spec.paused {
             step.effects.append(.create(backup(of: cluster, policy, at: now)))
             return ScheduleStep(step: step)

@@ -39,7 +39,7 @@ package enum InspectionFacts: Sendable {
     case silent(HealthObservation)
     /// The observation is running; its end wakes the inspection.
     case running
-    /// The observation has ended, but belongs to a deleted cluster.
+    /// The observation belongs to a deleted cluster, or the record of a new one is not complete yet.
     case discarded
 }
 

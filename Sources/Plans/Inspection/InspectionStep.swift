@@ -127,7 +127,7 @@ package enum InspectionStep: TimedStage {
                         after: (inspection.spec.timeout ?? .seconds(5)) + .seconds(1),
                         because: "the members have not answered yet; the end of the observation wakes the inspection")
                 } else {
-                    .again(after: .seconds(1), because: "the observation belongs to a deleted cluster")
+                    .again(after: .seconds(1), because: "the record of the cluster is about to change")
                 }
             return step
         }

@@ -30,6 +30,24 @@ struct ScheduleStepTests {
         #expect(cluster.status.backup?.notSharedWith == lacking)
     }
 
+    @Test(
+        "The first backup waits for the users of a new cluster, but not for long",
+        arguments: [(44, false, false), (45, false, true), (1, true, true)])
+    func firstBackup(seconds: Int, hasUsers: Bool, expected: Bool) {
+        var cluster: EtcdCluster = Self.cluster().0
+        cluster.spec.auth = ClusterAuth()
+        cluster.spec.auth?.enabled = true
+        func creates(at now: Timestamp) -> Bool {
+            let facts = ScheduleFacts([], of: cluster, defaultDirectory: "/new", at: now)
+            let step = ScheduleStep.step(cluster, facts, now: now).step
+            cluster = step.record
+            return step.effects.contains { if case .create = $0 { true } else { false } }
+        }
+        #expect(!creates(at: Self.now))
+        if hasUsers { cluster.status.conditions.append(Condition(.usersReady, .true, reason: "Applied", message: "")) }
+        #expect(creates(at: Self.now + .seconds(seconds)) == expected)
+    }
+
     @Test("Other credentials for the same place continue the log, and a backup proves them")
     func samePlace() {
         var (cluster, facts) = Self.cluster { $0.log = ChangeLogPolicy() }
