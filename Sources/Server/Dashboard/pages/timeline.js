@@ -12,9 +12,9 @@ const markText = ({ backup, revision, time }) =>
   [backup?.metadata.name, `revision ${num(revision)}`, backup && bytes(size(backup.status.size)), stamp(time)]
     .filter(Boolean).join(", ");
 
-function caption({ title, location, state, isUnchecked, kept, lock, gaps }, isSilent) {
+function caption({ role, title, location, state, isUnchecked, kept, lock, gaps }, isSilent) {
   const facts = [kept > 0 && count(kept, "backup"), gaps > 0 && count(gaps, "gap"),
-    lock && `locked until ${stamp(lock.until)}`];
+    lock && `${role === "First" ? "" : "the newest backup is "}locked until ${stamp(lock.until)}`];
   return [h("b", title), location && h("code", location), state && badge(storageState(state, isSilent), state),
     isUnchecked && badge("Unknown", "Not checked"), h("span.aside", facts.filter(Boolean).join(", "))];
 }
@@ -113,8 +113,8 @@ export function timeline(choose) {
       fill(list, lanes.map(({ head, picture }) => [head, picture]));
     }
     for (const [index, { head, picture }] of lanes.entries()) {
-      const { title, location, state, isUnchecked, kept, lock, gaps } = view.storages[index];
-      head.show({ title, location, state, isUnchecked, kept, lock, gaps: gaps.length }, feed.isSilent);
+      const { role, title, location, state, isUnchecked, kept, lock, gaps } = view.storages[index];
+      head.show({ role, title, location, state, isUnchecked, kept, lock, gaps: gaps.length }, feed.isSilent);
       const [valuemin, valuemax, valuenow] = [view.start, view.end, view.time].map((time) => Math.round(time / 1000));
       const values = { label: `${title}: time to restore`, valuemin, valuemax, valuenow, valuetext: stamp(view.time) };
       for (const [name, value] of Object.entries(values)) picture.setAttribute(`aria-${name}`, value);
