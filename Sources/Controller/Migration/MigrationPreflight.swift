@@ -153,7 +153,8 @@ struct MigrationPreflight: MigrationJob {
                     + "spec.auth.secretRef of EtcdCluster \"\(source.cluster.metadata.name)\"")
         }
         guard migration.spec.cutover.freeze != .alarm || migration.spec.cutover.mode == .never else {
-            throw refusal("FreezeUnsafe", SourceFreeze.unsafeWithUsers)
+            throw refusal(
+                "FreezeUnsafe", "\(SourceFreeze.unsafeWithUsers.cause); \(SourceFreeze.unsafeWithUsers.remedy)")
         }
     }
 

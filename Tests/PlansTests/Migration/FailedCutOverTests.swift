@@ -36,7 +36,7 @@ struct FailedCutOverTests {
     func changed() {
         var migration = waiting
         #expect(next(migration).status.nextCutoverTime != nil)
-        migration.metadata.generation += 1
+        migration.metadata.generation = 2
         #expect(next(migration).status.nextCutoverTime == nil)
     }
 

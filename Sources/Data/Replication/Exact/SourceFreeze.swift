@@ -14,10 +14,11 @@ public import Model
 /// freeze without a migration record stays, because another Lodestone may need it.
 public struct SourceFreeze: Sendable {
     /// Why a source that requires users is not frozen, and what to do instead.
-    package static let unsafeWithUsers: String =
-        "the source requires users, and etcd skips some permission checks while an alarm is active; if "
-        + "all clients use a gateway, set spec.cutover.freeze to Gateway; otherwise set "
-        + "spec.cutover.freeze to None, and stop all writers yourself before the cut-over is approved or retried"
+    package static let unsafeWithUsers: (cause: String, remedy: String) = (
+        "the source requires users, and etcd skips some permission checks while an alarm is active",
+        "if all clients use a gateway, set spec.cutover.freeze to Gateway; otherwise set spec.cutover.freeze to None, "
+            + "and stop all writers yourself before the cut-over, which begins at once if it is approved"
+    )
 
     /// The default tag, for a freeze without a specific owner: the letters `lodest` and two bytes.
     public static let commonTag: MemberID = RaisedAlarm.commonFreezeTag
@@ -57,7 +58,7 @@ public struct SourceFreeze: Sendable {
         guard try await !hasAuthentication() else {
             throw ReplicationError(
                 .unsupported, ClusterHead.name(source),
-                Self.unsafeWithUsers)
+                Self.unsafeWithUsers.cause, remedy: Self.unsafeWithUsers.remedy)
         }
         let raised = try await ask { (client) throws(EtcdError) in try await client.alarms() }
         let replaced = raised.filter { $0.kind == .corrupt && $0.memberID == former && $0 != alarm }
