@@ -19,6 +19,17 @@ struct DashboardRuleTests {
         return try #require(part)
     }
 
+    @Test("The same members count as hidden")
+    func hiddenMembers() async throws {
+        let members: [MemberStatus] = ["m0 answers at this URL", "connection refused"].map { (message: String) in
+            var member = MemberStatus()
+            (member.phase, member.message) = (.unreachable, message)
+            return member
+        }
+        let found = try await DashboardModule(file: "rules.js").map(members.map(\.encoded), "page.isHidden")
+        #expect(found == [true, false] && members.map(\.isHidden) == [true, false])
+    }
+
     @Test("Only a loss that was accepted for the present cluster begins a new incarnation")
     func incarnation() async throws {
         let table: [(history: Value?, incarnation: String)] = [

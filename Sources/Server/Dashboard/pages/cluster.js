@@ -12,6 +12,7 @@ import { act } from "./propose.js";
 import { recovery } from "./recovery.js";
 import { inspectionList } from "./verdicts.js";
 import { loadRights, missingRight } from "./rights.js";
+import { isHidden } from "./rules.js";
 import { adviceList, follow as followAdvice, resourceList, resourcesOf } from "./sizing.js";
 import { locationOf } from "./storages.js";
 import { trendSection } from "./trends.js";
@@ -147,12 +148,12 @@ function memberTable(cluster, compared, quota, isSilent) {
   const row = (member) => {
     const { hash, verdict, comparedAt, comparedRevision, evidence } = compared[member.name] ?? {};
     // The cluster serves without its learners.
-    const isLearner = learners.includes(member), own = isCurrent ? memberState(member.phase, cluster.phase) : "Unknown";
+    const isLearner = learners.includes(member), own = isCurrent && !isHidden(member) ? memberState(member.phase, cluster.phase) : "Unknown";
     const state = isLearner && own === "Critical" ? "Attention" : own, [sign, kind] = sameData(verdict);
     const data = isLearner || evidence === "none" ? "–" : !hash && evidence !== "backups" ? h("span.unknown", "not compared")
       : h("span.hash", { class: kind, title: `${hash ? `HashKV ${hash}` : "Backups"} at revision ${num(comparedRevision)}, ${comparedAt ? stamp(comparedAt) : ""}` }, sign, " ", hash ?? "backups");
     return h("tr", { class: isLearner ? "learner" : "" }, h("th", { scope: "row" }, member.name, h("small", member.endpoint?.replace(/^https?:\/\//, ""))), h("td", member.role === "Leader" ? h("b", "Leader") : isLearner ? "Learner" : member.role),
-      h("td", { title: member.message }, h("span.state", { class: state === "OK" ? "" : state.toLowerCase() }, mark(state), isCurrent ? words(member.phase) : "Unknown")),
+      h("td", { title: member.message }, h("span.state", { class: state === "OK" ? "" : state.toLowerCase() }, mark(state), isCurrent && !isHidden(member) ? words(member.phase) : "Unknown")),
       h("td", member.version), h("td", gauge(size(member.dbSize), !isLearner && quota)), h("td.n", bytes(size(member.dbSizeInUse))), h("td.n", num(member.revision)),
       h("td.n", member.lag == null ? (isLearner ? h("span.unknown", "unknown") : "–") : num(member.lag)), h("td", data), h("td.n", cluster.provider === "Local" ? num(member.restarts ?? 0) : "–"));
   };

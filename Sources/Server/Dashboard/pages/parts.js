@@ -102,7 +102,9 @@ export function command(text) {
 export function brief({ message }) {
   const links = message.replaceAll("`", "").split("; ")[0].split(": ");
   const cause = links.at(-1);
-  const isChain = links.length > 2 && message.length > 80 && /^[^()"]+$/.test(cause);
+  // Lists of figures have colons too.
+  const isChain = links.length > 2 && /^[^(]*(fail|cannot)[^(]*$/.test(links[0]) && links[1].includes("/") &&
+    /^[^()"]+$/.test(cause);
   return isChain ? `${links[0].split(", so ")[0]}: ${cause}` : message.replaceAll("`", "");
 }
 

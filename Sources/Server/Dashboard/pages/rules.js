@@ -28,3 +28,6 @@ export const servedCluster = ({ spec, status }) => status?.route?.cluster ?? spe
 
 /** The controller stores the status of a gateway at least once a minute; `time` is in milliseconds. */
 export const isGatewayStale = ({ status }, time) => time - Date.parse(status?.observedTime) > 180e3;
+
+/** Whether a member's state is unknown, because its URL leads to another member (`MemberStatus.isHidden`). */
+export const isHidden = ({ phase, message = "" }) => phase === "Unreachable" && message.includes("answers at this URL");

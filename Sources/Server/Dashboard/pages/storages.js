@@ -83,6 +83,7 @@ export function storagesOf({ backup = {} }, record, backups, now) {
   const others = maps.filter((map) => map.role === "Other");
   const unusable = maps.filter((map) => map.role !== "Copy").flatMap((map) => map.faults ?? []);
   const marksIn = (map) => backups.filter(({ status }) => status?.phase === "Succeeded")
+    .filter(({ status }) => maps.every(({ incarnation }) => incarnation === status.incarnation))
     .filter(({ status }) => !unusable.some((fault) => status.location?.endsWith(`/${fault.backup}`)))
     .filter(({ status }) => others.find((other) => isSamePlace(other.storage, status.storage)) === map)
     .map((one) => ({
