@@ -1061,6 +1061,9 @@ spec:
                 - Automatic
                 - Manual
                 description: "Automatic: damaged members are replaced, and their data is quarantined. Manual: they are only reported. Local only. With Manual, the controller still frees space, runs operations and reduces the size; new members, versions and settings wait for the repair."
+              rehearseUpgrades:
+                type: boolean
+                description: Whether a newer etcd version is first started on a copy of each voting member's directory, without a network. No member gets the version unless all copies serve the same data as before. Local only.
               maintenance:
                 type: object
                 properties:
