@@ -7,7 +7,7 @@ import System
 
 /// Runs the controller's backups at a ``SelfBackupPlace``, which an administrator can set while the controller runs.
 package final class PlacedSelfBackup: Component {
-    /// The storage and the keys of a place; both follow the changes of their Secrets.
+    /// The storage and the key of a place; the credentials follow the changes of their Secret.
     package struct Access: Sendable {
         package let place: SelfBackupPlace
         fileprivate let store: RecordStore
@@ -20,7 +20,8 @@ package final class PlacedSelfBackup: Component {
         }
 
         package func keys() async throws -> BackupKeyring {
-            try BackupKeyring(try await store.get(Secret.self, named: place.keySecret, in: place.namespace))
+            let secret: Secret = try await store.get(Secret.self, named: place.keySecret, in: place.namespace)
+            return try place.approved(among: try BackupKeyring(secret))
         }
     }
 
@@ -64,6 +65,7 @@ package final class PlacedSelfBackup: Component {
         var wanted: SelfBackupPlace = SelfBackupPlace()
         (wanted.namespace, wanted.cluster) = (cluster.metadata.namespace, cluster.metadata.name)
         (wanted.storage, wanted.keySecret) = (archives.resolved(policy.storage), secret)
+        try wanted.approve(try BackupKeyring(try await store.get(Secret.self, named: secret, in: wanted.namespace)))
         try await turn.run(name) {
             if let place, (place.namespace, place.cluster) != (wanted.namespace, wanted.cluster),
                 try await store.find(EtcdCluster.self, named: place.cluster, in: place.namespace) != nil

@@ -26,6 +26,7 @@ extension ProtectionSource {
             let place: SelfBackupPlace? = basis.placedSelfBackup?.place
             (setup.ownBackup, setup.ownStorage) = (ownBackup() ?? SelfBackupReport(.unknown), place?.storage ?? fixed)
             setup.ownKeys = place.map { ObjectMeta(name: $0.keySecret, namespace: $0.namespace) }
+            setup.ownKeyID = place?.keyID
             return setup
         }
     }

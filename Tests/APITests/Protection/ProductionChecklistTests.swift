@@ -76,7 +76,9 @@ struct ProductionChecklistTests {
         setup.ownStorage?.path = "/mnt/far"
         #expect(state("ControllerBackup") == .done)
         #expect(state("ControllerBackup", holders: ["team"]) == .open)
-        setup.ownBackup.state = .failing
+        setup.ownKeyID = "former"
+        #expect(state("ControllerBackup") == .open)
+        (setup.ownKeyID, setup.ownBackup.state) = (nil, .failing)
         #expect(state("ControllerBackup") == .open)
     }
 }

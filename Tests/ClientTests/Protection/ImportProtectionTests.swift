@@ -1,3 +1,4 @@
+import Archive
 import Glibc
 import Model
 import TestSupport
@@ -39,6 +40,17 @@ struct ImportProtectionTests {
         for stored in [rotated, namesake] { #expect(throws: CommandFailure.self) { try key(stored, first.secret) } }
         masked.data = masked.data.mapValues { _ in Base64.encode(Array(Secret.mask.utf8)) }
         #expect(try !key(masked, nil).createsFile)
+    }
+
+    @Test("The controller's backup keeps the approved key, whatever is written into the Secret")
+    func approval() throws {
+        var (secret, place) = (try key(nil, nil).secret, SelfBackupPlace())
+        let first = try BackupKeyring(secret)
+        try place.approve(first)
+        try BackupKeyFile.addKey("planted", to: &secret, at: .now)
+        #expect(try place.approved(among: try BackupKeyring(secret)) == first)
+        let namesake = try BackupKeyring(try key(nil, nil).secret)
+        #expect(throws: ArchiveError.self) { try place.approved(among: namesake) }
     }
 
     @Test("A key file is private, and neither it nor the target of a link is ever written again")

@@ -1,3 +1,4 @@
+import Crypto
 package import Model
 
 /// Where an administrator has told the controller to back itself up: beside the backups of one cluster.
@@ -11,6 +12,8 @@ package struct SelfBackupPlace: Structure {
     package var cluster: String = ""
     package var storage: BackupStorageSpec = BackupStorageSpec()
     package var keySecret: String = ""
+    package private(set) var keyID: String = ""
+    private var keyProof: String = ""
 
     package init() {}
 
@@ -19,7 +22,29 @@ package struct SelfBackupPlace: Structure {
         Field("cluster", \.cluster, "The cluster from which the settings were taken.", required: true),
         Field("storage", \.storage, "The storage.", required: true),
         Field("keySecret", \.keySecret, "The Secret with the backup keys.", required: true),
+        Field("keyID", \.keyID, "The key that an administrator has approved.", required: true),
+        Field("keyProof", \.keyProof, "A code that only this key gives.", required: true),
     ]
+
+    /// Chooses the current key for all later backups.
+    package mutating func approve(_ keys: BackupKeyring) throws(ArchiveError) {
+        let key: SealingKey = try keys.current()
+        (keyID, keyProof) = (key.id, Self.proof(of: key))
+    }
+
+    /// Only the approved key: a user who can write the Secret must not get the backups encrypted for a key of their own.
+    package func approved(among keys: BackupKeyring) throws(ArchiveError) -> BackupKeyring {
+        guard let key = try? BackupKeyring.key(keyID, in: keys, of: location), Self.proof(of: key) == keyProof else {
+            throw ArchiveError(
+                .keyMissing, keys.source, "the key \"\(keyID)\" was removed or replaced",
+                remedy: "apply your key file, or import \(cluster) with --to again to use the current key")
+        }
+        return BackupKeyring(key, source: keys.source)
+    }
+
+    private static func proof(of key: SealingKey) -> String {
+        Hex.encode(HMACSHA256.code(of: "approved", key: key.bytes))
+    }
 
     /// The storage as `--from` names it.
     package var location: String {

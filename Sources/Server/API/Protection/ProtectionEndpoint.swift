@@ -60,6 +60,9 @@ struct ProtectionEndpoint: Sendable {
         list.showsController = access.refusal(of: AccessAttributes("get", path: "/findings"), to: requester) == nil
         list.notifiers = try await store.readable(EtcdNotifier.self).objects
         list.keyHolders = setup.ownKeys.map(access.index.policy.lesserBindings) ?? []
+        if let keys = setup.ownKeys {
+            list.currentKeyID = try await store.find(Secret.self, named: keys.name, in: keys.namespace)?.line("current")
+        }
         if let name = cluster.spec.backup?.nodeFiles?.secretRef.name {
             list.nodes =
                 try await store.find(Secret.self, named: name, in: metadata.namespace)?.data.keys.sorted() ?? []

@@ -16,6 +16,8 @@ package struct ControllerSetup: Sendable {
     package var ownStorage: BackupStorageSpec?
     /// The Secret with the keys of that backup; nil if they are in a file.
     package var ownKeys: ObjectMeta?
+    /// The key in that Secret which the backup uses.
+    package var ownKeyID: String?
 
     package init() {}
 

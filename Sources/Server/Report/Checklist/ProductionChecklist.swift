@@ -12,6 +12,8 @@ package struct ProductionChecklist: Sendable {
     package var nodes: [String] = []
     /// The RoleBindings that give the key of the controller's backup to users who are no administrators.
     package var keyHolders: [String] = []
+    /// The current key of the Secret from which the controller's backup has its key.
+    package var currentKeyID: String?
 
     package init(_ cluster: EtcdCluster, _ report: ClusterReport, _ setup: ControllerSetup) {
         (self.cluster, self.report, self.setup) = (cluster, report, setup)
@@ -160,6 +162,11 @@ package struct ProductionChecklist: Sendable {
             return ChecklistItem(
                 item, .open, "it contains all Secrets, and RoleBinding \"\(binding)\" gives access to its key",
                 options + " Use another key and another storage than the clusters.")
+        }
+        if let used = setup.ownKeyID, used != currentKeyID {
+            return ChecklistItem(
+                item, .open, "it still uses the former key \"\(used)\"",
+                "Repeat the import that has set it up, with --to and the new key file in --key-file.")
         }
         guard setup.ownBackup.state == .stored, let storage = setup.ownStorage else {
             return ChecklistItem(item, .pending, "the controller has reported none since its start")
