@@ -25,6 +25,19 @@ struct BackupKeyFile: Sendable {
         _ = try BackupKeyring(secret)
     }
 
+    /// Whether the file is or would be below a directory of this machine, also through links.
+    func isInside(_ directory: String) -> Bool {
+        func resolved(_ path: String) -> String? {
+            guard let found = realpath(path, nil) else { return nil }
+            defer { free(found) }
+            return "\(String(cString: found))/"
+        }
+        guard let outer = resolved(directory), let inner = resolved(path) ?? resolved(File.parent(path)) else {
+            return false
+        }
+        return inner.hasPrefix(outer)
+    }
+
     /// The entries of the Secret in the file, in base64; nil if there is no file.
     func read(in session: Session) throws -> [String: String]? {
         var status: stat = stat()

@@ -65,6 +65,14 @@ struct ImportProtection {
             throw CommandFailure(
                 "\"\(option)\": Secret \"\(name)\" does not exist in namespace \(cluster.namespace); create it first")
         }
+        if let directory = destination?.storage.path {
+            guard !keyFile.isInside(directory) else {
+                throw CommandFailure(
+                    "the key file \(keyFile.path) must not be beside the backups that it protects; run the command in "
+                        + "another directory, or use --key-file")
+            }
+            if let loss = ControllerSetup.loss(ofTemporary: directory) { try session.warnOnce(loss) }
+        }
         if destination != nil || policy.storage != former?.storage { try await tryStorage(policy.storage, client) }
         if destination != nil { try await provideKey(client) }
     }

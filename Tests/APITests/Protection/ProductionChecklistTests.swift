@@ -14,7 +14,7 @@ struct ProductionChecklistTests {
         cluster.spec.backup = policy
         (report.backup.isScheduled, report.drill) = (true, DrillReport())
         report.drill?.isScheduled = true
-        setup.mounts = "a / ext4 rw\nb /mnt/far autofs rw\nb /mnt/far nfs4 rw\nc /mnt/far/disk xfs rw\n"
+        setup.mounts = "a / ext4 rw\nb /mnt/far autofs rw\nb /mnt/far nfs4 rw\nc /mnt/far/disk xfs rw\nd /tmp xfs rw\n"
     }
 
     private func state(_ name: String, nodes: [String] = ["cp1"], holders: [String] = []) -> ChecklistItem.State? {
@@ -41,7 +41,8 @@ struct ProductionChecklistTests {
     @Test("Only a storage that is known to be on another machine is done")
     mutating func storages() {
         let paths: [String: ChecklistItem.State] = [
-            "/var/backups": .open, "/mnt/far": .done, "/mnt/farther": .open, "/mnt/far/disk/a": .manual,
+            "/tmp/a": .open, "/var/backups": .open, "/mnt/far": .done, "/mnt/farther": .open,
+            "/mnt/far/disk/a": .manual,
         ]
         for (path, expected) in paths {
             cluster.spec.backup?.storage.path = path

@@ -67,6 +67,9 @@ struct ImportProtectionTests {
             #expect(await session.run("backup key new \(line)") == .failure)
         }
         #expect(readTextFile(path) == first)
+        mkdir(directory.file("key"), 0o700)
+        let planned = BackupKeyFile(path: directory.file("key/../keys-2.yaml"))
+        #expect(planned.isInside(directory.path) && !planned.isInside(directory.file("key")))
         #expect(try BackupKeyFile(path: path).read(in: session.session())?.count == 2)
     }
 

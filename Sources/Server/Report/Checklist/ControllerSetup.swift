@@ -32,10 +32,17 @@ package struct ControllerSetup: Sendable {
             return (.manual, "check that \(storage.location) is on another machine")
         }
         let path: String = storage.path ?? backupDirectory
+        if let loss = Self.loss(ofTemporary: path) { return (.open, loss) }
         guard let type = fileSystem(mountedAt: path) else { return (.open, "\(path) is on the controller's machine") }
         return Self.networkFileSystems.contains(type)
             ? (.done, "\(path), a network mount")
             : (.manual, "check that \(path) (\(type)) survives the loss of the controller's machine")
+    }
+
+    /// Why a directory keeps no backups, although it takes them; nil if it is not known to be temporary.
+    package static func loss(ofTemporary path: String) -> String? {
+        guard ["/tmp/", "/var/tmp/", "/dev/shm/"].contains(where: { "\(path)/".hasPrefix($0) }) else { return nil }
+        return "\(path) is temporary, so a restart of the service or of the machine can erase the backups"
     }
 
     /// The type of the innermost mount that contains a path; nil for the root file system.
