@@ -53,7 +53,7 @@ struct ImportWriter {
 
     /// Takes the writes back after a failure, and returns sentences about the result.
     ///
-    /// - Throws: `CommandFailure` if somebody else has changed the record since, and `APIError`.
+    /// - Throws: `CommandFailure` if another client has changed the record since, and `APIError`.
     func undo() async throws -> [String] {
         let (client, record): (APIClient, String) = (
             connection.client.warning { _ in }, "etcdcluster/\(plan.metadata.name)"
@@ -63,7 +63,7 @@ struct ImportWriter {
             guard old != new.spec else { return ["\(record) is as it was, and its Secrets are up to date"] }
             if let old {
                 _ = try await client.change(query) { (cluster: inout EtcdCluster) in
-                    guard cluster.spec == new.spec else { throw CommandFailure("somebody else has changed \(record)") }
+                    guard cluster.spec == new.spec else { throw CommandFailure("another client has changed \(record)") }
                     cluster.spec = old
                 }
             } else {

@@ -113,7 +113,7 @@ struct ImportProtection {
         guard !key.isHidden else {
             return try session.warnOnce(
                 "you may not reveal Secret \"\(keySecret)\", so no key file was written or compared; make sure that "
-                    + "somebody has a copy of its keys")
+                    + "an administrator has a copy of its keys")
         }
         // The file comes first, so that no backup ever has a key that only the controller knows.
         if key.createsFile { try keyFile.create(with: key.secret) }

@@ -73,7 +73,7 @@ struct ImportProtectionTests {
         #expect(try BackupKeyFile(path: path).read(in: session.session())?.count == 2)
     }
 
-    @Test("Each bucket has its own Secret, and keeps its lock and the credentials that somebody has chosen")
+    @Test("Each bucket has its own Secret, and keeps its lock and the credentials that a user has chosen")
     func storages() throws {
         #expect(try destination("/mnt//backups/").storage.path == "/mnt/backups")
         #expect(try destination("rclone:far:fleet/").storage.location == "rclone:far/fleet")

@@ -1,7 +1,7 @@
 import Crypto
 package import Model
 
-/// Where an administrator has told the controller to back itself up: beside the backups of one cluster.
+/// Where an administrator lets the controller back itself up: beside the backups of one cluster.
 ///
 /// It is a file and no record, because a user who can edit that cluster must not redirect all Secrets of the fleet.
 package struct SelfBackupPlace: Structure {
