@@ -26,7 +26,10 @@ package enum Isolation {
 
     /// Returns only with the reason why the program was not started.
     private static func attempt(_ arguments: [String]) -> String {
-        guard arguments.count > 1, lodestone_end_with_parent() == 0, Int32(arguments[0]) == getppid() else {
+        guard lodestone_end_with_parent() == 0 else {
+            return "the system does not allow the call prctl, which isolates the copy"
+        }
+        guard arguments.count > 1, Int32(arguments[0]) == getppid() else {
             return "only a running rehearsal can use \(word)"
         }
         _ = lodestone_unshare_network()  // A second barrier, where the user may create one.
