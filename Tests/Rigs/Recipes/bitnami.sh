@@ -35,6 +35,8 @@ eventually prints "$before" states new
 # The certificate alone gives no rights, so the password is still needed.
 [[ $(new get /routes/c 2>&1 || true) == *etcdserver:* ]]
 follow
+old "${root[@]}" put /routes/late forgotten
+eventually prints forgotten new "${root[@]}" get /routes/late --print-value-only
 follow
 eventually new "${root[@]}" put /routes/d new
 lodestone wait ec/store -n shop --for condition=Logged --timeout 3m
