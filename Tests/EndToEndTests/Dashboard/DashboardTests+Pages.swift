@@ -34,7 +34,8 @@ extension DashboardTests {
             const clusters = Array.from({ length: count }, (_, i) => ({
                 namespace: "default", name: `c${String(i).padStart(3, "0")}`, state: "OK", phase: "Running",
                 provider: "Local", version: "3.5.0", votingMembers: 3, readyMembers: 3, observedTime: time,
-                backup: { scheduled: true, recoverableFrom: time, recoverableTo: time }, ...more,
+                backup: { scheduled: true, logged: true, loggedFrom: "2020-01-01T00:00:00Z", recoverableTo: time },
+                ...more,
             }));
             const report = { time, summary: { clusters: total, members: 9, serving }, clusters };
             window.stream.enqueue(new TextEncoder().encode(`${JSON.stringify({ type: "REPORT", report })}\\n`));

@@ -13,7 +13,8 @@ export function backups(query) {
   let text = query.get("q") ?? "";
   const rows = list({
     label: "Clusters, greatest loss first", columns, rank: lossRank,
-    isTall: (cluster) => isAtRisk(cluster) || cluster.backup?.copies?.length > 0, tone: (cluster) => (isAtRisk(cluster) ? "attention" : "ok"),
+    isTall: (cluster) => isAtRisk(cluster) || cluster.backup?.copies?.length > 0 || Boolean(findingOf(cluster)),
+    tone: (cluster) => (isAtRisk(cluster) ? "attention" : "ok"),
   });
   const search = h("input", { type: "search", placeholder: "Filter by name or finding", "aria-label": "Filter clusters", value: text, oninput: () => {
     text = search.value;
@@ -34,9 +35,12 @@ export function backups(query) {
   return { title: "Backups", node: h("div.page.fleet.backups", h("div.head", summary, rows.again, search), saved, rows), update, follows: { detail: "brief" } };
 }
 
+const findingOf = ({ findings }) =>
+  findings?.find((one) => /Backup|Drill|LogBehind|RestoreGap|StorageNotChecked/.test(one.code));
+
 /** The first finding about backups, or the reason for the loss. */
 function reason(cluster) {
-  const finding = cluster.findings?.find((one) => /Backup|Drill|LogBehind|RestoreGap|StorageNotChecked/.test(one.code));
+  const finding = findingOf(cluster);
   if (finding) return h("span", { title: `${finding.message}\n${finding.remedy}` }, brief(finding));
   if (!isAtRisk(cluster)) return null;
   const { scheduled, recoverableTo } = cluster.backup ?? {};
@@ -52,7 +56,7 @@ function drill({ drill: result }) {
 
 /** The first storage, and below it the copies. */
 function storages({ backup: { location, lock, copies = [] } = {} }) {
-  const locked = (until) => until && h("span.aside", { title: `Locked until ${stamp(until)}` }, "locked ");
+  const locked = (until) => until && h("span.aside", { title: `Locked until ${stamp(until)}` }, "(locked) ");
   const copy = ({ name, state, lockedUntil }) =>
     [badge(storageState(state, feed.isSilent), `${name}: ${state}`), " ", locked(lockedUntil)];
   return [h("div", { title: location }, locked(lock?.until), location?.replace(/^https?:\/\//, "")),

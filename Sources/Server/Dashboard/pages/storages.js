@@ -55,10 +55,11 @@ function copyStorage(copy, status, map, first) {
     [copy.recoverableTo, copy.revision],
   ];
   const marks = known.map(([time, revision]) => ({ time: Date.parse(time), revision }))
-    .filter(({ time, revision }) => revision && time && !spans.some((span) => span.from <= time && time <= span.to));
+    .filter(({ time, revision }) => revision && time && !spans.some((span) => span.from <= time && time <= span.to))
+    .sort(byTime).filter((one, index, all) => one.revision !== all[index - 1]?.revision);
   return {
     role: "Copy", title: `Copy ${copy.name}`, location: locationOf(status?.storage), state: copy.state, isUnchecked,
-    kept: copy.kept, spans, gaps, marks: marks.sort(byTime),
+    kept: copy.kept, spans, gaps, marks,
     lock: copy.lockedUntil && status && { from: Date.parse(status.lastBackupTime), until: copy.lockedUntil },
   };
 }

@@ -13,7 +13,8 @@ const markText = ({ backup, revision, time }) =>
     .filter(Boolean).join(", ");
 
 function caption({ role, title, location, state, isUnchecked, kept, lock, gaps }, isSilent) {
-  const facts = [kept > 0 && count(kept, "backup"), gaps > 0 && count(gaps, "gap"),
+  const facts = [kept > 0 && `${count(kept, "backup")}${kept > 2 ? " (not all are marked)" : ""}`,
+    gaps > 0 && count(gaps, "gap"),
     lock && `${role === "First" ? "" : "the newest backup is "}locked until ${stamp(lock.until)}`];
   return [h("b", title), location && h("code", location), state && badge(storageState(state, isSilent), state),
     isUnchecked && badge("Unknown", "Not checked"), h("span.aside", facts.filter(Boolean).join(", "))];
