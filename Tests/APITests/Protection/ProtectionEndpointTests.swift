@@ -36,7 +36,8 @@ struct ProtectionEndpointTests {
             }
         }
         let route = "\(Self.path)/storage-trial"
-        for (path, status) in [("/own", 200), ("/foreign", 403), ("relative", 400)] {
+        #expect(try await api.call("POST", route, ["storage": ["type": "S3"]]).status == 400)
+        for (path, status) in [("/own", 200), ("/foreign", 403)] {
             #expect(try await api.call("POST", route, ["storage": ["path": .string(path)]]).status == status)
         }
         let viewer = try await api.makeToken("reader", user: "ann", rules: Role.viewer.spec.rules)
