@@ -28,8 +28,6 @@ struct DistributionEtcd: Sendable, Equatable {
     var needsClient: Bool = false
     /// The server of k3s or RKE2 that uses this etcd.
     var server: RancherServer?
-    /// The program of the member; nil if it is unknown.
-    var executable: String?
 
     /// The options that name this etcd.
     var options: ShellCommand {

@@ -30,7 +30,7 @@ struct PublishedPorts: Sendable {
     /// The advice of a command that stores addresses, which the user must confirm.
     var remedy: String { explanation("add") }
 
-    /// The warning of a command that goes on with the endpoints.
+    /// The warning of a command that continues with the endpoints.
     var warning: String { explanation("continuing with") }
 
     private func explanation(_ verb: String) -> String {

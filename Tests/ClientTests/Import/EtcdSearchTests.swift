@@ -98,6 +98,8 @@ struct EtcdSearchTests {
             ([Self.process(7, "etcd"), second], "use `--endpoints http://b:1`"),
             ([Self.process(7, "etcd", inner: "1")], "runs in a container"),
             ([Self.process(7, "etcd", user: 1001, group: "user.slice/etcd.service")], "belongs to another user"),
+            ([Self.process(7, "etcd", user: 33)], "belongs to another user"),
+            ([Self.process(7, "etcd"), ["/proc/7/root/etcd": ""]], "runs in a container"),
             ([Self.process(7, "etcd", variables: nil)], "with sudo"),
             ([Self.process(7, "etcd --config-file /gone")], "/gone, which does not exist"),
             ([second, ["/etc/kubernetes/manifests/etcd.yaml": ""]], "add --kubeadm"),
@@ -124,6 +126,10 @@ struct EtcdSearchTests {
             let found = try search([files, Self.process(7, "\(line) \(flag)")])
             #expect(found == "/d --endpoints https://a:2 --cacert /t/ca.crt\(client)")
         }
+        // Only the user of the test can read the key.
+        let limited = Self.process(7, "\(line) --trusted-ca-file /t/clients.crt", user: 54321)
+        let found = try search([files, limited, ["/etc/passwd": "etcd:x:54321:1::/:"]])
+        #expect(found == "/d --endpoints https://a:2 --cacert /t/ca.crt")
     }
 
     @Test("A session that a test makes does not search the machine that runs the tests")

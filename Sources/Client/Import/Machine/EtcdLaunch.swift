@@ -7,11 +7,11 @@ struct EtcdLaunch: Sendable {
     var source: String
     var arguments: [String]
     var variables: [String: String]
-    /// The working directory, as etcd sees it.
+    /// The working directory.
     var directory: String
-    var executable: String?
-    /// The files as etcd sees them.
     var files: NodeFiles
+    /// Whether a key may be taken; the settings of a process must not lead to one that is closed to that process.
+    var mayTake: @Sendable (String) -> Bool = { _ in true }
 
     static func isEtcd(_ program: String) -> Bool { program.split(separator: "/").last == "etcd" }
 
@@ -25,7 +25,6 @@ struct EtcdLaunch: Sendable {
         (flags["name"], flags["data-dir"]) = (name, data)
         flags["listen-client-urls"] = flags["listen-client-urls"] ?? "http://localhost:2379"
         var etcd: DistributionEtcd = DistributionEtcd(flags: flags, in: source, path: path)
-        etcd.executable = executable
         let secure: [String] = etcd.endpoints.filter { $0.hasPrefix("https://") }
         etcd.endpoints = secure.isEmpty ? etcd.endpoints.filter { $0.hasPrefix("http://") } : secure
         guard !etcd.endpoints.isEmpty else {
@@ -87,7 +86,7 @@ struct EtcdLaunch: Sendable {
         let own: [DistributionEtcd.KeyPair] = ["", "peer-"]
             .compactMap { pair(flags["\($0)cert-file"], flags["\($0)key-file"]) }
             .filter { (try? chain($0.certificate)?.first.servesMembers()) ?? true }
-        let all: [DistributionEtcd.KeyPair] = [ofEtcdctl].compactMap(\.self) + usual + own
+        let all: [DistributionEtcd.KeyPair] = ([ofEtcdctl].compactMap(\.self) + usual + own).filter { mayTake($0.key) }
         guard let trusted = chain(authority) else { return all.first }
         return all.first { chain($0.certificate)?.isTrusted(by: trusted) ?? false }
             ?? all.first { chain($0.certificate) == nil }

@@ -45,12 +45,14 @@ struct EtcdProcess: Sendable {
         return own != File.target(ofLink: files.path("/proc/self/ns/net"))
     }
 
-    /// Whether one of these users or the system has started it.
+    /// Whether root, the user etcd, one of these users or a service for etcd has started it.
     ///
     /// Anybody can start a program named etcd. Its flags must not make root read a key, or run an executable.
     func isTrusted(by users: [Int]) -> Bool {
         guard let owner else { return false }
-        return owner < 1000 || users.contains(owner) || unit?.contains("etcd") == true
+        let accounts: String = String(decoding: (try? files.read(files.path("/etc/passwd"))) ?? [], as: UTF8.self)
+        let isEtcd: Bool = accounts.split(separator: "\n").contains { $0.hasPrefix("etcd:x:\(owner):") }
+        return owner == 0 || isEtcd || users.contains(owner) || unit?.contains("etcd") == true
     }
 
     /// How it was started; without the right to read its environment, the files of its service stand in for that.
@@ -62,12 +64,28 @@ struct EtcdProcess: Sendable {
                 "cannot read the settings of etcd (process \(id)); run the command as root, with sudo, or use "
                     + "--endpoints URL")
         }
-        var seen: NodeFiles = files
-        if hasOwnRoot { seen.root = "\(directory)/root" }
         return EtcdLaunch(
             source: "process \(id)", arguments: arguments, variables: variables ?? service?.variables ?? [:],
             directory: File.target(ofLink: "\(directory)/cwd") ?? service?.directory ?? "/",
-            executable: "\(directory)/exe", files: seen)
+            files: files, mayTake: { mayRead($0) })
+    }
+
+    /// Whether the permissions of a file and of its directories let the process read it.
+    ///
+    /// A file that this command cannot reach passes, and fails later with its own error.
+    private func mayRead(_ file: String) -> Bool {
+        guard owner != 0, let resolved = realpath(file, nil) else { return true }
+        defer { free(resolved) }
+        let (user, groups): (Int?, [Int]) = (owner, status("Gid") + status("Groups"))
+        var (path, right): (String, mode_t) = (String(cString: resolved), S_IROTH)
+        while path.count > files.root.count {
+            var found: stat = stat()
+            guard stat(path, &found) == 0 else { return false }
+            let shift: mode_t = Int(found.st_uid) == user ? 6 : groups.contains(Int(found.st_gid)) ? 3 : 0
+            guard found.st_mode & (right << shift) != 0 else { return false }
+            (path, right) = (NodeFiles.directory(of: path), S_IXOTH)
+        }
+        return true
     }
 
     /// `Spawn` sets the variable. The group shows the same to a user who may not read it.
@@ -83,7 +101,8 @@ struct EtcdProcess: Sendable {
     /// The paths of its control groups, in parts.
     private var groups: [[Substring]] { lines("cgroup").map { Array($0.split(separator: "/").dropFirst()) } }
 
-    private var hasOwnRoot: Bool {
+    /// Whether its paths mean other files than for this command, as in a container.
+    var hasOwnRoot: Bool {
         var (own, ours): (stat, stat) = (stat(), stat())
         guard stat("\(directory)/root", &own) == 0, stat(files.path("/"), &ours) == 0 else { return false }
         return own.st_dev != ours.st_dev || own.st_ino != ours.st_ino

@@ -43,6 +43,10 @@ struct EtcdSearch {
             return "runs in a container; publish its client port (\"ports\" in Compose), and name that port, such as "
                 + "--endpoints http://127.0.0.1:2379"
         }
+        guard !process.hasOwnRoot else {
+            return
+                "runs in a container; name it with --endpoints URL, and its certificates with --cacert, --cert and --key"
+        }
         return process.isTrusted(by: users) ? nil : "belongs to another user; name it with --endpoints URL"
     }
 

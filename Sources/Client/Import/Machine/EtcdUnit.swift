@@ -40,7 +40,7 @@ struct EtcdUnit {
         return EtcdLaunch(
             source: unit, arguments: Array(words.dropFirst()), variables: variables,
             directory: String((settings["WorkingDirectory"]?.last ?? "/").trimmingPrefix("-")),
-            executable: program.hasPrefix("/") ? files.path(program) : nil, files: files)
+            files: files)
     }
 
     /// The unit's file and its drop-ins, in the order in which they apply.

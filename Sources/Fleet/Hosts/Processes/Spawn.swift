@@ -5,7 +5,7 @@ enum Spawn {
     /// The environment of all programs started here.
     ///
     /// No variable is inherited: etcd also reads its flags from variables, so an inherited `ETCD_...` would change the
-    /// settings of a member. By `LODESTONE_MANAGED`, `check` and `import` tell these programs from the machine's etcd.
+    /// settings of a member. The search for a machine's own etcd skips programs with `LODESTONE_MANAGED`.
     static let environment: [String] = {
         var variables = ["PATH=/usr/local/bin:/usr/bin:/bin", "LODESTONE_MANAGED=1"]
         #if arch(arm64)
