@@ -134,7 +134,8 @@ struct VersionCheck: Check {
         guard let line = ReleaseLine.of(version) else { return "etcd \(version)" }
         var text = "etcd \(version)" + (line.isSupported ? "" : " gets no fixes any more")
         guard version < line.newest else { return text }
-        text += "; \(line.newest) is the newest \(version.line); \(defects.count) known defects may matter"
+        if line.isSupported { text += "; \(line.newest) is the newest \(version.line)" }
+        text += "; \(defects.count) known defects may matter"
         let possible = defects.filter { !$0.isCertain && isGrave($0.advisory, in: version) }.map(\.advisory.id)
         return possible.isEmpty ? text : "\(text), above all \(possible.listed)"
     }
