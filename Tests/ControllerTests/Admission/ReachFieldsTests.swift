@@ -13,7 +13,7 @@ struct ReachFieldsTests {
     /// never follows the fields of an Event.
     private static let inside: [String: String] = [
         "EtcdCluster": """
-        spec: provider version size repair holdLimit hibernated paused deletionPolicy deletionProtection
+        spec: provider version size repair holdLimit hibernated paused deletionPolicy deletionProtection rehearseUpgrades
         spec.endpointMap[]: advertised
         spec.tls: automatic secretRef.name serverName insecureSkipVerify
         spec.auth: secretRef.name enabled users[].name users[].secretRef.name users[].roles[] roles[].name
