@@ -34,7 +34,9 @@ struct TroubleshootingTests {
         #expect(missing == [], "add these findings to docs/troubleshooting.md")
     }
 
-    /// The codes that a source file may report as critical. Where the code is a variable, all codes of the file count.
+    /// The codes that a source file may report as critical.
+    ///
+    /// Where the code is a variable, all codes of the file count.
     private static func graveCodes(in source: String, among codes: [Substring: Substring]) -> [Substring] {
         guard source.contains(".critical") else { return [] }
         func named(in text: Substring) -> [Substring] { text.matches(of: /\.(\w+)/).compactMap { codes[$0.1] } }

@@ -229,7 +229,9 @@ package enum InspectionStep: TimedStage {
             generation: generation)
     }
 
-    /// Records a new verdict as an event. Members that start get none, until they have failed or taken too long.
+    /// Records a new verdict as an event.
+    ///
+    /// Members that start get none, until they have failed or taken too long.
     private static func announce(since former: EtcdInspectionStatus, of cluster: EtcdCluster?, _ step: inout Change) {
         func isExcused(_ status: EtcdInspectionStatus) -> Bool {
             guard status.isStarting, let time = status.lastRunTime else { return false }

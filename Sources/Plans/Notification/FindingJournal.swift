@@ -16,7 +16,9 @@ package struct FindingJournal: Sendable {
         package let problem: Problem
     }
 
-    /// The most lines of one round, because journald drops those of a flood. The others follow in later rounds.
+    /// The most lines of one round, because journald drops those of a flood.
+    ///
+    /// The others follow in later rounds.
     static let mostLines: Int = 1000
 
     /// The problems as they were last logged.
@@ -27,7 +29,9 @@ package struct FindingJournal: Sendable {
 
     package init() {}
 
-    /// The time between two rounds. A round reads all records, so a large fleet without news has few.
+    /// The time between two rounds.
+    ///
+    /// A round reads all records, so a large fleet without news has few.
     package func pause(hasNews: Bool) -> Duration {
         let shortest: Duration = min(Duration.milliseconds(3) * clusters, .seconds(30))
         return hasNews || hasMore ? max(shortest, .seconds(2)) : min(max(shortest * 20, .seconds(10)), .seconds(300))

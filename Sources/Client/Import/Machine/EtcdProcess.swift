@@ -88,7 +88,9 @@ struct EtcdProcess: Sendable {
         return true
     }
 
-    /// `Spawn` sets the variable. The group shows the same to a user who may not read it.
+    /// `Spawn` sets the variable.
+    ///
+    /// The group shows the same to a user who may not read it.
     private var isManaged: Bool {
         variables?["LODESTONE_MANAGED"] != nil || groups.joined().contains { $0.hasPrefix("lodestone") }
     }
