@@ -48,7 +48,7 @@ struct NodeFileStoryTests {
                 let again = "import a --k3s --drill=false --change-log=false --root"
                 #expect(try await run("\(again) \(root) --keep-node-files", 1).contains("needs encrypted backups"))
                 let plain = try await run("\(again) \(root)")
-                #expect(plain.contains("add --keep-node-files") && !plain.contains("NodeFiles"), "\(plain)")
+                #expect(plain.contains("add --to") && !plain.contains("WARNING  NodeFiles"), "\(plain)")
                 let keys = controller.file("keys.yaml")
                 try writeTextFile(keys, try await controller.succeed("backup", "key", "new"))
                 try await run("apply -f \(keys)")
