@@ -50,7 +50,8 @@ function copyStorage(copy, status, map, first) {
     if (source && end > joint) spans.push({ from: joint, to: Math.min(end, source.to) });
   }
   const known = [
-    ...(map?.spans ?? []).filter((span) => Date.parse(span.from) >= start).map((span) => [span.from, span.firstRevision]),
+    ...(map?.spans ?? []).filter((span) => Date.parse(span.from) >= start)
+      .map((span) => [span.from, span.firstRevision]),
     ...(map?.gaps ?? []).filter((gap) => gap.from).map((gap) => [gap.from, gap.afterRevision]),
     [copy.recoverableTo, copy.revision],
   ];
@@ -93,14 +94,16 @@ export function storagesOf({ backup = {} }, record, backups, now) {
   const first = firstStorage(backup, marksIn(undefined));
   const ofCopy = (copy) => copyStorage(copy, copies.find((one) => one.name === copy.name),
     maps.find((map) => map.role === "Copy" && map.copy === copy.name), first);
-  const all = [first, ...(backup.copies ?? []).map(ofCopy), ...others.map((map) => otherStorage(map, marksIn(map), now))];
+  const all = [
+    first, ...(backup.copies ?? []).map(ofCopy), ...others.map((map) => otherStorage(map, marksIn(map), now)),
+  ];
   return all.map((storage) => {
     const times = [...storage.spans.flatMap((span) => [span.from, span.to]), ...storage.marks.map((one) => one.time)];
     return { ...storage, first: Math.min(...times), last: Math.max(...times) };
   });
 }
 
-/** The state that a storage has for a time, or its nearest earlier one: a mark, or only a `time`; null if it has none. */
+/** The state of a storage at a time, or its nearest earlier one: a mark, or only a `time`; null if it has none. */
 export function stateAt({ spans, marks }, time) {
   const ends = spans.filter((span) => span.from <= time).map((span) => ({ time: Math.min(time, span.to) }));
   return [...marks.filter((one) => one.time <= time), ...ends].sort(byTime).at(-1) ?? null;

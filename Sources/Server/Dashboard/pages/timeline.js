@@ -25,7 +25,8 @@ const gapShape = (x, y, width, height, text) => s("g.lost", s("rect", { x, y, wi
   s("path", { d: `M${x} ${y + height / 2}h${width}` }), text && s("title", text));
 
 function legend() {
-  const entry = (shape, text) => h("li", s("svg.window", { width: 16, height: 12, "aria-hidden": "true" }, shape), text);
+  const entry = (shape, text) =>
+    h("li", s("svg.window", { width: 16, height: 12, "aria-hidden": "true" }, shape), text);
   return h("ul.signs", entry(s("rect.any", { width: 16, height: 12 }), "any point in time"),
     entry(s("path.backup", { d: "M8 0v12" }), "backup"), entry(gapShape(0.5, 0.5, 15, 11), "gap"),
     entry(s("rect.locked", { y: 5, width: 16, height: 3 }), "locked against deletion"));
@@ -33,7 +34,8 @@ function legend() {
 
 /**
  * `choose` gets the index of a storage, and a time unless that stays.
- * `show` takes { storages, index, time, start, end, proved, isAtRisk }; `proved` is the backup of a passed trial restore.
+ * `show` takes { storages, index, time, start, end, proved, isAtRisk }.
+ * `proved` is the backup of a passed trial restore.
  */
 export function timeline(choose) {
   let view = null;
