@@ -120,7 +120,7 @@ struct StorageTroubleTests {
         #expect(
             try await fixture.record(EtcdCluster.self, "near")?.status.conditions[.backupReady]?.status == .true)
         let report = try await fixture.lodestone("report").output
-        #expect(report.contains(/BackupFailing(, for \w+)?: the last /), "\(report)")
+        #expect(report.contains(#/BackupFailing(, for \w+)?: the last /#), "\(report)")
     }
 }
 
