@@ -201,7 +201,7 @@ struct MigrationTroubleTests {
                 spec: {sourceRef: {name: orders}, destinationRef: {name: orders8}, destination: {quota: \(quota)}}
                 """
             }
-            try await fixture.apply(small("10Ki"))
+            try await fixture.apply(small("17Ki"))
             try await expect("QuotaTooSmall", "small", fixture)
             try await fixture.apply(small("1Gi"))
             try await isReady("small", fixture)
