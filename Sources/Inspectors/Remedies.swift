@@ -128,7 +128,7 @@ struct Remedies {
     func reachEach(_ names: [String]) -> Remedy {
         let endpoints = cluster == nil ? "--endpoints" : "spec.endpoints"
         let urls: [String] = members.filter { names.contains($0.name) }.map(\.endpoint)
-        if urls.contains(where: { url in ["://127.", "://localhost:", "://[::1]"].contains { url.contains($0) } }) {
+        if urls.compactMap(MemberStatus.host(of:)).contains(where: HostName.isLoopback) {
             return "\(names.listed) advertises only a loopback address, as in k0s, so it may well serve. Run "
                 + "`lodestone check` on its machine. To observe it from here, add a URL or a tunnel that leads only to "
                 + "it to \(endpoints)."
