@@ -11,12 +11,16 @@ package enum ReservationStage: ClusterStage {
     }
 }
 
-/// Shows that the members are stopped, or lets them start again.
+/// Shows that the members are stopped or about to be, or lets them start again.
 package enum RestStage: ClusterStage {
     package static func step(_ cluster: EtcdCluster, _: Void, in pass: inout ClusterPass) -> Step<EtcdCluster, Never> {
         var step: Step<EtcdCluster, Never> = Step(cluster)
         guard HibernationPlan(cluster: cluster).early == .wake else {
-            step.record.status.showHibernation(at: pass.now, generation: cluster.metadata.generation)
+            if cluster.status.phase == .hibernated {
+                step.record.status.showHibernation(at: pass.now, generation: cluster.metadata.generation)
+            } else {
+                step.record.status.showStopping(at: pass.now, generation: cluster.metadata.generation)
+            }
             return step
         }
         step.record.status.showAwakening(at: pass.now)
@@ -34,10 +38,12 @@ package enum StopStage: ClusterStage {
         var step: Step<EtcdCluster, MemberEffect> = Step(cluster)
         step.effects = [.stop()]
         step.next = pass.nextBackup.map { .again(after: $0 - pass.now, because: "the next check of a storage is due") }
-        // The event is true only after the effect.
+        // The phase and the event are true only after the effect.
         step.countsIfEffectFails = false
-        if pass.formerPhase != .hibernated {
-            step.normal("Hibernated", cluster.status.conditions[.ready]?.message ?? "the members are stopped")
+        if cluster.status.phase != .hibernated {
+            step.record.status.showHibernation(at: pass.now, generation: cluster.metadata.generation)
+            step.normal("Hibernated", step.record.status.conditions[.ready]?.message ?? "the members are stopped")
+            step.next = .again(after: .zero, because: "the members are stopped")
         }
         return step
     }
@@ -97,6 +103,15 @@ package enum HibernationStage: ClusterStage {
 }
 
 extension EtcdClusterStatus {
+    /// Shows a cluster of which some members may still run, if its pass ends before all are stopped.
+    fileprivate mutating func showStopping(at now: Timestamp, generation: Int64?) {
+        let message: String = "the members are being stopped because spec.hibernated is true"
+        conditions.set(
+            Condition(.ready, .false, reason: "Hibernating", message: message), at: now, generation: generation)
+        conditions.set(
+            Condition(.available, .unknown, reason: "Hibernating", message: message), at: now, generation: generation)
+    }
+
     /// Shows a cluster whose members are stopped on request: nothing about it is known or missing.
     fileprivate mutating func showHibernation(at now: Timestamp, generation: Int64?) {
         phase = .hibernated

@@ -32,6 +32,22 @@ struct HibernationPlanTests {
         return backup
     }
 
+    @Test("A pass that ends before the members are stopped does not show the phase Hibernated")
+    func interrupted() {
+        let cluster = Self.cluster { $0.status.hibernation = Self.state("b", time: 1, revision: 50) }
+        var pass = ClusterPass(over: cluster, at: Timestamp(secondsSinceEpoch: 2))
+        let stopping = RestStage.step(cluster, (), in: &pass).record
+        #expect(stopping.status.phase == .running && stopping.status.conditions[.ready]?.status == .false)
+        #expect(stopping.status.conditions[.available]?.status == .unknown)
+
+        _ = OwnedInspectionStage.step(stopping, [:], in: &pass)
+        #expect(Set(pass.observed.inspections.map(\.spec.suspend)) == [true])
+
+        let stop = StopStage.step(stopping, (), in: &pass)
+        #expect(stop.record.status.phase == .hibernated && !stop.countsIfEffectFails && stop.events.count == 1)
+        #expect(StopStage.step(stop.record, (), in: &pass).events.isEmpty)
+    }
+
     @Test("The members are stopped only after a good backup")
     func goingToRest() {
         func late(_ cluster: EtcdCluster, _ backup: BackupPhase? = nil) -> HibernationPlan.Step {
