@@ -38,11 +38,22 @@ struct StorageTroubleTests {
                         made.append(try await comesThrough(fixture, trouble))
                         for name in made { try await fixture.succeed("backup", "verify", name) }
                     }
+                    // A trouble that begins during a check of the storage makes the newest backup unreadable, and the
+                    // controller adds one of its own.
+                    let good = try await eventually("all backups have ended", timeout: .seconds(90)) {
+                        () -> [String]? in
+                        let all = try await fixture.records(EtcdBackup.self).filter {
+                            $0.spec.clusterRef.name == "remote"
+                        }
+                        guard all.allSatisfy({ [.succeeded, .failed].contains($0.status.phase) }) else { return nil }
+                        return all.filter { $0.status.phase == .succeeded }.map(\.metadata.name)
+                    }
+                    #expect(Set(made).isSubset(of: good) && good.count < made.count * 2, "\(good)")
                     let names = try await server.names(in: bucket, engine)
                     #expect(names.uploads.isEmpty)
-                    #expect(names.objects.count { $0.hasSuffix("/manifest.json") } == made.count)
+                    #expect(names.objects.count { $0.hasSuffix("/manifest.json") } == good.count)
                     // Each backup has two objects, and the place its claim.
-                    #expect(names.objects.count == made.count * 2 + 1, "\(names.objects)")
+                    #expect(names.objects.count == good.count * 2 + 1, "\(names.objects)")
                     try await eventually("all is well", timeout: .seconds(60)) {
                         try await fixture.record(EtcdCluster.self, "remote")?.status.conditions[.backupReady]?.status
                             == .true
