@@ -153,7 +153,9 @@ package struct ProductionChecklist: Sendable {
         let item: String = "ControllerBackup"
         let options: Remedy = "Start the controller with --self-backup LOCATION and --self-backup-key-file FILE."
         guard setup.ownBackup.state != .off else {
-            return ChecklistItem(item, .open, "the controller does not back itself up", options)
+            return ChecklistItem(
+                item, .open, "the controller does not back itself up",
+                options + " An import with --to sets this up too.")
         }
         if [.failing, .overdue].contains(setup.ownBackup.state) {
             return ChecklistItem(item, .open, "it fails or is late", "Run `lodestone report` for the cause.")
