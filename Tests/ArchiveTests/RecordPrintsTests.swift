@@ -19,7 +19,7 @@ struct RecordPrintsTests {
             func difference(at member: Int) async throws -> Int64? {
                 _ = try await clients[member].latestRevision()
                 let scratch = etcd.scratchDirectory
-                let file = try await MemberSnapshot.read(clients[member], named: "m", scratch: scratch).database
+                let file = try await MemberSnapshot.outline(of: clients[member], named: "m", scratch: scratch)
                 last = try RecordPrints(of: file, try file.summary(), after: last, scratch: scratch)
                 return last?.firstDifference
             }
@@ -55,7 +55,7 @@ struct RecordPrintsTests {
                 let client = EtcdClient(engine: engine, endpoint: try Endpoint(url: etcd.endpoints[0]))
                 try await client.commit(Transaction(then: keys.map { .put(PutRequest(Array($0.utf8), [1])) }))
                 try await client.compact(at: try await client.put("c", "1").header.revision, isPhysical: true)
-                let file = try await MemberSnapshot.read(client, named: "m", scratch: etcd.scratchDirectory).database
+                let file = try await MemberSnapshot.outline(of: client, named: "m", scratch: etcd.scratchDirectory)
                 last = try RecordPrints(of: file, try file.summary(), after: last, scratch: etcd.scratchDirectory)
             }
         }

@@ -96,7 +96,7 @@ struct CheckCommand: Command {
             var budget = ComparisonBudget()
             let observer: ConsistencyObserver = ConsistencyObserver(finder: finder) {
                 [scratch = session.path(scratch)] in
-                try await MemberSnapshot.read($0, named: $1, scratch: scratch).hashes(at: $2)
+                try await MemberSnapshot.hashes(of: $0, named: $1, at: $2, scratch: scratch)
             }
             let observation = await observer.observe(target, named: "check", timeout: timeout, budget: &budget)
             var judgement = ConsistencyInspector(thresholds: InspectionThresholds()).inspect(observation)

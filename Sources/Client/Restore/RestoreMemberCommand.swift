@@ -266,7 +266,8 @@ struct RestoreMemberCommand: Command {
     private func needs(of directory: DataDirectory) async throws -> NodeFileNeeds {
         guard directory.server != nil || files != nil else { return NodeFileNeeds() }
         return try await BlockingTask.run {
-            try NodeFileNeeds(of: try DatabaseFile(path: "\(directory.draft)/snap/db"), knowing: files?.sets ?? [])
+            try NodeFileNeeds(
+                of: DatabaseOutline(try DatabaseFile(path: "\(directory.draft)/snap/db")), knowing: files?.sets ?? [])
         }
     }
 

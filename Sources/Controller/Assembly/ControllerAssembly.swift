@@ -111,7 +111,7 @@ public struct ControllerAssembly: Sendable {
         members = MemberFinder(engine: engine)
         health = HealthObserver(finder: members)
         consistency = ConsistencyObserver(finder: members) { [scratch = archives.scratchDirectory] in
-            try await MemberSnapshot.read($0, named: $1, scratch: scratch).hashes(at: $2)
+            try await MemberSnapshot.hashes(of: $0, named: $1, at: $2, scratch: scratch)
         }
         witness = BackupWitness(scratch: archives.scratchDirectory)
         checkup = CheckupObserver(finder: members, selection: CheckCatalogue.selection)

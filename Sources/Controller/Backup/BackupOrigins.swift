@@ -82,11 +82,13 @@ struct BackupOrigins: Sendable {
 
     /// The reader of a backup's snapshot that compares it with the one before; a difference hastens the inspection.
     func comparer(of cluster: EtcdCluster, _ origin: BackupPipeline.Origin)
-        -> @Sendable (DatabaseFile, DatabaseSummary) -> String?
+        -> @Sendable (DatabaseOutline, DatabaseSummary) -> String?
     {
         let time: Timestamp = .now
-        return { file, summary in
-            guard let difference = witness.read(file, summary, from: origin, of: cluster, at: time) else { return nil }
+        return { outline, summary in
+            guard let difference = witness.read(outline, summary, from: origin, of: cluster, at: time) else {
+                return nil
+            }
             observations.castDoubt(on: cluster.displayName)
             let name: String = EtcdCluster.inspectionName(.consistency, of: cluster.metadata.name)
             wakeups.wake(RecordID(EtcdInspection.kind, namespace: cluster.metadata.namespace, name: name))

@@ -20,7 +20,7 @@ struct BackupReconciler: StageReconciler {
     let boards: BackupBoards
     let wakeups: Wakeups
     let events: EventRecorder
-    /// Lets two complete verifications run at a time, because each needs space for a whole database.
+    /// Lets two complete verifications run at a time, because each reads and hashes a whole database.
     ///
     /// Otherwise many could start at once, for example when the key of all backups is back in its Secret. With two, a
     /// storage that hangs does not stop all others.

@@ -31,18 +31,19 @@ final class BackupWitness: Sendable {
     ///
     /// - Returns: How it differs from the one before; nil if it does not, or if they were not compared.
     func read(
-        _ file: DatabaseFile, _ summary: DatabaseSummary, from origin: BackupPipeline.Origin, of cluster: EtcdCluster,
+        _ outline: DatabaseOutline, _ summary: DatabaseSummary, from origin: BackupPipeline.Origin,
+        of cluster: EtcdCluster,
         at time: Timestamp
     ) -> String? {
         // A backup does not fail for these readings: without them, snapshots are read when they are needed.
-        try? landmarks.note(file, summary, of: cluster)
+        try? landmarks.note(outline, summary, of: cluster)
         let rule: HoldRule = HoldRule(limit: cluster.spec.holdLimit ?? HoldRule.standardLimit)
         guard cluster.status.members.count > 1, cluster.spec.inspections.consistency.enabled,
             !rule.allows(.hash(bytesInUse: Int64(summary.bytesInUse)))
         else { return nil }
         let (name, history) = (cluster.displayName, "\(cluster.backupIncarnation) \(origin.clusterID.text)")
         let last: Last? = entries.withLock { $0[name]?.last }.flatMap { $0.history == history ? $0 : nil }
-        let prints: RecordPrints? = try? RecordPrints(of: file, summary, after: last?.prints, scratch: scratch)
+        let prints: RecordPrints? = try? RecordPrints(of: outline, summary, after: last?.prints, scratch: scratch)
         let difference: String? = prints?.firstDifference.map {
             "the backups from \(last?.member ?? "") and \(origin.memberName) differ in the write of revision \($0)"
         }

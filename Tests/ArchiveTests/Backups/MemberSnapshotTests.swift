@@ -1,9 +1,10 @@
-import Archive
 import Etcd
 import Model
 import TestSupport
 import Testing
 import Transport
+
+@testable import Archive
 
 /// What inspections read from the snapshots of real members.
 @Suite(.timeLimit(.minutes(5)))
@@ -40,6 +41,31 @@ struct MemberSnapshotTests {
             #expect(third.mostWrittenKeys.first?.previousWrites == 5)
             // All keys but one are older than the first report.
             #expect(second.cold?.keys == 61 && second.cold?.since == first.time)
+        }
+    }
+
+    @Test("The outline of a backup shows the same needs of node files as its database")
+    func nodeFileNeeds() async throws {
+        try await withClient { client, _ in
+            let filler = String(repeating: "x", count: 3000)
+            var set = NodeFileSet()
+            set.encryptionPrefixes = ["k8s:enc:aescbc:v1:\(filler.prefix(200)):a:"]
+            try await client.put("/registry/secrets/a/known", set.encryptionPrefixes[0] + filler)
+            try await client.put("/registry/secrets/a/unknown", "k8s:enc:aesgcm:v1:other:" + filler)
+            try await client.put("/bootstrap/1", filler)
+            try await client.put(
+                "/registry/configmaps/kube-system/kube-root-ca.crt", filler + "-----BEGIN CERTIFICATE-----AAAA-----END")
+            try await withTemporaryDirectory { directory in
+                let file = try OutlineFile(in: directory, keeping: NodeFileNeeds.keptBytes(knowing: [set]))
+                for try await piece in try await client.snapshot() {
+                    try piece.withBytes { try file.append($0, of: 0) }
+                }
+                let whole = try await MemberSnapshot.read(client, named: "m0", scratch: directory).database
+                let needs = try NodeFileNeeds(of: try file.finish(named: "m0"), knowing: [set])
+                #expect(try needs == NodeFileNeeds(of: DatabaseOutline(whole), knowing: [set]))
+                #expect(needs.encrypted == [set.encryptionPrefixes[0]: 1, "k8s:enc:aesgcm:v1:other:": 1])
+                #expect(needs.authorities.count == 1 && needs.tokenKeys == ["/bootstrap/1"])
+            }
         }
     }
 

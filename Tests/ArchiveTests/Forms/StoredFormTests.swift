@@ -190,10 +190,20 @@ struct StoredFormTests {
     }
 
     @Test(
-        "A scratch directory without space is reported early",
+        "A backup and its verification need less scratch space than the database has, and report a lack of it",
         .enabled(if: SmallDisk.isPossible, "run as root, to mount"))
     func smallScratch() async throws {
-        try await SmallDisk.with(kibibytes: 64) { disk in
+        let size = try await SnapshotFixture.shared.snapshot().bytes.count
+        try await SmallDisk.with(kibibytes: size / 2048) { disk in
+            for form in Self.forms {
+                try await withForm(form, scratch: disk) { setting in
+                    let made = try await setting.pipeline.run(
+                        setting.id, from: origin, pieces(of: setting.snapshot.bytes))
+                    #expect(try await setting.archive.verify(setting.id) == made)
+                }
+            }
+        }
+        try await SmallDisk.with(kibibytes: 8) { disk in
             try await withForm(StoredForm(compression: .zstd), scratch: disk) { setting in
                 let error = await #expect(throws: ArchiveError.self) {
                     try await setting.pipeline.run(setting.id, from: origin, pieces(of: setting.snapshot.bytes))

@@ -245,7 +245,7 @@ struct ChangeFeedTests {
             let key = SealingKey(id: "k1", bytes: [UInt8](repeating: 9, count: SealingKey.byteCount))
             let pipeline = BackupPipeline(
                 storage: storage, writer: "test", form: StoredForm(compression: .none, key: key),
-                scratch: source.directory)
+                scratch: "/dev/shm")  // A mount is another file system than the scratch directory.
             let backup = Task {
                 try await pipeline.run(
                     BackupID(cluster: orders, name: "b1"), from: origin, DeferredSnapshot(of: source.client))

@@ -141,6 +141,7 @@ struct Server {
         try await etcd.etcdctl("snapshot", "save", path)
         let file = try DatabaseFile(path: path)
         try file.verifyTrailer()
+        try OutlineComparison(try readFile(path), in: etcd.scratchDirectory, when)
         let rule = TombstoneRule(etcdVersion: etcd.version.number)
         let summary = try file.summary(tombstones: rule)
         let live = try await hash(at: summary.revision)

@@ -190,6 +190,7 @@ struct SyntheticDatabaseTests {
     private func withFile(_ bytes: [UInt8], _ body: (DatabaseFile) throws -> Void) async throws {
         try await withTemporaryDirectory { directory in
             try writeFile(bytes, to: "\(directory)/db")
+            try OutlineComparison(bytes + [UInt8](repeating: 0, count: 32), in: directory, "a synthetic database")
             try body(try DatabaseFile(path: "\(directory)/db"))
         }
     }

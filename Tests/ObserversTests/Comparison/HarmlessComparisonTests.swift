@@ -11,7 +11,7 @@ import Transport
 extension ConsistencyObserver {
     static func forTests(_ finder: MemberFinder, pause: Duration) -> ConsistencyObserver {
         ConsistencyObserver(finder: finder, pause: pause) {
-            try await MemberSnapshot.read($0, named: $1, scratch: "/var/tmp").hashes(at: $2)
+            try await MemberSnapshot.hashes(of: $0, named: $1, at: $2, scratch: "/var/tmp")
         }
     }
 }

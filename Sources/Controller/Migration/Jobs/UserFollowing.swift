@@ -20,12 +20,9 @@ struct UserFollowing: Sendable {
             source: .init(source.endpoints, login: source.target.credentials),
             destination: .init(destination.endpoints, login: destination.target.credentials)
         ) { member in
-            let stream = try await member.snapshot()
-            defer { stream.cancel() }
-            let snapshot = try await MemberSnapshot.receive(
-                stream, from: "the snapshot of \(member.endpoint.url)", scratch: scratch)
-            return Dictionary(try StoredLogin.all(in: snapshot.database).map { ($0.name, $0.hash) }) { first, _ in first
-            }
+            let outline: DatabaseOutline = try await MemberSnapshot.outline(
+                of: member, named: member.endpoint.url, scratch: scratch)
+            return Dictionary(try outline.logins().map { ($0.name, $0.hash) }) { first, _ in first }
         }
         board.note(replication, of: migration)
         defer { board.note(nil as UserReplication?, of: migration) }

@@ -43,11 +43,29 @@ public struct MemberSnapshot: Sendable {
         try await receive(DeferredSnapshot(of: member), from: "the snapshot of \(name)", scratch: scratch)
     }
 
-    /// The hashes at a revision, for a comparison with other members.
+    /// Reads the snapshot of a member and checks its SHA-256, but keeps only its outline in the scratch directory.
     ///
-    /// - Throws: `DatabaseError`.
-    public func hashes(at revision: Int64) async throws -> SnapshotHashes {
-        try await BlockingTask.run { try SnapshotHashes(of: database, at: revision) }
+    /// - Throws: `ArchiveError`, `EtcdError`, `DatabaseError`.
+    package static func outline(of member: EtcdClient, named name: String, scratch: String) async throws
+        -> DatabaseOutline
+    {
+        try await BlockingTask.run {
+            let (file, subject): (OutlineFile, String) = (try OutlineFile(in: scratch), "the snapshot of \(name)")
+            try await SnapshotDigest.receive(DeferredSnapshot(of: member), from: subject, patience: .seconds(30)) {
+                bytes, _, expected in try file.append(bytes, of: expected)
+            }
+            return try file.finish(named: subject)
+        }
+    }
+
+    /// The hashes of a member at a revision, from its snapshot, for a comparison with other members.
+    ///
+    /// - Throws: `ArchiveError`, `EtcdError`, `DatabaseError`.
+    public static func hashes(
+        of member: EtcdClient, named name: String, at revision: Int64, scratch: String
+    ) async throws -> SnapshotHashes {
+        let outline: DatabaseOutline = try await outline(of: member, named: name, scratch: scratch)
+        return try await BlockingTask.run { try SnapshotHashes(of: outline, at: revision) }
     }
 
     private init(_ file: ScratchFile, _ subject: String, _ time: Timestamp) throws(DatabaseError) {

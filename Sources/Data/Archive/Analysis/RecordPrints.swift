@@ -63,7 +63,7 @@ public struct RecordPrints: Sendable {
     ///   - former: The prints of an earlier snapshot of the same history; nil if there is none.
     ///   - scratch: The directory for the temporary file.
     /// - Throws: `ArchiveError`, `DatabaseError`.
-    public init(of database: DatabaseFile, _ summary: DatabaseSummary, after former: RecordPrints?, scratch: String)
+    public init(of database: DatabaseOutline, _ summary: DatabaseSummary, after former: RecordPrints?, scratch: String)
         throws
     {
         let file: ScratchFile = try ScratchFile(in: scratch)
@@ -84,12 +84,10 @@ public struct RecordPrints: Sendable {
                 cursor?.advance()
             }
         }
-        try summary.forEachVersion(in: database) { record, message, isLive in
-            var checksum: CRC32C = CRC32C()
-            checksum.update(message)
+        try database.forEachVersion(summary) { record, checksum, isLive in
             let own: Print = Print(
                 main: record.revision.main, sub: UInt32(truncatingIfNeeded: record.revision.sub),
-                checksum: checksum.value)
+                checksum: checksum)
             pending.append(own)
             if pending.count == Self.batch { flush() }
             guard own.main <= last else { return }

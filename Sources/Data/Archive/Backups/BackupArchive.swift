@@ -21,7 +21,7 @@ public struct BackupArchive: Sendable {
 
     /// Opens the archive in a storage.
     ///
-    /// The directory `scratch` holds the copy of a backup while it is verified, unless the backup is a plain file on
+    /// The directory `scratch` holds the outline of a backup while it is verified, unless the backup is a plain file on
     /// this machine. Encrypted backups need `keys` to be verified or fetched, but not to be listed or deleted.
     public init(storage: any BackupStorage, scratch: String = "/var/tmp", keys: BackupKeyring? = nil) {
         self.storage = storage

@@ -2,126 +2,110 @@ import Crypto
 import Threads
 
 extension BackupPipeline {
-    /// The file that receives the plain bytes: a scratch file, or a staging file that is as near.
-    enum Landing {
-        case staged(StagingFile)
-        case scratch(ScratchFile)
-
-        var path: String {
-            switch self {
-            case .staged(let file): file.path
-            case .scratch(let file): file.path
-            }
-        }
-
-        var byteCount: Int {
-            switch self {
-            case .staged(let file): file.byteCount
-            case .scratch(let file): file.byteCount
-            }
-        }
-
-        func reserve(_ byteCount: Int) throws(ArchiveError) {
-            switch self {
-            case .staged(let file): try file.reserve(byteCount)
-            case .scratch(let file): try file.reserve(byteCount)
-            }
-        }
-
-        func append(_ bytes: UnsafeRawBufferPointer) throws(ArchiveError) {
-            switch self {
-            case .staged(let file): try file.append(bytes)
-            case .scratch(let file): try file.append(bytes)
-            }
-        }
-    }
-
     /// After how many bytes the storing thread is woken.
-    private static let batchSize: Int = 1 << 20
+    private static let batchSize: Int = 512 << 10
+    /// How many batches may wait for it: one portion of `PacedWriting`.
+    static let waitingBatches: Int = 16
 
-    /// Chooses the file for the plain bytes; a staging file on another file system may be slow, or hang.
-    func landing(for staged: StagingFile) throws(ArchiveError) -> Landing {
-        let file: ScratchFile = try ScratchFile(in: scratch)
-        return form.isPlain && file.sharesFileSystem(with: staged.path) ? .staged(staged) : .scratch(file)
-    }
-
-    /// Receives the pieces: hashes them, writes them to the file, and announces its size to `sizes`.
+    /// Receives the pieces: hashes them, adds them to the outline, and passes them on to `store`.
     ///
-    /// The digest lacks the last quarter of the file. It is completed while the figures are read, which takes at least
-    /// as long and leaves a processor idle; the transfer needs that processor.
-    ///
-    /// - Returns: nil if `store` has ended early.
+    /// - Throws: Also the error of `store`.
     func receive<Pieces: AsyncSequence & Sendable>(
-        _ pieces: Pieces, into landing: Landing, _ sizes: AsyncStream<BackupProgress>.Continuation, _ id: BackupID,
+        _ pieces: Pieces, into outline: OutlineFile, _ batches: BoundedChannel<[Pieces.Element]>, _ id: BackupID,
         _ progress: @escaping @Sendable (BackupProgress) -> Void
-    ) async throws -> SnapshotDigest? where Pieces.Element: SnapshotPiece {
-        let meter = ProgressMeter()
-        let patience = patience
-        return try await meter.watch(patience) { () -> SnapshotDigest? in
-            var digest = SnapshotDigest()
-            var expected = 0
-            var batched = 0
+    ) async throws -> SnapshotDigest where Pieces.Element: SnapshotPiece {
+        let meter: ProgressMeter = ProgressMeter()
+        return try await meter.watch(patience) { () -> SnapshotDigest in
+            var digest: SnapshotDigest = SnapshotDigest()
+            var (batch, sent, expected): ([Pieces.Element], Int, Int) = ([], 0, 0)
             for try await piece in pieces where piece.byteCount > 0 {
-                if expected == 0 {
-                    expected = piece.byteCount + Int(clamping: piece.remainingBytes) + SHA256.byteCount
-                    try landing.reserve(expected)
-                }
+                if expected == 0 { expected = Self.size(ofSnapshotThatBegins: piece) }
                 try piece.withBytes { bytes in
-                    try landing.append(bytes)
-                    if digest.byteCount < expected / 4 * 3 { digest.update(bytes) }
+                    digest.update(bytes)
+                    try outline.append(bytes, of: expected)
                 }
-                meter.advance()
-                batched += piece.byteCount
-                guard batched >= Self.batchSize else { continue }
-                let received: Int = landing.byteCount
-                let size = BackupProgress(phase: .receiving, received: received, expected: max(expected, received))
-                progress(size)
-                if case .terminated = sizes.yield(size) { return nil }
-                batched = 0
+                meter.advance(by: piece.byteCount)
+                batch.append(piece)
+                guard digest.byteCount - sent >= Self.batchSize else { continue }
+                try await meter.pause { try await batches.send(batch) }
+                (batch, sent) = ([], digest.byteCount)
+                progress(BackupProgress(phase: .receiving, received: sent, expected: max(expected, sent)))
             }
-            sizes.yield(BackupProgress(phase: .receiving, received: landing.byteCount, expected: expected))
+            try await meter.pause { try await batches.send(batch) }
+            batches.finish()
             return digest
         } stalled: {
             ArchiveError(
                 .stalled, id.description,
-                "the member sent no data for \(patience) after \(landing.byteCount) bytes, but kept the stream open")
+                "the member sent no data for \(patience) after \(meter.byteCount) bytes, but kept the stream open")
         }
     }
 
-    /// Follows the received file on a separate thread: compresses and encrypts it, and flushes the result to disk.
+    /// Compresses and encrypts the pieces on a separate thread, and flushes the result to disk.
     ///
-    /// - Returns: the SHA-256 of the stored bytes; nil if `receive` hashes and writes them.
-    func store(
-        _ landing: Landing, upTo sizes: AsyncStream<BackupProgress>,
-        _ receiver: AsyncStream<BackupProgress>.Continuation,
-        as object: ObjectKey, _ staged: StagingFile
+    /// With a queue, a third thread writes the file.
+    ///
+    /// - Returns: the SHA-256 of the stored bytes; nil if they are the plain ones.
+    func store<Piece: SnapshotPiece>(
+        _ batches: BoundedChannel<[Piece]>, as object: ObjectKey, _ staged: StagingFile, through queue: StagingQueue?
     ) async throws -> [UInt8]? {
-        let form: StoredForm = form
-        return try await BlockingTask.run {
-            defer { receiver.finish() }
-            let file: FileReader = try FileReader(path: landing.path, subject: object.description)
-            let writer: FormWriter? =
-                if case .scratch = landing { FormWriter(form, identity: object.description, into: staged) } else { nil }
-            var position: Int = 0
-            for await progress in sizes {
-                // Only the size of a plain backup is known before it is written.
-                if position == 0, writer != nil, form.isPlain { try staged.reserve(progress.expected) }
-                let size: Int = progress.received
-                while let writer, position < size {
-                    try Task.checkCancellation()
-                    let count: Int = min(FileReader.pieceSize, size - position)
-                    let piece: [UInt8] = try file.bytes(at: position, count)
-                    guard piece.count == count else {
-                        throw ArchiveError(.incomplete, object.description, "its scratch file has lost bytes")
-                    }
-                    try piece.withUnsafeBytes { try writer.write($0) }
-                    position += count
+        guard let queue else {
+            return try await Self.work(on: batches) {
+                let digest: [UInt8]? = try await convert(batches, as: object) {
+                    // Only the size of a plain backup is known before it is written.
+                    if form.isPlain { try staged.reserve($0) }
+                } append: {
+                    try staged.append($0)
                 }
+                try staged.synchronize()
+                return digest
             }
-            try Task.checkCancellation()
-            let digest: [UInt8]? = try writer?.finish()
-            try staged.synchronize()
-            return digest
         }
+        async let written: Void = Self.work(on: batches) {
+            try await queue.drain(into: staged)
+            try staged.synchronize()
+        }
+        let digest: [UInt8]? = try await Self.work(on: batches) {
+            try await convert(batches, as: object) {
+                queue.expect($0, isExact: form.isPlain)
+            } append: {
+                try queue.append($0)
+            }
+        }
+        queue.finish()
+        try await written
+        return digest
+    }
+
+    private func convert<Piece: SnapshotPiece>(
+        _ batches: BoundedChannel<[Piece]>, as object: ObjectKey, expect: (Int) throws -> Void,
+        append: @escaping (UnsafeRawBufferPointer) throws -> Void
+    ) async throws -> [UInt8]? {
+        let writer: FormWriter? = form.isPlain ? nil : FormWriter(form, identity: object.description, append: append)
+        var isFirst: Bool = true
+        while let batch = try await batches.next() {
+            for piece in batch {
+                if isFirst { try expect(Self.size(ofSnapshotThatBegins: piece)) }
+                isFirst = false
+                try piece.withBytes { if let writer { try writer.write($0) } else { try append($0) } }
+            }
+        }
+        return try writer?.finish()
+    }
+
+    /// Runs a part of the storing on its own thread; its failure ends the transfer.
+    private static func work<Batch, Result: Sendable>(
+        on batches: BoundedChannel<Batch>, _ body: @concurrent @Sendable @escaping () async throws -> Result
+    ) async throws -> Result {
+        do {
+            return try await BlockingTask.run(body)
+        } catch {
+            batches.fail(error)
+            throw error
+        }
+    }
+
+    private static func size(ofSnapshotThatBegins piece: some SnapshotPiece) -> Int {
+        piece.byteCount + Int(clamping: piece.remainingBytes) + SHA256.byteCount
     }
 }

@@ -6,10 +6,11 @@ import Threads
 /// Copies a snapshot from a member to a storage: receives, hashes and verifies it, reads its figures, publishes it and
 /// writes the manifest.
 ///
-/// The snapshot arrives in a scratch directory, where it is verified. A second thread follows that file, compresses and
-/// encrypts it. A slow storage delays only that thread, and never keeps the member's snapshot open. Memory use does not grow with the database, except for a few tens of bytes for each
-/// live key. A backup that fails or is cancelled is never listed. A killed process leaves a hidden file, which the next
-/// backup of the cluster deletes.
+/// One thread hashes the snapshot as it arrives, and writes the `DatabaseOutline` from which it is verified. A second
+/// thread compresses and encrypts it. A storage on another file system is written through a `StagingQueue`, so it never
+/// keeps the member's snapshot open. Memory use does not grow with the database, except for a few tens of bytes for each
+/// live key and 8 for each page. A backup that fails or is cancelled is never listed. A killed process leaves a hidden
+/// file, which the next backup of the cluster deletes.
 public struct BackupPipeline: Sendable {
     /// The source of a snapshot, for the manifest.
     public struct Origin: Sendable {
@@ -30,7 +31,7 @@ public struct BackupPipeline: Sendable {
         /// The files of the control-plane nodes; nil if the cluster does not ask for them.
         package var nodeFiles: NodeFileSupply?
         /// Reads the verified snapshot, and returns how it differs from that of another member; nil if it does not.
-        package var witness: (@Sendable (DatabaseFile, DatabaseSummary) -> String?)?
+        package var witness: (@Sendable (DatabaseOutline, DatabaseSummary) -> String?)?
 
         /// Creates the description of a source.
         public init(
@@ -56,12 +57,11 @@ public struct BackupPipeline: Sendable {
     public var form: StoredForm
 
     private let storage: any BackupStorage
-    let scratch: String
+    private let scratch: String
 
     /// Creates a pipeline into a storage.
     ///
-    /// The directory `scratch` holds the plain database while it is verified. It needs space for the whole database,
-    /// unless the backup is stored plain and staged on the same file system.
+    /// The directory `scratch` holds the outline of the database, and the bytes for which the storage is too slow.
     public init(
         storage: any BackupStorage, writer: String, form: StoredForm = StoredForm(), scratch: String = "/var/tmp",
         patience: Duration = .seconds(30)
@@ -114,19 +114,18 @@ public struct BackupPipeline: Sendable {
         let object = try id.key(of: form.objectName)
         let staged = try await storage.stage(object)
         defer { staged.discard() }
-        let landing: Landing = try landing(for: staged)
-        let (sizes, received) = AsyncStream.makeStream(of: BackupProgress.self, bufferingPolicy: .bufferingNewest(1))
-        async let stored: [UInt8]? = store(landing, upTo: sizes, received, as: object, staged)
+        let file: OutlineFile = try OutlineFile(in: scratch, keeping: origin.nodeFiles?.keptBytes)
+        let queue: StagingQueue? =
+            file.scratch.sharesFileSystem(with: staged.path) ? nil : try StagingQueue(scratch: scratch)
+        let batches: BoundedChannel<[Pieces.Element]> = BoundedChannel(capacity: Self.waitingBatches)
+        async let stored: [UInt8]? = store(batches, as: object, staged, through: queue)
+        let digest: SnapshotDigest = try await receive(pieces, into: file, batches, id, progress)
 
-        guard let begun = try await receive(pieces, into: landing, received, id, progress) else {
-            _ = try await stored
-            throw CancellationError()
-        }
-        // The figures are read while the last bytes are hashed, encrypted and written to disk.
-        received.finish()
-        let size: Int = landing.byteCount
+        // The figures are read while the last bytes are encrypted and written to disk.
+        let size: Int = digest.byteCount
         progress(BackupProgress(phase: .verifying, received: size, expected: size))
-        let (digest, summary): (SnapshotDigest, DatabaseSummary) = try await verify(landing, after: begun, id, origin)
+        try digest.prove(id.description)
+        let (outline, summary): (DatabaseOutline, DatabaseSummary) = try verify(file, id, origin)
         manifest.content = BackupManifest.Content(summary)
         if let live = try await liveHash?(summary.revision) {
             manifest.content.hashConfirmed = try confirm(summary.hash, by: live, id, origin)
@@ -141,14 +140,14 @@ public struct BackupPipeline: Sendable {
         manifest.stored.encryption = form.key.map { BackupManifest.Encryption(keyID: $0.id) }
         describe(&manifest, id, origin)
         if let witness = origin.witness, manifest.doubt.isEmpty,
-            let difference = witness(try DatabaseFile(path: landing.path, isLockIgnored: true), summary),
+            let difference = witness(outline, summary),
             manifest.replaced == nil
         {
             manifest.doubt = "taken from \(origin.memberName) while the members held different data: \(difference)"
         }
 
         progress(BackupProgress(phase: .publishing, received: size, expected: size))
-        try await origin.nodeFiles?.store(for: &manifest, database: landing.path, in: storage, key: form.key)
+        try await origin.nodeFiles?.store(for: &manifest, database: outline, in: storage, key: form.key)
         try await publish(staged, &manifest, id)
         return manifest
     }
@@ -164,23 +163,14 @@ public struct BackupPipeline: Sendable {
         for object in objects { try await storage.clear(object.key) }
     }
 
-    /// Completes and checks the digest of the received file, and reads its figures meanwhile.
+    /// Verifies the structure of the received database, and reads its figures.
     private func verify(
-        _ landing: Landing, after begun: SnapshotDigest, _ id: BackupID, _ origin: Origin
-    ) async throws -> (SnapshotDigest, DatabaseSummary) {
-        async let summary: DatabaseSummary = BlockingTask.run { try self.summary(of: landing.path, id, origin) }
-        var digest: SnapshotDigest = begun
-        try digest.update(from: try FileReader(path: landing.path, subject: id.description), upTo: landing.byteCount)
-        try digest.prove(id.description)
-        return (digest, try await summary)
-    }
-
-    private func summary(of path: String, _ id: BackupID, _ origin: Origin) throws -> DatabaseSummary {
-        do throws(DatabaseError) {
-            // This pipeline holds the lock itself.
-            let file = try DatabaseFile(path: path, isLockIgnored: true)
-            return try file.summary(tombstones: TombstoneRule(etcdVersion: origin.etcdVersion))
-        } catch {
+        _ file: OutlineFile, _ id: BackupID, _ origin: Origin
+    ) throws -> (DatabaseOutline, DatabaseSummary) {
+        do {
+            let outline: DatabaseOutline = try file.finish(named: id.description)
+            return (outline, try outline.summary(tombstones: TombstoneRule(etcdVersion: origin.etcdVersion)))
+        } catch let error as DatabaseError {
             throw ArchiveError(error, id.description)
         }
     }

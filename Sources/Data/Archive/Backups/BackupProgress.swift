@@ -20,14 +20,22 @@ public struct BackupProgress: Sendable, Equatable {
 
 /// The time of the last progress, shared by the task that receives and the task that detects a stall.
 final class ProgressMeter: Sendable {
-    private let last: Mutex<ContinuousClock.Instant>
+    /// nil during a pause.
+    private let last: Mutex<ContinuousClock.Instant?> = Mutex(.now)
+    private let received: Atomic<Int> = Atomic(0)
 
-    init() {
-        last = Mutex(.now)
+    var byteCount: Int { received.load(ordering: .relaxed) }
+
+    func advance(by byteCount: Int) {
+        received.add(byteCount, ordering: .relaxed)
+        last.withLock { $0 = .now }
     }
 
-    func advance() {
-        last.withLock { $0 = .now }
+    /// Runs a wait that is not the fault of the sender.
+    func pause(during wait: () async throws -> Void) async rethrows {
+        last.withLock { $0 = nil }
+        defer { advance(by: 0) }
+        try await wait()
     }
 
     /// Runs `receive`, but ends it when it makes no progress for `patience`.
@@ -54,7 +62,7 @@ final class ProgressMeter: Sendable {
     /// Otherwise it runs until it is cancelled.
     private func waitForStall(_ patience: Duration) async throws {
         while true {
-            let deadline = last.withLock { $0 } + patience
+            let deadline = last.withLock { $0 ?? .now } + patience
             if ContinuousClock.now >= deadline { return }
             try await Task.sleep(until: deadline, clock: .continuous)
         }

@@ -19,11 +19,19 @@ struct BackupProof {
         let key = try id.key(of: manifest.stored.name)
         if manifest.stored.isPlain, let path = try await storage.localPath(of: key) {
             try comparison.require("size", String(manifest.file.size), String(try size(of: path)))
-            _ = try prove(path, isTrailerProven: false)
+            _ = try prove {
+                let file: DatabaseFile = try DatabaseFile(path: path, isLockIgnored: true)
+                let sha256: String = Hex.encode(try file.verifyTrailer())
+                try comparison.compareFile(size: file.byteCount, sha256: sha256, trailer: file.trailer)
+                return DatabaseOutline(file)
+            }
         } else {
-            let copy = try ScratchFile(in: scratch)
-            try copy.reserve(Int(manifest.file.size))
-            _ = try await unpack(to: copy.path) { try copy.append($0) }
+            let (file, size): (OutlineFile, Int) = (try OutlineFile(in: scratch), Int(manifest.file.size))
+            let content: StoredContent = StoredContent(manifest, in: storage, keys: keys)
+            let receiver: ContentReceiver = try ContentReceiver(manifest) { try file.append($0, of: size) }
+            try await BoundedChannel<[UInt8]>.connect(content.send) { try receiver.write($0) }
+            try receiver.finish()
+            _ = try prove { try file.finish(named: id.description) }
         }
     }
 
@@ -77,20 +85,18 @@ struct BackupProof {
         try receiver.finish()
         written.yield(receiver.byteCount)
         written.finish()
-        let summary: Result<DatabaseSummary, any Error> = Result { try prove(path, isTrailerProven: true) }
+        let summary: Result<DatabaseSummary, any Error> = Result {
+            try prove { DatabaseOutline(try DatabaseFile(path: path, isLockIgnored: true)) }
+        }
         // A wrong digest explains wrong figures.
         try comparison.compare(try await digest)
         return try summary.get()
     }
 
-    private func prove(_ path: String, isTrailerProven: Bool) throws -> DatabaseSummary {
+    /// Verifies the structure of a database, and compares its figures with the manifest.
+    private func prove(_ open: () throws -> DatabaseOutline) throws -> DatabaseSummary {
         do {
-            let file = try DatabaseFile(path: path, isLockIgnored: true)
-            if !isTrailerProven {
-                let sha256 = Hex.encode(try file.verifyTrailer())
-                try comparison.compareFile(size: file.byteCount, sha256: sha256, trailer: file.trailer)
-            }
-            let summary = try file.summary(tombstones: TombstoneRule(etcdVersion: manifest.etcdVersion))
+            let summary = try open().summary(tombstones: TombstoneRule(etcdVersion: manifest.etcdVersion))
             try comparison.compare(BackupManifest.Content(summary))
             return summary
         } catch let error as DatabaseError {

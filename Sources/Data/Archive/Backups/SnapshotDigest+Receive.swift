@@ -23,7 +23,7 @@ extension SnapshotDigest {
                     try take(bytes, received, expected)
                     digest.update(bytes)
                 }
-                meter.advance()
+                meter.advance(by: piece.byteCount)
             }
             return digest
         } stalled: {

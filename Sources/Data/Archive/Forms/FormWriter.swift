@@ -14,15 +14,15 @@ final class FormWriter {
 
     /// The stored bytes: writes them to the file and hashes them.
     private final class Output {
-        let file: StagingFile
+        let append: (UnsafeRawBufferPointer) throws -> Void
         var digest = SHA256()
 
-        init(_ file: StagingFile) {
-            self.file = file
+        init(_ append: @escaping (UnsafeRawBufferPointer) throws -> Void) {
+            self.append = append
         }
 
         func write(_ bytes: UnsafeRawBufferPointer) throws {
-            try file.append(bytes)
+            try append(bytes)
             digest.update(bytes)
         }
     }
@@ -30,8 +30,13 @@ final class FormWriter {
     /// Creates a writer.
     ///
     /// An encrypted object contains its identity, the key of the object, as plain text.
-    init(_ form: StoredForm, identity: String, into file: StagingFile) {
-        let output = Output(file)
+    convenience init(_ form: StoredForm, identity: String, into file: StagingFile) {
+        self.init(form, identity: identity) { try file.append($0) }
+    }
+
+    /// Creates a writer that gives the stored bytes to a function.
+    init(_ form: StoredForm, identity: String, append: @escaping (UnsafeRawBufferPointer) throws -> Void) {
+        let output = Output(append)
         self.output = output
         let sealer = form.key.map { StreamSealer(key: $0, identity: identity, output: output.write) }
         self.sealer = sealer

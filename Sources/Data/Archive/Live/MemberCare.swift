@@ -7,11 +7,11 @@ import Transport
 /// How a reader of a serving cluster spares its members: it asks the `HoldRule` before each call that can hold one up, and otherwise
 /// reads a snapshot.
 public struct MemberCare: Sendable {
-    /// The snapshot of a member in a scratch file.
-    package struct Snapshot: Sendable {
+    /// The snapshot of a member in a scratch file: whole, or its outline.
+    package struct Snapshot<Content: Sendable>: Sendable {
         /// The rule of the member's release.
         package let tombstones: TombstoneRule
-        let content: MemberSnapshot
+        let content: Content
         let member: String
         let purpose: String
 
@@ -20,10 +20,10 @@ public struct MemberCare: Sendable {
         /// - Throws: `EtcdError` with `compacted` if it no longer has a revision; `SnapshotFailure`;
         ///   `CancellationError`.
         package func read<Result: Sendable>(
-            _ body: @escaping @Sendable (DatabaseFile) throws -> Result
+            _ body: @escaping @Sendable (Content) throws -> Result
         ) async throws -> Result {
             do {
-                return try await BlockingTask.run { try body(content.database) }
+                return try await BlockingTask.run { try body(content) }
             } catch let error as DatabaseError {
                 try Task.checkCancellation()
                 guard error.code == .revisionCompacted else { throw failure("\(error)") }
@@ -69,13 +69,27 @@ public struct MemberCare: Sendable {
     /// Receives the snapshot of a member; `purpose` begins with "to".
     ///
     /// - Throws: `SnapshotFailure`; `CancellationError`.
-    package func snapshot(of member: EtcdClient, _ purpose: String) async throws -> Snapshot {
+    package func snapshot(of member: EtcdClient, _ purpose: String) async throws -> Snapshot<DatabaseFile> {
+        try await receive(from: member, purpose) {
+            try await MemberSnapshot.read(member, named: member.endpoint.url, scratch: scratch).database
+        }
+    }
+
+    /// Receives a snapshot in the same way, for questions that need no values.
+    package func outline(of member: EtcdClient, _ purpose: String) async throws -> Snapshot<DatabaseOutline> {
+        try await receive(from: member, purpose) {
+            try await MemberSnapshot.outline(of: member, named: member.endpoint.url, scratch: scratch)
+        }
+    }
+
+    private func receive<Content: Sendable>(
+        from member: EtcdClient, _ purpose: String, _ read: @escaping @Sendable () async throws -> Content
+    ) async throws -> Snapshot<Content> {
         let url: String = member.endpoint.url
         do {
             return try await (turns ?? Limiter()).run {
                 let version: String = try await member.status().version
-                let content: MemberSnapshot = try await MemberSnapshot.receive(
-                    DeferredSnapshot(of: member), from: "the snapshot of \(url)", scratch: scratch)
+                let content: Content = try await read()
                 return Snapshot(
                     tombstones: TombstoneRule(etcdVersion: version), content: content, member: url, purpose: purpose)
             }

@@ -16,24 +16,36 @@ package struct NodeFileNeeds: Sendable, Equatable {
     /// The prefix of `tokenKeys`.
     package static let tokenPrefix: String = "/bootstrap/"
     /// The ends of the keys with authorities; the second also keeps former ones, so it counts only without the first.
-    private static let authorityKeys: [String] = ["kube-root-ca.crt", "extension-apiserver-authentication"].map {
-        "/configmaps/kube-system/\($0)"
+    private static let authorityKeys: [[UInt8]] = ["kube-root-ca.crt", "extension-apiserver-authentication"].map {
+        Array("/configmaps/kube-system/\($0)".utf8)
     }
+    private static let mark: [UInt8] = Array("k8s:enc:".utf8)
+    /// How many bytes of a value are searched for the name of an unknown key.
+    private static let longestPrefix: Int = 128
 
     package init() {}
+
+    /// What an outline must have of the values, so that it shows the same needs as the whole database.
+    static func keptBytes(knowing sets: [NodeFileSet]) -> DatabaseOutline.KeptBytes {
+        let longest: Int = sets.flatMap(\.encryptionPrefixes).reduce(longestPrefix) { max($0, $1.utf8.count) }
+        return { key, value in
+            if authorityKeys.contains(where: { key.suffix($0.count).elementsEqual($0) }) { return value.count }
+            return value.starts(with: mark) ? longest : 0
+        }
+    }
 
     /// Reads the latest state of a database; this blocks the thread.
     ///
     /// The name of an encryption key can contain colons, as those of k3s do, so only `sets` show where it ends.
-    package init(of file: DatabaseFile, knowing sets: [NodeFileSet]) throws(DatabaseError) {
-        let (mark, token): ([UInt8], [UInt8]) = (Array("k8s:enc:".utf8), Array(Self.tokenPrefix.utf8))
-        let ends: [[UInt8]] = Self.authorityKeys.map { Array($0.utf8) }
+    package init(of outline: DatabaseOutline, knowing sets: [NodeFileSet]) throws(DatabaseError) {
+        let (mark, token): ([UInt8], [UInt8]) = (Self.mark, Array(Self.tokenPrefix.utf8))
+        let ends: [[UInt8]] = Self.authorityKeys
         var prefixes: [[UInt8]] = Set(sets.flatMap(\.encryptionPrefixes)).map { Array($0.utf8) }
             .sorted { $0.count > $1.count }
         // The position in `prefixes` for the hash of each encrypted key.
         var live: [Int: Int] = [:]
         var (tokens, published): (Set<String>, [[UInt8]]) = ([], ends.map { _ in [] })
-        try file.forEachRecord { (record) throws(DatabaseError) in
+        try outline.forEachRecord { (record) throws(DatabaseError) in
             let (key, value): (UnsafeRawBufferPointer, UnsafeRawBufferPointer) = (
                 record.content.key, record.content.value
             )
@@ -65,7 +77,7 @@ package struct NodeFileNeeds: Sendable, Equatable {
     }
 
     private static func prefix(of value: UnsafeRawBufferPointer) -> [UInt8] {
-        let colons: [Int] = value.indices.prefix(128).filter { value[$0] == UInt8(ascii: ":") }
+        let colons: [Int] = value.indices.prefix(longestPrefix).filter { value[$0] == UInt8(ascii: ":") }
         return Array(value.prefix((colons.prefix(5).last ?? 0) + 1))
     }
 

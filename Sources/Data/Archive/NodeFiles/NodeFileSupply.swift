@@ -30,17 +30,19 @@ package struct NodeFileSupply: Sendable {
         }
     }
 
-    /// Compares the files with the plain database, stores them encrypted, and notes both in the manifest.
+    /// What `store` needs of the values in the database.
+    var keptBytes: DatabaseOutline.KeptBytes { NodeFileNeeds.keptBytes(knowing: sets) }
+
+    /// Compares the files with the database, stores them encrypted, and notes both in the manifest.
     func store(
-        for manifest: inout BackupManifest, database path: String, in storage: any BackupStorage, key: SealingKey?
+        for manifest: inout BackupManifest, database: DatabaseOutline, in storage: any BackupStorage, key: SealingKey?
     ) async throws {
         var note: NodeFileNote = NodeFileNote()
         var problems: [String] = problems
         if key == nil {
             problems.append("the backup is not encrypted")
         } else if !sets.isEmpty {
-            let needs: NodeFileNeeds = try NodeFileNeeds(
-                of: try DatabaseFile(path: path, isLockIgnored: true), knowing: sets)
+            let needs: NodeFileNeeds = try NodeFileNeeds(of: database, knowing: sets)
             if let problem = needs.problem(with: sets) { problems.append(problem) }
             let object: ObjectKey = try manifest.id.key(of: NodeFileObject.name)
             let file: StagingFile = try await storage.stage(object)

@@ -7,7 +7,7 @@ import System
 ///
 /// It is never synced. Most scratch files exist for seconds, so their bytes rarely reach the disk.
 final class ScratchFile: Sendable {
-    /// A file that reserves more lives long enough for the kernel to write it, so it goes to the disk in portions.
+    /// A file that expects more lives long enough for the kernel to write it, so it goes to the disk in portions.
     private static let largestInMemory: Int = 512 << 20
 
     /// A path under which this process can open the file again while this object exists.
@@ -15,7 +15,7 @@ final class ScratchFile: Sendable {
     private let descriptor: Int32
     private let directory: String
     private let count = Mutex(0)
-    private let reserved: Mutex<Int> = Mutex(0)
+    private let expected: Mutex<Int> = Mutex(0)
 
     /// Creates the file in a directory, which is created if it does not exist.
     ///
@@ -57,12 +57,15 @@ final class ScratchFile: Sendable {
         return fstat(descriptor, &own) == 0 && stat(other, &others) == 0 && own.st_dev == others.st_dev
     }
 
+    /// Notes the size that the file can reach, without reserving it.
+    func expect(_ byteCount: Int) { expected.withLock { $0 = byteCount } }
+
     /// Reserves disk space for a file of this size.
     ///
     /// - Throws: `ArchiveError` with the code `storageFull` if there is no space. A file system without reservation
     ///   causes no error.
     func reserve(_ byteCount: Int) throws(ArchiveError) {
-        reserved.withLock { $0 = byteCount }
+        expect(byteCount)
         guard byteCount > 0, lodestone_reserve(descriptor, Int64(byteCount)) != 0 else { return }
         guard errno == ENOSPC || errno == EDQUOT else { return }
         throw ArchiveError(.storageFull, directory, "there is no space to check a database of \(byteCount) bytes")
@@ -72,7 +75,7 @@ final class ScratchFile: Sendable {
     ///
     /// - Throws: `ArchiveError` with the code `storageFull` if there is no space.
     func append(_ bytes: UnsafeRawBufferPointer) throws(ArchiveError) {
-        let isLarge: Bool = reserved.withLock { $0 } > Self.largestInMemory
+        let isLarge: Bool = expected.withLock { $0 } > Self.largestInMemory
         let code: Int32 =
             isLarge
             ? PacedWriting.write(bytes, to: descriptor, at: byteCount)

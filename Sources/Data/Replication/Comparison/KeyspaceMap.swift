@@ -22,9 +22,9 @@ struct KeyspaceMap: Sendable {
             return
         }
         do {
-            let snapshot: MemberCare.Snapshot = try await care.snapshot(of: large, "to find its keys")
-            distribution = try await snapshot.read { file in
-                try KeyDistribution(of: file, in: selection.parts.map(\.source), distance: Self.distance)
+            let snapshot: MemberCare.Snapshot = try await care.outline(of: large, "to find its keys")
+            distribution = try await snapshot.read { outline in
+                try KeyDistribution(of: outline, in: selection.parts.map(\.source), distance: Self.distance)
             }
         } catch let error as SnapshotFailure {
             throw ReplicationError(error)

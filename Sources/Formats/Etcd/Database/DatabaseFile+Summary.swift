@@ -29,7 +29,7 @@ extension DatabaseFile {
         var profiler = request.map { KeyspaceProfiler($0) }
         try walkRecords(buckets, &tree) { (record, entry, fault) throws(DatabaseError) in
             if let step = try scan.add(record, fault: fault) { profiler?.add(record, step) }
-            largest = max(largest, entry.value.count)
+            largest = max(largest, entry.original.map { Int($0.byteCount) } ?? entry.value.count)
             hasher.add(entry)
             if !isKubernetes { isKubernetes = KubernetesKeys.isMarked(record.content.key, value: record.content.value) }
         }
@@ -121,11 +121,14 @@ extension DatabaseFile {
     func forEachRawRecord(
         _ body: (UnsafeRawBufferPointer, UnsafeRawBufferPointer, DatabaseRecord) throws(DatabaseError) -> Void
     ) throws(DatabaseError) {
+        try forEachEntry { (entry, record) throws(DatabaseError) in try body(entry.key, entry.value, record) }
+    }
+
+    /// Calls `body` with every entry of the bucket `key`, and with its record.
+    func forEachEntry(_ body: (Page.Entry, DatabaseRecord) throws(DatabaseError) -> Void) throws(DatabaseError) {
         var tree = BucketTree(reader: makeReader())
         let buckets = try etcdBuckets(&tree)
-        try walkRecords(buckets, &tree) { (record, entry, _) throws(DatabaseError) in
-            try body(entry.key, entry.value, record)
-        }
+        try walkRecords(buckets, &tree) { (record, entry, _) throws(DatabaseError) in try body(entry, record) }
     }
 
     /// Calls `body` with the name of every bucket except `key`, and a function that walks its entries.

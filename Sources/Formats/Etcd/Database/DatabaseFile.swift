@@ -22,6 +22,7 @@ public final class DatabaseFile: Sendable {
 
     let meta: DatabaseMeta
     private let descriptor: Int32
+    private let outline: OutlineIndex?
 
     /// Opens a file and checks its size and its two meta pages.
     ///
@@ -40,7 +41,7 @@ public final class DatabaseFile: Sendable {
         do throws(DatabaseError) {
             byteCount = try Self.regularSize(of: descriptor, path: path)
             if !isLockIgnored { try Self.refuseIfLocked(descriptor, path: path) }
-            meta = try Self.readMeta(descriptor, path: path, byteCount: byteCount)
+            meta = try DatabaseMeta.newest(in: descriptor, path: path, byteCount: byteCount)
             trailer = try Self.readTrailer(descriptor, path: path, byteCount: byteCount)
             try Self.checkSize(byteCount - (trailer?.count ?? 0), isSnapshot: trailer != nil, meta: meta, path: path)
         } catch {
@@ -49,7 +50,25 @@ public final class DatabaseFile: Sendable {
         }
         self.path = path
         self.descriptor = descriptor
+        outline = nil
         posix_fadvise(descriptor, 0, 0, POSIX_FADV_SEQUENTIAL)
+    }
+
+    /// Opens the outline of a snapshot with the same checks; it lacks values, so only `DatabaseOutline` may hold it.
+    init(outline place: String, _ index: OutlineIndex, ofSnapshot path: String, byteCount: Int) throws(DatabaseError) {
+        let descriptor: Int32 = open(place, O_RDONLY | O_CLOEXEC)
+        guard descriptor >= 0 else { throw .unreadable(path: path, doing: "opening its outline", errno: errno) }
+        do throws(DatabaseError) {
+            meta = try DatabaseMeta.newest(in: descriptor, path: path, byteCount: byteCount)
+            try Self.checkSize(byteCount - SHA256.byteCount, isSnapshot: true, meta: meta, path: path)
+            guard index.pageCount == Int(meta.pageCount), index.place(of: 0).count == meta.pageSize else {
+                throw DatabaseError(.damaged, path: path, "the two meta pages do not describe the same snapshot")
+            }
+        } catch {
+            close(descriptor)
+            throw error
+        }
+        (self.path, self.descriptor, self.byteCount, trailer, outline) = (path, descriptor, byteCount, nil, index)
     }
 
     deinit {
@@ -90,7 +109,8 @@ public final class DatabaseFile: Sendable {
 
     /// Creates a page reader with a separate buffer, so that several walks can run at the same time.
     func makeReader() -> PageReader {
-        PageReader(descriptor: descriptor, path: path, pageSize: meta.pageSize, pageCount: meta.pageCount)
+        PageReader(
+            descriptor: descriptor, path: path, pageSize: meta.pageSize, pageCount: meta.pageCount, outline: outline)
     }
 
     /// A snapshot contains exactly its pages and the trailer.
@@ -141,51 +161,5 @@ public final class DatabaseFile: Sendable {
         defer { buffer.deallocate() }
         try PageReader.fill(buffer, from: descriptor, at: byteCount - SHA256.byteCount, path: path)
         return Array(buffer)
-    }
-
-    /// The valid meta page with the latest transaction.
-    ///
-    /// A snapshot has two valid meta pages that were written together. In the file of a member a crash may have damaged
-    /// one.
-    private static func readMeta(
-        _ descriptor: Int32, path: String, byteCount: Int
-    ) throws(DatabaseError) -> DatabaseMeta {
-        guard byteCount >= 4 * 1024 else {
-            throw DatabaseError(.notADatabase, path: path, "the file has only \(byteCount) bytes")
-        }
-        let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: DatabaseMeta.size, alignment: 16)
-        defer { buffer.deallocate() }
-        try PageReader.fill(buffer, from: descriptor, at: 0, path: path)
-        let isSnapshot = byteCount % 512 == SHA256.byteCount
-        var first: DatabaseMeta?
-        var flaw: DatabaseMeta.Flaw?
-        do throws(DatabaseMeta.Flaw) {
-            first = try DatabaseMeta(UnsafeRawBufferPointer(buffer), number: 0)
-        } catch {
-            flaw = error
-        }
-        // The position of the second page depends on the page size, which is unknown if the first page is damaged.
-        let sizes = first.map { [$0.pageSize] } ?? (10...16).map { 1 << $0 }
-        var second: DatabaseMeta?
-        for size in sizes where second == nil && size + DatabaseMeta.size <= byteCount {
-            try PageReader.fill(buffer, from: descriptor, at: size, path: path)
-            do throws(DatabaseMeta.Flaw) {
-                second = try DatabaseMeta(UnsafeRawBufferPointer(buffer), number: 1)
-            } catch {
-                flaw = flaw ?? error
-            }
-        }
-        let metas = [first, second].compactMap(\.self)
-        if let flaw, isSnapshot || metas.isEmpty {
-            let isForeign = flaw.isForeign && metas.isEmpty
-            throw DatabaseError(isForeign ? .notADatabase : .damaged, path: path, page: nil, flaw.detail)
-        }
-        guard let newest = metas.max(by: { $0.transaction < $1.transaction }) else {
-            throw DatabaseError(.notADatabase, path: path, "the file has no valid meta page")
-        }
-        if isSnapshot, metas.contains(where: { $0.pageCount != newest.pageCount || $0.root != newest.root }) {
-            throw DatabaseError(.damaged, path: path, "the two meta pages do not describe the same snapshot")
-        }
-        return newest
     }
 }

@@ -10,12 +10,12 @@ package struct KeyDistribution: Sendable {
     /// Counts the keys of some ranges, and draws one of `distance` records as a cut.
     ///
     /// The draw is random, because clients often write their keys in a fixed rotation.
-    package init(of file: DatabaseFile, in ranges: [KeyRange], distance: Int) throws(DatabaseError) {
-        let live: LiveRecords = try LiveRecords(of: file, KeyHasher())
+    package init(of outline: DatabaseOutline, in ranges: [KeyRange], distance: Int) throws(DatabaseError) {
+        let live: LiveRecords = try LiveRecords(of: outline.file, KeyHasher())
         var counts: [Int64] = ranges.map { _ in 0 }
         var cuts: Set<[UInt8]> = []
         var (ordinal, drawn): (Int, Int) = (0, 0)
-        try file.forEachRecord { (record) throws(DatabaseError) in
+        try outline.forEachRecord { (record) throws(DatabaseError) in
             defer { ordinal += 1 }
             if ordinal % distance == 0 { drawn = ordinal + Int.random(in: 0..<distance) }
             let key: [UInt8] = [UInt8](record.content.key)

@@ -62,7 +62,11 @@ struct KeyspaceHasher {
 
     var value: UInt32 { checksum.value }
 
-    mutating func add(_ entry: Page.Entry) { add(entry.key, entry.value) }
+    mutating func add(_ entry: Page.Entry) {
+        guard let original = entry.original else { return add(entry.key, entry.value) }
+        checksum.update(entry.key)
+        checksum.update(checksum: original.checksum, byteCount: original.byteCount)
+    }
 
     mutating func add(_ name: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) {
         checksum.update(name)

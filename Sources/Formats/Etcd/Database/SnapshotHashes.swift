@@ -15,7 +15,8 @@ public struct SnapshotHashes: Sendable, Equatable {
     /// Reads a database twice.
     ///
     /// - Throws: `DatabaseError`, with the code `revisionCompacted` if the revision is compacted.
-    public init(of file: DatabaseFile, at revision: Int64) throws(DatabaseError) {
+    public init(of outline: DatabaseOutline, at revision: Int64) throws(DatabaseError) {
+        let file: DatabaseFile = outline.file
         let compacted: Int64 = try file.compactRevision()
         guard revision >= compacted else {
             throw DatabaseError(
@@ -26,25 +27,12 @@ public struct SnapshotHashes: Sendable, Equatable {
             try scan.add(record) { DatabaseError(.damaged, path: file.path, $0) }
         }
         var (all, live, ordinal): (KeyspaceHasher, KeyspaceHasher, Int) = (KeyspaceHasher(), KeyspaceHasher(), 0)
-        try file.forEachRawRecord { (name, message, record) throws(DatabaseError) in
+        try file.forEachEntry { (entry, record) throws(DatabaseError) in
             defer { ordinal += 1 }
             guard record.revision.main <= revision else { return }
-            if record.revision.main > compacted || scan.kept.contains(ordinal) { all.add(name, message) }
-            if scan.live.contains(ordinal), !record.content.key.isEmpty { live.add(name, message) }
+            if record.revision.main > compacted || scan.kept.contains(ordinal) { all.add(entry) }
+            if scan.live.contains(ordinal), !record.content.key.isEmpty { live.add(entry) }
         }
         (keys, hash, compactRevision, liveHash) = (Int64(scan.liveKeys), all.value, compacted, live.value)
-    }
-}
-
-extension DatabaseSummary {
-    /// Calls `body` with every record of a key, its stored message, and whether it is the newest one of a live key.
-    package func forEachVersion(
-        in file: DatabaseFile, _ body: (DatabaseRecord, UnsafeRawBufferPointer, Bool) -> Void
-    ) throws(DatabaseError) {
-        var ordinal: Int = 0
-        try file.forEachRawRecord { (_, message, record) throws(DatabaseError) in
-            if !record.content.key.isEmpty { body(record, message, liveRecords.contains(ordinal)) }
-            ordinal += 1
-        }
     }
 }

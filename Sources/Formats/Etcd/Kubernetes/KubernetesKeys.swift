@@ -5,6 +5,8 @@ public enum KubernetesKeys {
     private static let markBytes: [[UInt8]] = marks.map { Array($0.utf8) }
     /// How an object in protobuf and an encrypted one begin.
     private static let valueMarks: [[UInt8]] = ["k8s\0", "k8s:enc:"].map { Array($0.utf8) }
+    /// How many of the first bytes of a value `isMarked` needs.
+    static let markLength: Int = valueMarks.reduce(1) { max($0, $1.count) }
     /// The groups that come first below the prefix of an API server; it stores their objects as JSON.
     private static let firstGroups: [[UInt8]] = ["/apiextensions.k8s.io/", "/apiregistration.k8s.io/"].map {
         Array($0.utf8)

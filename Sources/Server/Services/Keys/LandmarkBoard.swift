@@ -31,11 +31,13 @@ package final class LandmarkBoard: Sendable {
     package init(scratch: String) { self.scratch = scratch }
 
     /// Takes the landmarks from the snapshot of a backup, if the cluster can need them; blocks its thread.
-    package func note(_ file: DatabaseFile, _ summary: DatabaseSummary, of cluster: EtcdCluster) throws(DatabaseError) {
+    package func note(_ outline: DatabaseOutline, _ summary: DatabaseSummary, of cluster: EtcdCluster)
+        throws(DatabaseError)
+    {
         // Without metrics, only the size of the database bounds the number of keys.
         let bound: Int64 = CostlyCall.mostKeys(inBytes: Int64(summary.bytesInUse))
         guard !HoldRule(of: cluster).withoutCostlyCalls.allows(.range(keys: bound)) else { return }
-        let landmarks: KeyLandmarks = try KeyLandmarks(of: file, summary)
+        let landmarks: KeyLandmarks = try KeyLandmarks(of: outline, summary)
         change(cluster) { $0.landmarks = landmarks }
     }
 
@@ -103,10 +105,9 @@ package final class LandmarkBoard: Sendable {
         Task { [self] in
             do {
                 let landmarks: KeyLandmarks = try await turns.run {
-                    let file: DatabaseFile = try await MemberSnapshot.read(
-                        members.clients[0], named: cluster.metadata.name, scratch: scratch
-                    ).database
-                    return try await BlockingTask.run { try KeyLandmarks(of: file, try file.summary()) }
+                    let outline: DatabaseOutline = try await MemberSnapshot.outline(
+                        of: members.clients[0], named: cluster.metadata.name, scratch: scratch)
+                    return try await BlockingTask.run { try KeyLandmarks(of: outline, try outline.summary()) }
                 }
                 change(cluster) { ($0.landmarks, $0.failure, $0.isReading, $0.size) = (landmarks, nil, false, nil) }
             } catch {

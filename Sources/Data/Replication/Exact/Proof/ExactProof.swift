@@ -217,9 +217,9 @@ public struct ExactProof: Sendable {
     ) async throws -> Hash {
         let id: MemberID = try await reach(revision, at: member)
         do {
-            let snapshot: MemberCare.Snapshot = try await care.snapshot(of: member, "to compare its data")
-            let (hash, keys): (KeyspaceHash, Int) = try await snapshot.read { file in
-                try file.hashAndKeys(at: revision, tombstones: snapshot.tombstones, compacted: compacted)
+            let snapshot: MemberCare.Snapshot = try await care.outline(of: member, "to compare its data")
+            let (hash, keys): (KeyspaceHash, Int) = try await snapshot.read { outline in
+                try outline.hashAndKeys(at: revision, tombstones: snapshot.tombstones, compacted: compacted)
             }
             return Hash(hash, of: member, id: id, keys: keys)
         } catch let error as SnapshotFailure {

@@ -13,11 +13,11 @@ public struct KeyLandmarks: Sendable {
     /// Reads a database once; blocks its thread.
     ///
     /// - Throws: `DatabaseError`.
-    public init(of file: DatabaseFile, _ summary: DatabaseSummary) throws(DatabaseError) {
+    public init(of outline: DatabaseOutline, _ summary: DatabaseSummary) throws(DatabaseError) {
         var candidates: [[UInt8]] = []
         // A fixed step could always hit the same prefix of a client that writes several in turn.
         var gap: Int = .random(in: 1..<Self.sampling * 2)
-        try summary.forEachVersion(in: file) { record, _, isLive in
+        try outline.forEachVersion(summary) { record, _, isLive in
             guard isLive else { return }
             gap -= 1
             guard gap == 0 else { return }

@@ -1,3 +1,5 @@
+import Crypto
+
 /// The content of a meta page: the root of the tree and the number of used pages.
 ///
 /// bbolt has two meta pages, 0 and 1, and writes them alternately, so that one is still valid after an incomplete
@@ -54,6 +56,52 @@ struct DatabaseMeta: Equatable {
         guard pageCount >= 3, pageCount < 1 << 44 else {
             throw Flaw(isForeign: false, detail: "meta page \(number) has the impossible page count \(pageCount)")
         }
+    }
+
+    /// The valid meta page with the latest transaction.
+    ///
+    /// A snapshot has two valid meta pages that were written together. In the file of a member a crash may have damaged
+    /// one.
+    static func newest(
+        in descriptor: Int32, path: String, byteCount: Int
+    ) throws(DatabaseError) -> DatabaseMeta {
+        guard byteCount >= 4 * 1024 else {
+            throw DatabaseError(.notADatabase, path: path, "the file has only \(byteCount) bytes")
+        }
+        let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: DatabaseMeta.size, alignment: 16)
+        defer { buffer.deallocate() }
+        try PageReader.fill(buffer, from: descriptor, at: 0, path: path)
+        let isSnapshot = byteCount % 512 == SHA256.byteCount
+        var first: DatabaseMeta?
+        var flaw: Flaw?
+        do throws(Flaw) {
+            first = try DatabaseMeta(UnsafeRawBufferPointer(buffer), number: 0)
+        } catch {
+            flaw = error
+        }
+        // The position of the second page depends on the page size, which is unknown if the first page is damaged.
+        let sizes = first.map { [$0.pageSize] } ?? (10...16).map { 1 << $0 }
+        var second: DatabaseMeta?
+        for size in sizes where second == nil && size + DatabaseMeta.size <= byteCount {
+            try PageReader.fill(buffer, from: descriptor, at: size, path: path)
+            do throws(Flaw) {
+                second = try DatabaseMeta(UnsafeRawBufferPointer(buffer), number: 1)
+            } catch {
+                flaw = flaw ?? error
+            }
+        }
+        let metas = [first, second].compactMap(\.self)
+        if let flaw, isSnapshot || metas.isEmpty {
+            let isForeign = flaw.isForeign && metas.isEmpty
+            throw DatabaseError(isForeign ? .notADatabase : .damaged, path: path, page: nil, flaw.detail)
+        }
+        guard let newest = metas.max(by: { $0.transaction < $1.transaction }) else {
+            throw DatabaseError(.notADatabase, path: path, "the file has no valid meta page")
+        }
+        if isSnapshot, metas.contains(where: { $0.pageCount != newest.pageCount || $0.root != newest.root }) {
+            throw DatabaseError(.damaged, path: path, "the two meta pages do not describe the same snapshot")
+        }
+        return newest
     }
 
     /// Creates a meta page up to the end of its checksum, without a free list.

@@ -70,12 +70,16 @@ struct PageElement {
 struct Page {
     let header: PageHeader
     let bytes: UnsafeRawBufferPointer
+    /// Whether `LeafAbridger` has written the page.
+    var isAbridged: Bool = false
 
     /// A key with its value, or with its child page in a branch.
     struct Entry {
         let element: PageElement
         let key: UnsafeRawBufferPointer
         let value: UnsafeRawBufferPointer
+        /// What the value was before it was abridged; nil if it is whole.
+        let original: MessagePrint?
     }
 
     /// Calls `body` with each entry in order, after checking that the entry is within the page.
@@ -106,7 +110,10 @@ struct Page {
             }
             let entry = Entry(
                 element: element, key: UnsafeRawBufferPointer(rebasing: bytes[next..<keyEnd]),
-                value: UnsafeRawBufferPointer(rebasing: bytes[keyEnd..<end]))
+                value: UnsafeRawBufferPointer(rebasing: bytes[keyEnd..<end]),
+                original: isAbridged
+                    ? bytes.loadUnaligned(
+                        fromByteOffset: bytes.count - (count - index) * MessagePrint.size, as: MessagePrint.self) : nil)
             guard index == 0 || previous.precedes(entry.key) else {
                 throw fault("the key of element \(index) does not follow the key before it")
             }

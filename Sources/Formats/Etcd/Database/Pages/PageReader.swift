@@ -15,22 +15,26 @@ final class PageReader {
     let pageCount: UInt64
 
     private let descriptor: Int32
+    /// The places of the pages if the file is an outline.
+    private let outline: OutlineIndex?
+    private let smallestRead: Int
     private var window: UnsafeMutableRawBufferPointer
     private var start = 0
     private var end = 0
     private var stride: Int
 
-    private static let smallestRead = 16 << 10
     /// Larger reads leave the processor's cache before they are used, which makes copies several times slower.
     static let largestRead = 64 << 10
 
     /// Creates a reader for a file descriptor, which the caller keeps open.
-    init(descriptor: Int32, path: String, pageSize: Int, pageCount: UInt64) {
+    init(descriptor: Int32, path: String, pageSize: Int, pageCount: UInt64, outline: OutlineIndex?) {
         self.descriptor = descriptor
         self.path = path
         self.pageSize = pageSize
         self.pageCount = pageCount
-        stride = Self.smallestRead
+        self.outline = outline
+        smallestRead = outline == nil ? 16 << 10 : 2 << 10
+        stride = smallestRead
         window = .allocate(byteCount: max(Self.largestRead, pageSize), alignment: 16)
     }
 
@@ -45,7 +49,16 @@ final class PageReader {
         guard id >= 2, id < pageCount else {
             throw damage(id, "the page does not exist: the database has pages 2 to \(pageCount - 1)")
         }
-        let offset = Int(id) * pageSize
+        var offset: Int = Int(id) * pageSize
+        if let outline {
+            let place: Range<Int> = outline.place(of: Int(id))
+            guard !place.isEmpty else { throw damage(id, "the header of the page has another page number") }
+            offset = place.lowerBound
+            if outline.isAbridged(Int(id)) {
+                let short: UnsafeRawBufferPointer = try bytes(at: offset, count: place.count)
+                return Page(header: PageHeader(short), bytes: short, isAbridged: true)
+            }
+        }
         let header = PageHeader(try bytes(at: offset, count: pageSize))
         guard header.id == id else {
             throw damage(id, "the header of the page has the page number \(header.id)")
@@ -102,8 +115,8 @@ final class PageReader {
 
     private func refill(at offset: Int, count: Int) throws(DatabaseError) {
         let isForward = offset >= start && offset <= end
-        stride = isForward ? min(stride * 2, Self.largestRead) : Self.smallestRead
-        let limit = Int(pageCount) * pageSize
+        stride = isForward ? min(stride * 2, Self.largestRead) : smallestRead
+        let limit = outline?.byteCount ?? Int(pageCount) * pageSize
         let wanted = min(max(count, stride), limit - offset)
         if wanted > window.count {
             window.deallocate()
