@@ -44,6 +44,43 @@ struct PastReaderTests {
         }
     }
 
+    @Test("Reads and restores give the same states during and after a merge")
+    func merged() async throws {
+        try await RecordedCluster.run(isSealed: true) { cluster in
+            var random = SeededRandom(seed: TestSeed.of("the merged past"))
+            let lease = try await cluster.client.leaseGrant(timeToLive: .seconds(5000)).id
+            try await cluster.client.put(Array("/leased".utf8), [], lease: .id(lease))
+            let first = try await cluster.backUp(as: "first")
+            let last = try await work(cluster, &random)
+            for after in stride(from: first, to: last, by: 4) {
+                try await cluster.record(after: after, through: min(after + 4, last))
+            }
+            let (place, reader, revision) = (cluster.place, cluster.reader(), first + 10)
+            let wanted = try await cluster.client.range(RangeRequest(.all, revision: revision)).keyValues
+            let points = [PastPoint(revision: revision), PastPoint(time: RecordedCluster.time(of: revision))]
+            // This reader keeps the listing with the parts.
+            _ = try await reader.content(of: [.all], at: points[0], in: place, limit: 1 << 20) { _ in true }
+            let merger = LogMerger(of: place.cluster, in: place.storage, keys: place.keys)
+            let states = StoredStates(of: "orders", namespace: "default", in: place.storage, keys: place.keys)
+            let before = try await StateFile.write(
+                states.feed(at: points[1]), to: "\(cluster.directory)/before", isSnapshot: false)
+            var received = 0
+            try await states.feed(at: points[1])({ part in
+                guard case .segment = part else { return }
+                received += 1
+                let parts = try await merger.list().map(\.name)
+                guard let proof = try await merger.merge(parts).proof else { return }
+                try await merger.release(parts, of: proof.name, digest: proof.digest)
+            })
+            #expect(received == 4)
+            #expect(try await merger.list().map(\.isMerged) == [true])
+            let after = try await StateFile.write(
+                states.feed(at: points[1]), to: "\(cluster.directory)/after", isSnapshot: false)
+            #expect(after.summary == before.summary)
+            for point in points { try await compare(wanted, at: point, revision, reader, place) }
+        }
+    }
+
     private func work(_ cluster: RecordedCluster, _ random: inout SeededRandom) async throws -> Int64 {
         for step in 0..<25 {
             let keys = Set((0..<3).map { _ in Int.random(in: 0..<30, using: &random) }).sorted().map { number in

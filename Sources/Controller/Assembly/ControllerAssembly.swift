@@ -46,6 +46,7 @@ public struct ControllerAssembly: Sendable {
     let logs: JobBoard<ChangeLogPlan.Progress, Int64>
     let copies: JobBoard<Never, CopyResult>
     let storageChecks: JobBoard<Never, StorageCheck>
+    let merges: JobBoard<Never, Void>
     let copyTurns: Limiter = Limiter()
     let sealing: SealingKeeper
     let readings: JobBoard<Never, DataReading>
@@ -132,6 +133,7 @@ public struct ControllerAssembly: Sendable {
             listings: Limiter(),
             wakeups: wakeups)
         storageChecks = JobBoard("checks of storages", limit: 16, wakeups: wakeups, logger: logger)
+        merges = JobBoard("merges of change logs", limit: 100_000, wakeups: wakeups, logger: logger)
         readings = JobBoard("readings of snapshots", limit: 2, wakeups: wakeups, logger: logger)
         // A watch waits most of its time, and those of a large fleet must all end within an hour.
         watches = JobBoard("watches of writes", limit: 32, wakeups: wakeups, logger: logger)
@@ -212,7 +214,7 @@ public struct ControllerAssembly: Sendable {
             drills: DrillExecutor(store: store, hosts: local.hosts, turns: drillTurns), backups: backupScheduler,
             maps: RestoreMapKeeper(
                 store: store, access: access, renewals: renewals, archives: archives, origins: origins,
-                jobs: storageChecks, logs: logs, installed: installedEtcd),
+                jobs: storageChecks, merges: merges, backups: jobs, logs: logs, installed: installedEtcd),
             copies: CopyKeeper(
                 store: store, access: access, renewals: renewals, archives: archives, jobs: copies, logs: logs,
                 turns: copyTurns),
@@ -267,7 +269,8 @@ public struct ControllerAssembly: Sendable {
     func deletionWatch(logger: Logger) -> DeletionWatch {
         DeletionWatch(
             store: store, planner: local.planner, observing: observing, secretUsers: secretUsers, finder: members,
-            endWork: { [logs, copies, drillTurns, sealing, storageChecks] uid in
+            endWork: { [logs, copies, drillTurns, sealing, storageChecks, merges] uid in
+                await merges.forget(recordWith: uid)
                 await storageChecks.forget(recordWith: uid)
                 await sealing.jobs.forget(recordWith: uid)
                 await copies.forget(recordWith: uid)

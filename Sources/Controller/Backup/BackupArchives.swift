@@ -22,6 +22,9 @@ public struct BackupArchives: Sendable {
     let directories: SharedDirectories
     /// The turns of change logs that catch up from a snapshot; after a start of the controller, all may need one.
     let catchUps: Limiter = Limiter(limit: 2)
+    /// The turns of change logs that are merged.
+    let mergeTurns: Limiter = Limiter(limit: 4)
+    private let rewrites: Limiter = Limiter()
 
     /// Creates the archives.
     ///
@@ -78,6 +81,13 @@ public struct BackupArchives: Sendable {
         _ spec: BackupStorageSpec, with secrets: RecordSecrets, keys: BackupKeyring? = nil
     ) async throws -> BackupArchive {
         BackupArchive(storage: try await storage(spec, with: secrets), scratch: scratchDirectory, keys: keys)
+    }
+
+    /// Lets merging and sealing take turns, so that no merged segment brings back a form that a sealing has removed.
+    func rewriting<Result>(_ cluster: EtcdCluster, in spec: BackupStorageSpec, _ work: () async throws -> Result)
+        async throws -> Result
+    {
+        try await rewrites.run("\(cluster.metadata.uid) \(spec.location)", work)
     }
 
     /// Creates the pipeline that writes backups into a storage, with this compression and encryption.

@@ -12,6 +12,8 @@ struct RestoreMapKeeper: Sendable {
     let archives: BackupArchives
     let origins: BackupOrigins
     let jobs: JobBoard<Never, StorageCheck>
+    let merges: JobBoard<Never, Void>
+    let backups: JobBoard<TransferProgress, StoredBackup>
     let logs: JobBoard<ChangeLogPlan.Progress, Int64>
     let installed: InstalledEtcd
 
@@ -23,6 +25,7 @@ struct RestoreMapKeeper: Sendable {
             backups, of: cluster, defaultDirectory: archives.defaultDirectory,
             recording: await logs.peek(ChangeLogRecording.name, for: cluster), at: now)
         for job in facts.maps.map(\.job) { facts.jobs[job] = await jobs.peek(job, for: cluster) }
+        for job in facts.maps.map(\.mergeJob) { facts.merges[job] = await merges.peek(job, for: cluster) }
         return facts
     }
 
@@ -34,6 +37,12 @@ struct RestoreMapKeeper: Sendable {
         case .end(let job):
             await jobs.cancel(job, for: cluster)
             _ = await jobs.collect(job, for: cluster)
+        case .merge(let order, let map):
+            let merge: LogMerging = LogMerging(order: order, map: map, cluster: cluster, keeper: self)
+            await merges.start(try await renewals.bound(merge, to: merge.source), for: cluster)
+        case .endMerge(let job):
+            await merges.cancel(job, for: cluster)
+            _ = await merges.collect(job, for: cluster)
         // If the record has changed meanwhile, the next check asks again.
         case .verify(let backup): _ = try? await store.update(backup)
         case .create(let backup): try await store.request(backup)

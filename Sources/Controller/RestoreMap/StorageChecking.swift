@@ -14,6 +14,7 @@ struct StorageChecking: Job {
     private struct Place {
         let storage: any BackupStorage
         let keys: BackupKeyring?
+        let log: ChangeLog
         var manifests: [BackupManifest] = []
         var segments: [LogSegmentName: StoredObject] = [:]
     }
@@ -53,9 +54,9 @@ struct StorageChecking: Job {
         } else {
             try await keeper.access.reach.require(cluster)
         }
-        return Place(
-            storage: try await storage(order.former.storage),
-            keys: try await ClusterKeyring(store: keeper.store).all(of: cluster.metadata.name, in: id.namespace))
+        let storage: any BackupStorage = try await storage(order.former.storage)
+        let keys: BackupKeyring? = try await ClusterKeyring(store: keeper.store).all(of: id.name, in: id.namespace)
+        return Place(storage: storage, keys: keys, log: ChangeLog(of: id, in: storage, keys: keys))
     }
 
     private func storage(_ spec: BackupStorageSpec) async throws -> any BackupStorage {
@@ -75,8 +76,7 @@ struct StorageChecking: Job {
             let isFilled: Bool = try await ends.log().fill(after: hole.after, through: hole.through)
             guard isFilled else { return .bad(.missing, "the other storage lacks these revisions too") }
             // The other storage may have the revisions under other names, so that a damaged segment is not replaced.
-            try await ChangeLog(of: id, in: place.storage, keys: place.keys).setAsideDamaged(
-                after: hole.after, through: hole.through)
+            try await place.log.setAsideDamaged(after: hole.after, through: hole.through)
             return .done
         case .refill(let hole):
             try await archive.requireOwnership(of: id, by: cluster.status.clusterID)
@@ -99,7 +99,7 @@ struct StorageChecking: Job {
             }
         case .readSegment(let segment):
             let name: LogSegmentName = LogSegmentName(after: segment.after, through: segment.through)
-            let log: ChangeLog = ChangeLog(of: id, in: place.storage, keys: place.keys)
+            let log: ChangeLog = place.log
             let listed: ObjectKey? = place.segments[name]?.key
             return try await judging("the segment \(name)") {
                 .read(StorageCheck.Reading(try await log.times(in: name, listedAs: listed)))
@@ -161,6 +161,7 @@ extension StorageCheck.Listing {
         let former: Int64 = all.last?.replaced?.log ?? 0
         contents.segments.removeAll { $0.through <= former }
         self.keys = keys?.entries.keys.filter { $0 != BackupKeyring.currentEntry }.sorted() ?? []
+        self.objects = segments.map { MergeOrder.Object(StoredSegment($0.value, $0.key)) }
         for (name, object) in segments where object.isArchived {
             archivedSegments.insert(StorageCheck.Segment(after: name.after, through: name.through))
         }

@@ -151,7 +151,7 @@ struct SealingJob: Job {
                     $0.noteSealing(key: manifest.stored.encryption?.keyID ?? "", size: manifest.stored.size)
                 }
             }
-            return try await sealer.run()
+            return try await keeper.archives.rewriting(cluster, in: place) { try await sealer.run() }
         } catch  where !Task.isCancelled {
             refusal.leave(0, because: "\(error)")
             return refusal

@@ -91,11 +91,12 @@ struct PastListing {
         let bounds = ranges.map { (start: $0.start, end: $0.upperBound) }
         var window = KeyWindow<KeyValue>(budget: limit) { $0.value.count }
         var noted: [LogSegment.LeaseNote] = []
+        var trail: LeaseTrail = LeaseTrail(after: state.backup.content.revision, through: state.revision)
         let isInRange: @Sendable (UnsafeRawBufferPointer) -> Bool = { key in
             bounds.contains { !key.isBefore($0.start) && $0.end.map(key.isBefore) ?? true }
         }
         try await session.replay(state, LogSegment.Selection(isInRange)) {
-            noted += $0.filter { $0.timeToLive != nil }
+            noted += trail.notes(in: $0).filter { $0.timeToLive != nil }
         } _: { event in
             guard isInRange(event.key), isWanted(Array(event.key)) else { return }
             window.update(event.key) { $0 = event.write.flatMap(keeping) }
@@ -107,10 +108,9 @@ struct PastListing {
         let keys = window.sorted.map(\.value)
         let used = Set(keys.map(\.lease)).subtracting([0])
         guard !used.isEmpty else { return PastContent(source: state.source, keys: keys, leases: [:]) }
-        // A lease that was granted just before the end of the last segment is noted in the next one.
-        let end = state.segments.last?.through ?? state.backup.content.revision
-        let next = session.catalog.segments.filter { $0.after == end }.prefix(1)
-        noted += (try? await session.queue(next).next())?.leases ?? []
+        if let name = trail.next(among: session.catalog.segments), let next = try? await session.queue([name]).next() {
+            noted += trail.notes(in: next)
+        }
         var leases = try await session.open(state.backup).file.leases()
         for note in noted where note.revision <= state.revision || leases[note.id] == nil {
             leases[note.id] = note.timeToLive ?? leases[note.id]

@@ -169,7 +169,7 @@ final class PastSession {
     ///
     /// The selection saves copies of the log; `body` also gets the other events of the backup.
     func replay(
-        _ state: PastState, _ selection: LogSegment.Selection, notes: ([LogSegment.LeaseNote]) -> Void = { _ in },
+        _ state: PastState, _ selection: LogSegment.Selection, notes: (LogSegment) -> Void = { _ in },
         _ body: (PastEvent) -> Void
     ) async throws {
         try await open(state.backup).forEachRecord { record in
@@ -183,7 +183,7 @@ final class PastSession {
     /// Calls `body` with the events of some revisions of the log, each once, although segments can overlap.
     func replay(
         _ segments: [LogSegmentName], _ selection: LogSegment.Selection, after start: Int64, through end: Int64,
-        notes: ([LogSegment.LeaseNote]) -> Void = { _ in }, _ body: (PastEvent) -> Void
+        notes: (LogSegment) -> Void = { _ in }, _ body: (PastEvent) -> Void
     ) async throws {
         let queue = queue(segments, selection)
         var reached = start
@@ -192,7 +192,7 @@ final class PastSession {
                 PastEvent.forEach(in: entry, body)
             }
             reached = max(reached, segment.name.through)
-            notes(segment.leases)
+            notes(segment)
         }
     }
 }

@@ -24,6 +24,9 @@ package struct BackupsInUse: Sendable {
                 .compactMap { $0.spec.restore?.backupRef?.name })
     }
 
+    /// Whether no restore has chosen a stored backup of the cluster.
+    package var isEmpty: Bool { names.isEmpty }
+
     /// Whether a restore reads the backup that has this name in its storage.
     package func contains(stored name: String) -> Bool { names.contains(name) }
 

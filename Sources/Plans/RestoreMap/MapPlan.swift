@@ -48,10 +48,18 @@ struct MapPlan {
         let job: JobState<Never, StorageCheck> = facts.jobs[map.job] ?? .absent
         watchRecorder()
         if job.hasEnded { step.effects.append(.end(map.job)) }
+        let merge: JobState<Never, Void> = facts.merges[map.mergeJob] ?? .absent
+        if merge.hasEnded { step.effects.append(.endMerge(map.mergeJob)) }
+        if case .failed(let error) = merge {
+            step.warning("MergeFailed", "the change log\(map.place) keeps its small segments: \(error)")
+        }
         if case .succeeded(let check) = job, check.order.former.incarnation == map.incarnation,
             check.order.former.role == map.role
         {
             take(check, &step)
+            if !merge.isUnderway, let order = MergeOrder(after: check, map, of: cluster) {
+                step.effects.append(.merge(order, in: map))
+            }
         }
         follow()
         guard !job.isUnderway else { return now + RestoreMapStatus.interval }

@@ -10,6 +10,8 @@ package struct RestoreMapFacts: Sendable {
     let first: BackupStorageSpec?
     /// The checks, by `RestoreMapStatus.job`.
     package var jobs: [String: JobState<Never, StorageCheck>] = [:]
+    /// The merges, by `RestoreMapStatus.mergeJob`.
+    package var merges: [String: JobState<Never, Void>] = [:]
     /// Whether the recorder runs, and stores changes as they come.
     var isRecording: Bool = false
     /// The end of its last segment that has changes without their times; 0 if there is none.
@@ -55,6 +57,10 @@ package enum RestoreMapEffect: Sendable, Equatable {
     case check(CheckOrder)
     /// Cancels a job if it runs, and drops its result.
     case end(String)
+    /// Follows a ``LogMerge`` in a job, in the storage of a map.
+    case merge(MergeOrder, in: RestoreMapStatus)
+    /// Cancels a merge if it runs, and drops its result.
+    case endMerge(String)
     /// Stores the record of a backup with a request for its verification.
     case verify(EtcdBackup)
     /// Creates the record of a backup, unless it exists.
@@ -80,7 +86,9 @@ package enum RestoreMapStage: ClusterStage {
             maps.append(plan.map)
             isFollowing = isFollowing || plan.isFollowing
         }
-        step.effects += known.map(\.job).filter { job in !maps.contains { $0.job == job } }.map(RestoreMapEffect.end)
+        for former in known where !maps.contains(where: { $0.job == former.job }) {
+            step.effects += [.end(former.job), .endMerge(former.mergeJob)]
+        }
         step.record.status.backup?.maps = maps
         let unusable: Set<String> = Set(maps.filter { $0.role != .copy }.flatMap { $0.faults.map(\.backup) })
         promise(facts.plan.good.filter { !unusable.contains($0.storedName) }, isFollowing, in: &step.record)

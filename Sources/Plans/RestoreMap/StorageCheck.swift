@@ -38,6 +38,8 @@ package struct StorageCheck: Sendable {
         package var modified: [String: Timestamp] = [:]
         package var archivedBackups: Set<String> = []
         package var archivedSegments: Set<Segment> = []
+        /// The objects of the segments.
+        package var objects: [MergeOrder.Object] = []
         /// The names of the available keys.
         package var keys: [String] = []
 

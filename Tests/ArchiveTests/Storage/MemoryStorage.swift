@@ -23,6 +23,8 @@ final class MemoryStorage: BackupStorage {
         var unanswered: String?
         /// The object is locked, so that it can only be hidden.
         var locked: String?
+        /// The next listing, which is out of date when it arrives.
+        var listing: [StoredObject]?
     }
 
     let faults = Mutex(Faults())
@@ -64,7 +66,8 @@ final class MemoryStorage: BackupStorage {
     }
 
     func list(below prefix: ObjectKey) async throws -> [StoredObject] {
-        objects.withLock { objects in
+        if let former = faults.withLock({ $0.listing.take() }) { return former }
+        return objects.withLock { objects in
             objects.filter { $0.key.isBelow(prefix) }
                 .map { StoredObject(key: $0.key, byteCount: $0.value.bytes.count, modified: $0.value.modified) }
                 .sorted { $0.key < $1.key }

@@ -13,6 +13,7 @@ final class BackupModel {
     private(set) lazy var retention = RetentionModel(controller)
     private(set) lazy var logs = ChangeLogModel(controller)
     private(set) lazy var storageChecks = StorageCheckModel(controller)
+    private(set) lazy var merges = LogMergeModel(controller)
     private(set) lazy var copies = BackupCopyModel(controller)
 
     private unowned let controller: ControllerModel

@@ -44,8 +44,8 @@ final class ModelStorage {
         func wasWhole(at time: Timestamp) -> Bool { min(loss?.time ?? time, damageTime ?? time) >= time }
     }
 
-    /// A segment of a change log, whose changes were all received at one time.
-    struct Segment {
+    /// A segment of a change log, whose changes were all received at one time unless it is a merged one.
+    struct Segment: Hashable {
         let incarnation: String
         let revisions: StorageContents.Segment
         let time: Timestamp
@@ -53,6 +53,12 @@ final class ModelStorage {
         var notBefore: Timestamp?
         /// Why it cannot be read.
         var harm: GapCause?
+        /// The parts of a merged segment, and when it was stored.
+        var parts: [Segment] = []
+        var mergeTime: Timestamp?
+
+        /// Its changes as they were recorded.
+        var recorded: [Segment] { parts.isEmpty ? [self] : parts }
 
         func overlaps(_ other: StorageContents.Segment) -> Bool {
             revisions.after < other.through && other.after < revisions.through
@@ -83,9 +89,14 @@ final class ModelStorage {
 
     func log(of incarnation: String) -> [Segment] { segments.filter { $0.incarnation == incarnation } }
 
+    /// The recorded segments that can be read, merged or not.
+    func intactParts(of incarnation: String) -> [Segment] {
+        log(of: incarnation).filter { $0.harm == nil }.flatMap(\.recorded)
+    }
+
     /// The last revision that intact segments give from a revision.
     func reach(of incarnation: String, from start: Int64, using isWanted: (Segment) -> Bool = { _ in true }) -> Int64 {
-        log(of: incarnation).filter { $0.harm == nil && isWanted($0) }.map(\.revisions).sorted { $0.after < $1.after }
+        intactParts(of: incarnation).filter(isWanted).map(\.revisions).sorted { $0.after < $1.after }
             .reduce(start) { $1.after <= $0 ? max($0, $1.through) : $0 }
     }
 
@@ -95,9 +106,9 @@ final class ModelStorage {
             $0.harm == .damaged && isWanted($0.revisions)
                 && other.reach(of: incarnation, from: $0.revisions.after) >= $0.revisions.through
         }
-        let held = Set(log(of: incarnation).map(\.revisions))
+        let held = Set(log(of: incarnation).flatMap(\.recorded).map(\.revisions))
         segments += other.log(of: incarnation).filter {
-            $0.harm == nil && isWanted($0.revisions) && !held.contains($0.revisions)
+            $0.harm == nil && isWanted($0.revisions) && !held.isSuperset(of: $0.recorded.map(\.revisions))
         }
     }
 

@@ -13,7 +13,7 @@ import Testing
 private enum RestoreMapScenario: Scenario {
     static let expected = [
         "event LogDamaged", "event LogRefilled", "a gap is followed by a backup", "a promised time is restored",
-        "gap Missing", "gap TimesUnknown",
+        "gap Missing", "gap TimesUnknown", "segments are merged", "a merge is interrupted", "a merge is finished later",
     ]
 
     static func live(_ life: Life) {
@@ -30,7 +30,9 @@ private enum RestoreMapScenario: Scenario {
         let (history, storage) = (History(simulator), simulator.world.storage(policy.storage))
         controller.clusters.loop.lateness = .seconds(40)
         for _ in 0..<life.draw(1...3) {
+            controller.backups.merges.kills = 30
             simulator.run(for: .seconds(life.either(200, 1000)))
+            controller.backups.merges.kills = 0
             controller.backups.logs.hasHistory = life.chance(40)
             harm(storage, during: story)
             // A lost object is noticed within 15 minutes.

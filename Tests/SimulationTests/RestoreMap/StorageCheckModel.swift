@@ -42,7 +42,7 @@ final class StorageCheckModel {
                 controller.backups.logs.hasHistory
             else { throw BackupFailure(.compacted, "the revision is compacted") }
             storage.segments.removeAll { $0.incarnation == incarnation && $0.harm != nil && $0.overlaps(hole) }
-            let log = storage.log(of: incarnation).filter { $0.harm == nil }
+            let log = storage.intactParts(of: incarnation)
             var segment = ModelStorage.Segment(
                 incarnation: incarnation, revisions: hole,
                 time: log.first { $0.revisions.after == hole.through }?.time ?? controller.life.now)
@@ -58,14 +58,15 @@ final class StorageCheckModel {
             }
             if let harm = segment.harm { return .bad(harm, "the segment is \(harm)") }
             var reading = StorageCheck.Reading()
-            reading.changes = [(revisions.after + 1, segment.time)]
-            guard let notBefore = segment.notBefore else {
-                reading.completeTime = segment.time
-                return .read(reading)
+            for part in segment.recorded {
+                let own = part.revisions
+                reading.changes.append((own.after + 1, part.time))
+                reading.completeTime = part.notBefore == nil ? part.time : nil
+                guard let notBefore = part.notBefore else { continue }
+                var gap = RestoreGap(.timesUnknown, "caught up", after: own.after, through: own.through)
+                (gap.from, gap.to) = (notBefore, part.time)
+                reading.caughtUp.append(gap)
             }
-            var gap = RestoreGap(.timesUnknown, "caught up", after: revisions.after, through: revisions.through)
-            (gap.from, gap.to) = (notBefore, segment.time)
-            reading.caughtUp = [gap]
             return .read(reading)
         }
     }
@@ -84,6 +85,7 @@ final class StorageCheckModel {
                 RestoreGap(.damaged, "the size is wrong", ofBackup: file.name, revision: figures.heldRevision))
         }
         listing.contents.segments = storage.log(of: incarnation).map(\.revisions)
+        listing.objects = storage.log(of: incarnation).map(\.object)
         return listing
     }
 }
@@ -95,6 +97,7 @@ extension RestoreMapStage: ModelledStage {
             controller.store.backups(of: cluster), of: cluster, defaultDirectory: ModelStorage.defaultDirectory,
             recording: controller.backups.logs.recording(of: cluster), at: pass.now)
         for job in facts.maps.map(\.job) { facts.jobs[job] = controller.backups.storageChecks.jobs[cluster].peek(job) }
+        for job in facts.maps.map(\.mergeJob) { facts.merges[job] = controller.backups.merges.state(of: job, cluster) }
         return facts
     }
 
@@ -104,6 +107,8 @@ extension RestoreMapStage: ModelledStage {
         switch effect {
         case .check(let order): controller.backups.storageChecks.start(order, for: cluster)
         case .end(let job): controller.backups.storageChecks.jobs[cluster].cancel(job)
+        case .merge(let order, let map): controller.backups.merges.start(order, in: map, for: cluster)
+        case .endMerge(let job): controller.backups.merges.end(job, of: cluster)
         case .verify(let record):
             controller.store.backups.edit(record.name) { $0.metadata.annotations = record.metadata.annotations }
         case .create(let backup):
@@ -114,7 +119,7 @@ extension RestoreMapStage: ModelledStage {
 
     static func isRoutine(_ effect: RestoreMapEffect) -> Bool {
         switch effect {
-        case .check, .end: true
+        case .check, .end, .merge, .endMerge: true
         case .verify, .create: false
         }
     }

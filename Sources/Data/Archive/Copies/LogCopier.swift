@@ -1,3 +1,4 @@
+import Model
 import Threads
 
 /// Copies the segments of a change log to another storage; a damaged one is left out.
@@ -9,6 +10,8 @@ package struct LogCopier: Sendable {
         package fileprivate(set) var isComplete: Bool = true
         /// The damaged segments of the first storage.
         package fileprivate(set) var damaged: [(name: LogSegmentName, error: ArchiveError)] = []
+        /// The segments that the first storage no longer had.
+        fileprivate var gone: [LogSegmentName] = []
     }
 
     private typealias Segment = (name: LogSegmentName, object: StoredObject)
@@ -46,7 +49,7 @@ package struct LogCopier: Sendable {
                 let batch: Batch = try await copy(names.map { ($0, try place.appending($0.description + form.suffix)) })
                 if batch.copied == names { return batch }
             }
-            return try await copy(segments(in: objects.source, after: revision).map { ($0.name, $0.object.key) })
+            return try await copy(listed: segments(in: objects.source, after: revision))
         }
     }
 
@@ -56,14 +59,17 @@ package struct LogCopier: Sendable {
     package func complete(after revision: Int64, newest: Int64, comparesBytes: Bool) async throws -> Batch {
         try await BlockingTask.run {
             let all: [Segment] = try await segments(in: objects.source, after: revision)
+            let present: [Segment] = try await segments(in: objects.target, after: revision)
+            let isCovered: (Segment) -> Bool = Self.coverage(by: present, after: revision)
             let held: [ObjectKey: StoredObject] = Dictionary(
-                try await segments(in: objects.target, after: revision).map { ($0.object.key, $0.object) }
+                present.map { ($0.object.key, $0.object) }
             ) { first, _ in first }
             let late: [Segment] = all.filter { $0.name.through > newest }
             let early: [Segment] = all.reversed().filter { $0.name.through <= newest }
             let open: [Segment] = try (late + early).filter { segment in
                 let key: ObjectKey = segment.object.key
                 guard held[key]?.byteCount != segment.object.byteCount else { return false }
+                if held[key] == nil, isCovered(segment) { return false }
                 guard let successor = try held[ObjectSealer.successor(of: key)] else { return true }
                 guard ObjectSealer.isSealed(key) else { return !needsSealing(key) }
                 // A copy that has got a new key must not get the former one back.
@@ -78,7 +84,20 @@ package struct LogCopier: Sendable {
                 }
                 _ = try await copy([(segment.name, segment.object.key)])
             }
-            return try await copy(open.map { ($0.name, $0.object.key) })
+            return try await copy(listed: open)
+        }
+    }
+
+    /// Whether the copy has the parts of a merged segment, or has merged a part: each storage merges by itself.
+    private static func coverage(by present: [Segment], after revision: Int64) -> (Segment) -> Bool {
+        let stored: [StoredSegment] = present.map { StoredSegment($0.object, $0.name) }
+        let all: [StorageContents.Segment] = StorageContents.Segment.runs(of: stored.map(\.revisions))
+        let merged: [StorageContents.Segment] = StorageContents.Segment.runs(
+            of: stored.filter(\.isMerged).map(\.revisions))
+        return { segment in
+            (StoredSegment.isMerged(segment.object.key) ? all : merged).contains {
+                $0.after <= max(segment.name.after, revision) && segment.name.through <= $0.through
+            }
         }
     }
 
@@ -92,7 +111,7 @@ package struct LogCopier: Sendable {
             let wanted: [Segment] = try await segments(in: objects.source, after: after).filter {
                 $0.name.after < through
             }
-            let batch: Batch = try await copy(wanted.map { ($0.name, $0.object.key) })
+            let batch: Batch = try await copy(listed: wanted)
             return LogSegmentName.reach(batch.copied, from: after) >= through || !batch.isComplete
         }
     }
@@ -109,8 +128,20 @@ package struct LogCopier: Sendable {
         }
     }
 
-    private func copy(_ segments: [(LogSegmentName, ObjectKey)]) async throws -> Batch {
-        var batch: Batch = Batch()
+    /// Copies listed segments, or those into which they were merged since.
+    private func copy(listed: [Segment]) async throws -> Batch {
+        let batch: Batch = try await copy(listed.map { ($0.name, $0.object.key) })
+        guard let first = batch.gone.min() else { return batch }
+        let holders: [Segment] = try await segments(in: objects.source, after: first.after).filter {
+            batch.gone.contains(where: $0.name.contains) && !batch.copied.contains($0.name)
+        }
+        return try await copy(holders.map { ($0.name, $0.object.key) }, continuing: batch)
+    }
+
+    private func copy(_ segments: [(LogSegmentName, ObjectKey)], continuing begun: Batch = Batch()) async throws
+        -> Batch
+    {
+        var batch: Batch = begun
         for (name, key) in segments {
             batch.isComplete = batch.copied.count < Self.limit
             guard batch.isComplete else { break }
@@ -118,7 +149,7 @@ package struct LogCopier: Sendable {
                 let isProven: Bool = try await isProven(name, at: key)
                 if let sealer, needsSealing(key) {
                     try await sealer.seal(key, in: objects.source, to: objects.target)
-                } else {
+                } else if await !hasMerged(name, at: key) {
                     try await objects.copy(key, replaces: isProven)
                 }
                 batch.copied.append(name)
@@ -127,16 +158,25 @@ package struct LogCopier: Sendable {
                 batch.damaged.append(
                     (name, ArchiveError(.contradiction, address, error.detail, remedy: "make a new backup")))
             } catch let error as ArchiveError where error.code == .notFound {
-                // The retention of the first storage has removed it.
+                // The first storage has pruned or merged it.
+                batch.gone.append(name)
             }
         }
         return batch
     }
 
+    /// Whether the copy has an intact merged segment of this name; its parts may have times that the original has lost.
+    private func hasMerged(_ name: LogSegmentName, at key: ObjectKey) async -> Bool {
+        guard StoredSegment.isMerged(key) else { return false }
+        let copy: ChangeLog = ChangeLog(of: log.cluster, in: objects.target, keys: log.keys)
+        // After any error it is copied, which reports a storage that fails.
+        return (try? copy.verify(await copy.plainBytes(at: key), as: name)) != nil
+    }
+
     /// Verifies the original of a segment; false if its key is not available.
     private func isProven(_ name: LogSegmentName, at key: ObjectKey) async throws -> Bool {
         do {
-            _ = try await log.read(name, at: key, selecting: .times)
+            try log.verify(try await log.plainBytes(at: key), as: name)
             return true
         } catch let error as ArchiveError where [.keyMissing, .wrongKey].contains(error.code) {
             return false

@@ -17,6 +17,7 @@ public struct ChangeLog: Sendable {
     private let storage: any BackupStorage
     private let form: StoredForm
     let keys: BackupKeyring?
+    private let moved: MovedSegments = MovedSegments()
 
     /// Opens the log of one incarnation of a cluster in a storage.
     ///
@@ -72,7 +73,7 @@ public struct ChangeLog: Sendable {
         }
     }
 
-    /// Reads and verifies a segment.
+    /// Reads and verifies a segment, also if it was merged or sealed since it was listed at `key`.
     ///
     /// A reader of a `selection` passes over hours of log. It relies on the checksum of the compression or the encryption
     /// if there is one, because the SHA-256 would take most of its time.
@@ -82,22 +83,44 @@ public struct ChangeLog: Sendable {
         _ name: LogSegmentName, at key: ObjectKey, selecting selection: LogSegment.Selection? = nil
     ) async throws -> LogSegment {
         try await BlockingTask.run {
-            let segment = try LogSegment(
-                bytes: try await plainBytes(at: key), as: name, selecting: selection ?? .all,
+            try verify(
+                try await plainBytes(of: name, listedAt: key), as: name, selecting: selection ?? .all,
                 isProven: selection != nil && [".zst", ".sealed"].contains(where: key.description.hasSuffix))
-            guard segment.incarnation == cluster.incarnation else {
-                throw ArchiveError(
-                    .contradiction, "segment \(name) of the change log",
-                    "it belongs to incarnation \(segment.incarnation), not to \(cluster)")
-            }
-            return segment
         }
     }
 
-    /// The bytes of a segment, decrypted and decompressed; `LogSegment` verifies them.
+    /// Checks that plain bytes are a segment of this log; `isProven` says that another checksum has confirmed them.
+    @discardableResult
+    func verify(
+        _ bytes: [UInt8], as name: LogSegmentName, selecting selection: LogSegment.Selection = .times,
+        isProven: Bool = false
+    ) throws -> LogSegment {
+        let segment: LogSegment = try LogSegment(bytes: bytes, as: name, selecting: selection, isProven: isProven)
+        guard segment.incarnation == cluster.incarnation else {
+            throw ArchiveError(
+                .contradiction, "segment \(name) of the change log",
+                "it belongs to incarnation \(segment.incarnation), not to \(cluster)")
+        }
+        return segment
+    }
+
+    /// The plain bytes of a segment, also if it was merged or sealed since it was listed.
+    func plainBytes(of name: LogSegmentName, listedAt key: ObjectKey) async throws -> [UInt8] {
+        do {
+            return try await plainBytes(at: key)
+        } catch let error as ArchiveError where error.code == .notFound {
+            guard let bytes = try await moved.bytes(of: name, formerlyAt: key, in: self) else { throw error }
+            return bytes
+        }
+    }
+
+    /// The bytes of an object, decrypted and decompressed; `LogSegment` verifies them.
     func plainBytes(at key: ObjectKey) async throws -> [UInt8] {
-        let stored = try await storage.read(key).collect(upTo: Self.segmentLimit, of: key.description)
-        return try LogSegment.plain(stored, of: key, keys: keys, limit: Self.segmentLimit)
+        try LogSegment.plain(try await storedBytes(at: key), of: key, keys: keys, limit: Self.segmentLimit)
+    }
+
+    func storedBytes(at key: ObjectKey) async throws -> [UInt8] {
+        try await storage.read(key).collect(upTo: Self.segmentLimit, of: key.description)
     }
 
     /// Deletes the segments that no backup needs: those that end at or before a revision.
@@ -109,7 +132,13 @@ public struct ChangeLog: Sendable {
         let storage = storage
         let old = try await objects().filter { $0.key.through <= revision }.sorted { $0.key < $1.key }.map(\.value)
         try await BlockingTask.run {
-            for key in old { try await storage.delete(key) }
+            for key in old {
+                do {
+                    try await storage.delete(key)
+                } catch let error as ArchiveError where error.code == .notFound {
+                    // It was merged meanwhile.
+                }
+            }
         }
         return old.count
     }
@@ -118,9 +147,7 @@ public struct ChangeLog: Sendable {
     ///
     /// - Throws: The errors of `read`, with the code `notFound` if the log does not have it.
     package func times(in name: LogSegmentName, listedAs key: ObjectKey?) async throws -> LogSegment {
-        do {
-            if let key { return try await read(name, at: key, selecting: .times) }
-        } catch let error as ArchiveError where error.code == .notFound {}
+        if let key { return try await read(name, at: key, selecting: .times) }
         guard let present = try await objects()[name] else {
             throw ArchiveError(.notFound, "segment \(name) of the change log", "it does not exist")
         }
@@ -132,22 +159,29 @@ public struct ChangeLog: Sendable {
     /// Their bytes stay in the directory `damaged` beside the log until the leftovers are removed, after a day.
     package func setAsideDamaged(after: Int64, through: Int64) async throws {
         for (name, key) in try await objects() where name.through > after && name.after < through {
+            try await setAsideIfDamaged(name, at: key)
+        }
+    }
+
+    /// The same for one object.
+    func setAsideIfDamaged(_ name: LogSegmentName, at key: ObjectKey) async throws {
+        try await BlockingTask.run {
             do {
-                _ = try await read(name, at: key, selecting: .times)
+                try verify(try await plainBytes(at: key), as: name)
+            } catch let error as ArchiveError where error.code == .notFound {
+                // It was merged or pruned meanwhile.
             } catch let error as ArchiveError where error.code == .contradiction {
                 let aside: ObjectKey = try cluster.key().appending("damaged").appending(key.components.last ?? "")
-                try await BlockingTask.run {
-                    do {
-                        let file: StagingFile = try await storage.stage(aside)
-                        defer { file.discard() }
-                        try await ObjectCopier.digest(of: key, in: storage, into: file)
-                        _ = try await storage.publish(file, as: aside)
-                    } catch let error as ArchiveError where error.code == .exists {}
-                    try await storage.clear(key)
-                }
+                do {
+                    let file: StagingFile = try await storage.stage(aside)
+                    defer { file.discard() }
+                    try await ObjectCopier.digest(of: key, in: storage, into: file)
+                    _ = try await storage.publish(file, as: aside)
+                } catch let error as ArchiveError where error.code == .exists {}
+                try await storage.clear(key)
             }
         }
     }
 
-    private func place() throws(ArchiveError) -> ObjectKey { try cluster.key().appending(Self.place) }
+    func place() throws(ArchiveError) -> ObjectKey { try cluster.key().appending(Self.place) }
 }

@@ -1,4 +1,5 @@
 import Crypto
+import Model
 
 extension LogSegment {
     /// The plain bytes of a stored segment.
@@ -9,12 +10,21 @@ extension LogSegment {
     static func plain(
         _ stored: [UInt8], of key: ObjectKey, keys: BackupKeyring?, limit: Int, subject: String? = nil
     ) throws -> [UInt8] {
+        try unpack(stored, of: key, keys: keys, limit: limit, subject: subject).bytes
+    }
+
+    /// The same, with the form in which they were stored.
+    static func unpack(
+        _ stored: [UInt8], of key: ObjectKey, keys: BackupKeyring?, limit: Int, subject: String? = nil
+    ) throws -> (bytes: [UInt8], form: StoredForm) {
         let name = key.components.last ?? ""
         let subject = subject ?? "segment \(name) of the change log"
         do {
-            let opened = name.hasSuffix(".sealed") ? try open(stored, key, keys, subject, limit) : stored
+            let (opened, used): ([UInt8], SealingKey?) =
+                name.hasSuffix(".sealed") ? try open(stored, key, keys, subject, limit) : (stored, nil)
             let isCompressed = name.hasSuffix(".zst") || name.hasSuffix(".zst.sealed")
-            return isCompressed ? try decompress(opened, subject, limit) : opened
+            let form: StoredForm = StoredForm(compression: isCompressed ? .zstd : .none, key: used)
+            return (isCompressed ? try decompress(opened, subject, limit) : opened, form)
         } catch let error as SealingError {
             var code = ArchiveError.Code.contradiction
             if case .wrongKey = error { code = .wrongKey }
@@ -26,20 +36,23 @@ extension LogSegment {
 
     private static func open(
         _ stored: [UInt8], _ key: ObjectKey, _ keys: BackupKeyring?, _ subject: String, _ limit: Int
-    ) throws -> [UInt8] {
+    ) throws -> ([UInt8], SealingKey?) {
         var plain: [UInt8] = []
+        var used: SealingKey?
         let opener = StreamOpener { header in
             guard header.identity == key.description else {
                 throw ArchiveError(.contradiction, subject, "it was encrypted as \(header.identity)")
             }
-            return try BackupKeyring.key(header.keyID, in: keys, of: subject)
+            let found: SealingKey = try BackupKeyring.key(header.keyID, in: keys, of: subject)
+            used = found
+            return found
         } output: { bytes in
             try require(plain.count + bytes.count, limit, subject)
             plain.append(contentsOf: bytes)
         }
         try stored.withUnsafeBytes { try opener.write($0) }
         try opener.finish()
-        return plain
+        return (plain, used)
     }
 
     private static func decompress(_ stored: [UInt8], _ subject: String, _ limit: Int) throws -> [UInt8] {

@@ -31,6 +31,13 @@ public struct LogSegment: Sendable, Equatable {
         var isCensus: Bool { id == 0 }
     }
 
+    /// A segment as it was recorded.
+    struct Part: Sendable, Equatable {
+        let name: LogSegmentName
+        /// The indices of its notes about leases.
+        let leases: Range<Int>
+    }
+
     /// Which events of a segment are copied; most readers of the past need few of them.
     package struct Selection: Sendable {
         let keepsValues: Bool
@@ -60,6 +67,10 @@ public struct LogSegment: Sendable, Equatable {
     public private(set) var leases: [LeaseNote] = []
     /// The time up to which no later change had happened.
     public private(set) var time = Timestamp(secondsSinceEpoch: 0)
+    /// The parts of a merged segment, in order; any other segment is its only part.
+    private(set) var parts: [Part] = []
+    /// The number of events that the footer states.
+    private(set) var eventCount: Int64 = 0
 
     /// Reads a segment and checks that it contains the expected revisions.
     ///
@@ -126,15 +137,21 @@ public struct LogSegment: Sendable, Equatable {
                 entries.append(entry)
                 if isEmpty { hasEmptyRevision = true }
             case 3: leases.append(try Self.lease(try reader.bytes(field)))
-            case 4:
+            case 4, MergedSegment.partFooter:
                 var footer = ProtobufReader(try reader.bytes(field))
                 while let field = try footer.next() {
                     switch field.number {
                     case 1: through = try footer.int64(field)
+                    case 2: eventCount = try footer.int64(field)
                     case 3: time = Self.moment(try footer.int64(field))
                     default: try footer.skip(field)
                     }
                 }
+                guard field.number == MergedSegment.partFooter || parts.isEmpty else { continue }
+                parts.append(
+                    Part(
+                        name: LogSegmentName(after: parts.last?.name.through ?? after, through: through),
+                        leases: (parts.last?.leases.upperBound ?? 0)..<leases.count))
             default: try reader.skip(field)
             }
         }

@@ -43,6 +43,14 @@ public struct LogSegmentName: Sendable, Hashable, Comparable, CustomStringConver
         (left.after, left.through) < (right.after, right.through)
     }
 
+    /// Whether it has all revisions of another segment.
+    func contains(_ other: LogSegmentName) -> Bool { after <= other.after && other.through <= through }
+
+    /// The segment that begins after a revision, or else one in which a part may; `segments` are in order.
+    static func following(_ revision: Int64, among segments: [LogSegmentName]) -> LogSegmentName? {
+        segments.first { $0.after == revision } ?? segments.first { $0.after < revision && revision < $0.through }
+    }
+
     /// The segments to read, in order, to get from one revision to another.
     ///
     /// They may overlap.

@@ -66,18 +66,18 @@ extension ChangeLog {
         }
         var replay = try DatabaseReplay(of: snapshot, at: end, to: path, bumpedBy: bump)
         var leases = ReplayedLeases()
+        var trail: LeaseTrail = LeaseTrail(after: base, through: end)
         for (index, name) in chain.enumerated() {
             guard let key = objects[name] else { continue }
             let segment = try await read(name, at: key)
             defer { progress(Double(index + 1) / Double(chain.count)) }
             for entry in segment.entries { try replay.add(entry.change) }
-            for note in segment.leases { leases.take(note, at: end) }
+            for note in trail.notes(in: segment) { leases.take(note, at: end) }
         }
-        // A lease that was granted just before the end of the last segment is noted in the next one.
-        if let last = chain.last, let next = names.first(where: { $0.after == last.through }), let key = objects[next],
+        if !chain.isEmpty, let next = trail.next(among: names), let key = objects[next],
             let segment = try? await read(next, at: key)
         {
-            for note in segment.leases { leases.take(note, at: end) }
+            for note in trail.notes(in: segment) { leases.take(note, at: end) }
         }
         _ = try replay.finish(leases: leases)
         return end

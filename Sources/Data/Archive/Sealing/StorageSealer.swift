@@ -204,11 +204,13 @@ package struct StorageSealer: Sendable {
         }
         var missed: Set<ObjectKey> = []
         for (directory, keys) in Dictionary(grouping: deleted.filter { name($0) != nil }, by: \.directory) {
-            let segments: [LogSegmentName] = present.filter { $0.directory == directory }.compactMap(name).sorted()
-            let (known, start): (Set<LogSegmentName>, Int64) = (Set(segments), segments.map(\.after).min() ?? .max)
+            let runs: [StorageContents.Segment] = StorageContents.Segment.runs(
+                of: present.filter { $0.directory == directory }.compactMap(name).map {
+                    StorageContents.Segment(after: $0.after, through: $0.through)
+                })
             for key in keys {
-                guard let own = name(key), own.after >= start, !known.contains(own) else { continue }
-                if LogSegmentName.reach(segments, from: own.after) < own.through { missed.insert(key) }
+                guard let own = name(key), own.after >= runs.first?.after ?? .max else { continue }
+                if !runs.contains(where: { $0.after <= own.after && own.through <= $0.through }) { missed.insert(key) }
             }
         }
         return missed

@@ -91,6 +91,7 @@ package struct StateFile: Sendable {
         private var base: DatabaseSummary?
         private var replay: DatabaseReplay?
         private var leases: ReplayedLeases = ReplayedLeases()
+        private var trail: LeaseTrail = LeaseTrail(after: 0, through: 0)
         private var hasEnded: Bool = false
 
         init(path: String, isSnapshot: Bool, progress: @escaping (Int, Int) -> Void) throws {
@@ -109,6 +110,7 @@ package struct StateFile: Sendable {
             case .end: hasEnded = true
             case .plan(let plan):
                 self.plan = plan
+                trail = LeaseTrail(after: plan.backup.content.revision, through: plan.revision)
                 let size = Int(plan.backup.file.size)
                 try draft.reserve(size)
                 receiver = try ContentReceiver(plan.backup) { [draft, progress] bytes in
@@ -131,7 +133,7 @@ package struct StateFile: Sendable {
                         "it belongs to incarnation \(segment.incarnation), not to \(plan.backup.id.cluster)")
                 }
                 for entry in segment.entries { try replay?.add(entry.change) }
-                for note in segment.leases { leases.take(note, at: plan.revision) }
+                for note in trail.notes(in: segment) { leases.take(note, at: plan.revision) }
             }
         }
 

@@ -161,11 +161,13 @@ package struct StoredStates: Sendable {
         }
         for name in chain {
             guard let key = objects[name] else { continue }
-            try await take(.segment(name, try await log.plainBytes(at: key)))
+            try await take(.segment(name, try await log.plainBytes(of: name, listedAt: key)))
         }
         // A lease that was granted just before the end of the last segment is noted in the next one.
-        guard let next = names.first(where: { $0.after == chain.last?.through }), let key = objects[next],
-            let bytes = try? await log.plainBytes(at: key), (try? LogSegment(bytes: bytes, as: next)) != nil
+        guard let last = chain.last, let next = LogSegmentName.following(last.through, among: names),
+            let key = objects[next],
+            let bytes = try? await log.plainBytes(of: next, listedAt: key),
+            (try? LogSegment(bytes: bytes, as: next)) != nil
         else { return }
         try await take(.segment(next, bytes))
     }
