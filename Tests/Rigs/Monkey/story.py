@@ -6,6 +6,7 @@ import clients
 import faults
 import fields
 import imported
+import merging
 import migration
 import monitor
 import operations
@@ -17,7 +18,7 @@ from lab import SetUpFailed
 from system import within
 
 STEPS = {name.removeprefix('step_'): step
-         for module in (clients, faults, fields, imported, migration, operations, restores, storages)
+         for module in (clients, faults, fields, imported, merging, migration, operations, restores, storages)
          for name, step in vars(module).items() if name.startswith('step_')}
 
 
