@@ -186,7 +186,7 @@ let package = Package(
             name: "lodestone-bench",
             dependencies: [
                 "Model", "Telemetry", "Crypto", "Transport", "Store", "Etcd", "EtcdStore", "Archive", "Replication",
-                "API", "TestSupport",
+                "API", "Plans", "TestSupport",
             ],
             path: "Benchmarks/lodestone-bench", swiftSettings: strict),
 

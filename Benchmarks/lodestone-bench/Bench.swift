@@ -28,7 +28,7 @@ struct Bench {
     ]
     private static let onTheirOwn = [
         "exact", "legacy", "fleet", "members", "start", "list", "watch", "records", "dashboard", "logs", "gateway",
-        "flood", "harm",
+        "flood", "harm", "merge",
     ]
     private static let all = onDatabase + onTheirOwn
 
@@ -62,6 +62,7 @@ struct Bench {
         case "dashboard": try await DashboardBenchmark(options).run()
         case "logs": try await LogsBenchmark(options).run()
         case "gateway": try await GatewayBenchmark(options).run()
+        case "merge": try await MergeBenchmark(options).run()
         case "flood": try await FloodBenchmark(options).run()
         case "harm": try await HarmBenchmark.run(options)
         case "records": try await RecordsBenchmark(options).run()
