@@ -83,7 +83,7 @@ public struct BackupArchives: Sendable {
         BackupArchive(storage: try await storage(spec, with: secrets), scratch: scratchDirectory, keys: keys)
     }
 
-    /// Lets merging and sealing take turns, so that no merged segment brings back a form that a sealing has removed.
+    /// Lets merging and sealing take turns, so that no merged segment has a form that a sealing has removed.
     func rewriting<Result>(_ cluster: EtcdCluster, in spec: BackupStorageSpec, _ work: () async throws -> Result)
         async throws -> Result
     {
