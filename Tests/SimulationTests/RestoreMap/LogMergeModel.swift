@@ -83,6 +83,7 @@ final class LogMergeModel: Activity {
         case .list: return .listed(log.map(\.object))
         case .readLock: return .lock(isHeld: storage.lock > .zero)
         case .merge(let names):
+            life.require(storage.lock == .zero, .backupKept, "a locked log is merged")
             if storage.trouble == .full { throw ModelError("the storage is full") }
             let parts = names.prefix(life.either(5, 1000, 1000)).prefix { intact[$0] != nil }.compactMap { intact[$0] }
             guard parts.count > 1, let first = parts.first, let last = parts.last else {

@@ -7,13 +7,56 @@ import Testing
     @Test func everyPromisedPointRestores() async {
         await Simulation<RestoreMapScenario>.check(lives: 25, long: 1_500)
     }
+
+    @Test func mergingKeepsEveryPoint() async {
+        await Simulation<MergeScenario>.check(lives: 8, long: 500)
+    }
+}
+
+/// The controller is killed while it merges segments, beside backups, pruning, checks and a copy.
+private enum MergeScenario: Scenario {
+    static let expected = [
+        "segments are merged", "a merge is interrupted", "a merge is finished later", "a promised time is restored",
+    ]
+
+    static func live(_ life: Life) {
+        let simulator = Simulator(life, hosts: 1)
+        let (controller, east) = (simulator.controller, simulator.controller.backups.copies["east"])
+        var (policy, copy) = (BackupPolicy(), BackupCopy())
+        (copy.name, copy.storage) = ("east", east.spec)
+        (policy.interval, policy.log, policy.copies) = (.seconds(400), ChangeLogPolicy(), life.either([], [copy]))
+        policy.retention = BackupRetention()
+        policy.retention.keepLast = life.either(3, 20)
+        let story = BackupStory(policy, in: simulator)
+        let (history, storage) = (History(simulator), simulator.world.storage(policy.storage))
+        (storage.lock, east.lock) = (.zero, life.either(.zero, .seconds(86_400)))
+        (controller.mishaps, controller.clusters.loop.lateness) = (ControllerModel.Mishaps(), .seconds(40))
+        controller.backups.merges.kills = 30
+        story.run(for: .seconds(1500)) {
+            let faults = (story.cluster.status.backup?.maps ?? []).flatMap(\.faults)
+            let alarm = faults.first { $0.backup.isEmpty && $0.cause.isHarm }
+            life.require(alarm == nil, .promisesRestore, "a check reports that \(alarm?.message ?? "")")
+            return false
+        }
+        controller.backups.merges.kills = 0
+        let start = life.now
+        var isFinished: Bool {
+            let parts = storage.segments.flatMap(\.recorded)
+            let first = story.cluster.restoreMap?.spans.first?.backup ?? ""
+            return Set(parts).count == parts.count && story.cluster.restoreMap?.checkedTime ?? start > start
+                && storage.file(first) != nil
+        }
+        story.run(for: .seconds(3600)) { isFinished }
+        life.require(isFinished, .converges, "parts stay beside their merged segment")
+        history.requirePromises(of: story.cluster, in: storage)
+    }
 }
 
 /// Backups and segments are lost or damaged, the log pauses, and the controller is killed, while clients write.
 private enum RestoreMapScenario: Scenario {
     static let expected = [
         "event LogDamaged", "event LogRefilled", "a gap is followed by a backup", "a promised time is restored",
-        "gap Missing", "gap TimesUnknown", "segments are merged", "a merge is interrupted", "a merge is finished later",
+        "gap Missing", "gap TimesUnknown",
     ]
 
     static func live(_ life: Life) {
@@ -30,9 +73,7 @@ private enum RestoreMapScenario: Scenario {
         let (history, storage) = (History(simulator), simulator.world.storage(policy.storage))
         controller.clusters.loop.lateness = .seconds(40)
         for _ in 0..<life.draw(1...3) {
-            controller.backups.merges.kills = 30
             simulator.run(for: .seconds(life.either(200, 1000)))
-            controller.backups.merges.kills = 0
             controller.backups.logs.hasHistory = life.chance(40)
             harm(storage, during: story)
             // A lost object is noticed within 15 minutes.
