@@ -51,7 +51,7 @@ struct BlockingTaskTests {
         }
     }
 
-    @Test("Threads end with their work")
+    @Test("Only a limited number of threads outlives their work")
     func end() async throws {
         func threads() -> Int { directoryEntries("/proc/self/task").count }
         let before = threads()
