@@ -7,6 +7,9 @@ import Model
 final class FormWriter {
     /// For data of Kubernetes nearly as small as level 1, and twice as fast for data that cannot be compressed.
     private static let level: Int32 = -2
+    /// The size in bytes up to which an object gets its form in memory, without the large buffers of a stream.
+    private static let smallSize: Int = 256 << 10
+    private static let frames: ZstdFrameMaker = ZstdFrameMaker(level: level)
 
     private let output: Output
     private let sealer: StreamSealer?
@@ -49,11 +52,29 @@ final class FormWriter {
         }
     }
 
+    private static func stored(_ plain: [UInt8], as key: ObjectKey, form: StoredForm) throws -> [UInt8] {
+        let content: [UInt8] =
+            switch form.compression {
+            case .none: plain
+            case .zstd: frames.frame(of: plain)
+            }
+        guard let secret = form.key else { return content }
+        var sealed: [UInt8] = []
+        let sealer: StreamSealer = StreamSealer(key: secret, identity: key.description, segmentSize: content.count + 1)
+        {
+            sealed.append(contentsOf: $0)
+        }
+        try content.withUnsafeBytes { try sealer.write($0) }
+        try sealer.finish()
+        return sealed
+    }
+
     /// Stores a small object in one step.
     ///
     /// - Throws: `ArchiveError`, with the code `exists` if an object has this key.
     static func store(_ bytes: [UInt8], as key: ObjectKey, in storage: any BackupStorage, form: StoredForm) async throws
     {
+        if bytes.count <= smallSize { return try await storage.store(try stored(bytes, as: key, form: form), as: key) }
         let file = try await storage.stage(key)
         defer { file.discard() }
         let writer = FormWriter(form, identity: key.description, into: file)

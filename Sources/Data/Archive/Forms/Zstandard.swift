@@ -1,4 +1,5 @@
 import CZstd
+import Synchronization
 
 /// The only file that calls libzstd (RFC 8878).
 
@@ -50,6 +51,33 @@ final class ZstdCompressor {
         }
         if target.pos > 0 { try output(UnsafeRawBufferPointer(rebasing: buffer[..<target.pos])) }
         return left
+    }
+}
+
+/// Compresses small contents, each into one frame with a checksum; a new context would cost more than such a frame.
+///
+/// `@unchecked Sendable` is correct because only the holder of the lock uses the context.
+final class ZstdFrameMaker: @unchecked Sendable {
+    private let context: OpaquePointer
+    private let lock: Mutex<Void> = Mutex(())
+
+    init(level: Int32) {
+        guard let made = ZSTD_createCCtx() else { preconditionFailure("libzstd could not allocate memory") }
+        ZSTD_CCtx_setParameter(made, ZSTD_c_compressionLevel, level)
+        ZSTD_CCtx_setParameter(made, ZSTD_c_checksumFlag, 1)
+        context = made
+    }
+
+    deinit { ZSTD_freeCCtx(context) }
+
+    func frame(of content: [UInt8]) -> [UInt8] {
+        lock.withLock { _ in
+            [UInt8](unsafeUninitializedCapacity: ZSTD_compressBound(content.count)) { frame, count in
+                let size: Int = ZSTD_compress2(context, frame.baseAddress, frame.count, content, content.count)
+                precondition(ZSTD_isError(size) == 0, "libzstd could not allocate memory")
+                count = size
+            }
+        }
     }
 }
 

@@ -26,6 +26,9 @@ public protocol BackupStorage: Sendable {
     /// - Throws: `ArchiveError` with the code `exists` if another writer published this key in the meantime.
     func publish(_ file: StagingFile, as key: ObjectKey) async throws -> StoredObject
 
+    /// Stores an object that is in memory, with the promises and the errors of `stage` and `publish`.
+    func store(_ bytes: [UInt8], as key: ObjectKey) async throws
+
     /// The bytes of an object.
     ///
     /// - Throws: `ArchiveError` with the code `notFound`, here or when the first piece is read.
@@ -70,6 +73,16 @@ public protocol BackupStorage: Sendable {
 }
 
 extension BackupStorage {
+    /// Publishes the bytes from a staging file.
+    public func store(_ bytes: [UInt8], as key: ObjectKey) async throws { try await storeStaged(bytes, as: key) }
+
+    func storeStaged(_ bytes: [UInt8], as key: ObjectKey) async throws {
+        let file: StagingFile = try await stage(key)
+        defer { file.discard() }
+        try file.append(bytes)
+        _ = try await publish(file, as: key)
+    }
+
     /// Deletes the object, because most storages have no lock on objects.
     public func clear(_ key: ObjectKey) async throws { try await delete(key) }
 

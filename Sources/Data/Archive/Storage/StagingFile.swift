@@ -43,6 +43,8 @@ public final class StagingFile: Sendable {
     /// Creates the file for an object, in the directory of its key below `root`.
     static func create(for key: ObjectKey, below root: String, owner: String) throws(ArchiveError) -> StagingFile {
         let directory: String = ([root] + key.directory).joined(separator: "/")
+        // Mostly the directory exists. Any other error occurs again below.
+        if let file = try? StagingFile(in: directory, owner: owner, root: root) { return file }
         // Another writer may delete an empty directory, or the new file, immediately after it was created.
         for _ in 0..<5 {
             do {

@@ -14,7 +14,7 @@ extension S3Storage {
         try await translatingFailures(of: subject(key)) {
             let source = try StagedBytes(path: file.path, byteCount: file.byteCount)
             if source.byteCount <= options.partByteCount {
-                try await sendWhole(source, as: key)
+                try await sendWhole(try source.read(0..<source.byteCount), as: key)
             } else {
                 try await PartedUpload(storage: self, source: source, key: key).run()
             }
@@ -25,15 +25,25 @@ extension S3Storage {
         }
     }
 
-    private func sendWhole(_ source: StagedBytes, as key: ObjectKey) async throws {
+    /// Uploads an object that fits one request without a staging file, and checks it.
+    ///
+    /// - Throws: `ArchiveError`.
+    public func store(_ bytes: [UInt8], as key: ObjectKey) async throws {
+        guard bytes.count <= options.partByteCount else { return try await storeStaged(bytes, as: key) }
+        try await requireFree(key)
+        try await translatingFailures(of: subject(key)) { try await sendWhole(bytes, as: key) }
+        replaceable.remove(key)
+    }
+
+    private func sendWhole(_ bytes: [UInt8], as key: ObjectKey) async throws {
         let token = Self.newToken()
         var request = S3Request("PUT", place.name(of: key))
-        request.setBody(try source.read(0..<source.byteCount))
+        request.setBody(bytes)
         request.headers.append((Self.tokenField, token))
         request.headers.append(("x-amz-meta-lodestone-sha256", request.digest))
         request.headers += place.creationFields(at: .now)
         try await onlyIfFree(key, request) { _ = try await put($0) }
-        try await confirm(key, token, source.byteCount)
+        try await confirm(key, token, bytes.count)
     }
 
     /// Sends a request that writes an object, on the condition that the object does not exist.

@@ -60,8 +60,12 @@ public struct S3Storage: BackupStorage {
     ///
     /// - Throws: `ArchiveError`.
     public func stage(_ key: ObjectKey) async throws -> StagingFile {
-        if !replaceable.contains(key), try await exists(key) { throw alreadyThere(key) }
+        try await requireFree(key)
         return try StagingFile.create(for: key, below: staging, owner: "s3")
+    }
+
+    func requireFree(_ key: ObjectKey) async throws {
+        if !replaceable.contains(key), try await exists(key) { throw alreadyThere(key) }
     }
 
     /// The bytes of an object.
