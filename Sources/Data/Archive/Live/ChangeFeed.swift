@@ -30,7 +30,17 @@ public final class ChangeFeed: Sendable {
         var tooFar: Head?
     }
 
+    /// A reader that waits for the changes after a revision, and takes them in the task of the watch.
+    private struct Shortcut {
+        var after: Int64
+        let take: @Sendable (ChangeBatch) throws -> Bool
+    }
+
     private struct State {
+        var shortcut: Shortcut?
+        /// The last revision that a shortcut has taken.
+        var handedOver: Int64 = 0
+        var connections: Int = 0
         var ready: ArraySlice<ChangeBatch> = []
         var end: (any Error)?
         var watch: Watch?
@@ -80,6 +90,21 @@ public final class ChangeFeed: Sendable {
 
     /// Whether the next changes come from a snapshot, which can take minutes.
     public var isCatchingUp: Bool { state.withLock { $0.isCatchingUp } }
+
+    /// How often the feed has tried to connect to a member.
+    var connections: Int { state.withLock { $0.connections } }
+
+    /// Waits for a batch that `take` does not get, for a reader that has all changes up to a revision.
+    ///
+    /// While no change waits, `take` gets each new batch at once, which spares two tasks their turns. It must be quick,
+    /// and returns false to leave the batch to this call. Its error ends the feed.
+    func next(after revision: Int64, unless take: @escaping @Sendable (ChangeBatch) throws -> Bool) async throws
+        -> ChangeBatch
+    {
+        state.withLock { $0.shortcut = Shortcut(after: revision, take: take) }
+        defer { state.withLock { $0.shortcut = nil } }
+        return try await next()
+    }
 
     /// Waits for the next batch, which has at least one event.
     ///
@@ -159,6 +184,7 @@ public final class ChangeFeed: Sendable {
                     delivered = batches.last?.revision ?? delivered
                 }
             }
+            delivered = max(delivered, state.withLock { $0.handedOver })
             // A head from before a slow reader took its changes is no longer the newest one.
             head = delivered == before ? state.withLock { $0.position.tooFar } : nil
         }
@@ -172,6 +198,18 @@ public final class ChangeFeed: Sendable {
         }
         state.withLock { $0.ready = batches[...] }
         arrived.wake()
+    }
+
+    /// Gives a batch to a reader that has all changes before it; returns whether the reader has taken it.
+    private func handOver(_ batch: ChangeBatch, after revision: Int64) throws -> Bool {
+        try state.withLock { (state: inout State) throws -> Bool in
+            guard let shortcut = state.shortcut, shortcut.after == revision, try shortcut.take(batch) else {
+                return false
+            }
+            state.shortcut?.after = batch.revision
+            state.handedOver = batch.revision
+            return true
+        }
     }
 
     /// Reads a watch until it fails, is too far behind, or has filled the backlog.
@@ -188,16 +226,17 @@ public final class ChangeFeed: Sendable {
                     guard batch.eventCount > 0 else { continue }
                     // A slow network, or a process that was stopped, also leaves a watch behind.
                     let missing: Int64 = batch.header.revision - batch.revision
-                    let sample: RevisionWeight = RevisionWeight().adding(
-                        batch, after: state.withLock { $0.position.received })
+                    let former: Int64 = state.withLock { $0.position.received }
                     let caughtUp: Int64 = state.withLock { state in
                         state.position.received = batch.revision
                         if missing > 0 { state.position.caughtUpThrough = batch.header.revision }
                         return state.position.caughtUpThrough
                     }
-                    guard await backlog.add(ChangeBatch(batch, time: .now, caughtUpThrough: caughtUp)),
-                        await care.allows(.watch(revisionsBehind: missing, like: sample))
-                    else { return }
+                    let changes: ChangeBatch = ChangeBatch(batch, time: .now, caughtUpThrough: caughtUp)
+                    if try !handOver(changes, after: former), await !backlog.add(changes) { return }
+                    guard missing > 0 else { continue }
+                    let sample: RevisionWeight = RevisionWeight().adding(batch, after: former)
+                    guard await care.allows(.watch(revisionsBehind: missing, like: sample)) else { return }
                 }
             }
             backlog.end(.success(()))
@@ -210,6 +249,7 @@ public final class ChangeFeed: Sendable {
         var request: RangeRequest = RangeRequest(.key([0]), content: .countOnly, isSerializable: true)
         let head: Head = Head(member: member, header: try await member.range(request).header, time: .now)
         let received: Int64 = state.withLock { state in
+            state.connections += 1
             state.position.caughtUpThrough = max(state.position.caughtUpThrough, head.header.revision)
             return state.position.received
         }

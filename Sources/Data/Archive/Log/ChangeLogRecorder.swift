@@ -1,6 +1,7 @@
 public import Etcd
 public import Model
 import Synchronization
+import Threads
 
 /// Records the change log of one cluster: watches all keys and stores a segment every few seconds.
 ///
@@ -41,6 +42,9 @@ public struct ChangeLogRecorder: Sendable {
 
     /// How old the stored changes may be before the progress says that the recorder is catching up.
     private static let longestSilentLag: Duration = .seconds(30)
+
+    /// The size in bytes from which the digest of a segment would delay the other recorders of a thread.
+    private static let largeSegment: Int = 256 << 10
 
     private let log: ChangeLog
     private let members: EtcdEndpoints
@@ -92,7 +96,12 @@ public struct ChangeLogRecorder: Sendable {
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask {
                 while true {
-                    try pending.add(try await next(of: feed))
+                    let batch: ChangeBatch = try await feed.next(after: pending.through) { [clusterID] batch in
+                        guard batch.header.clusterID == clusterID, pending.hasRoom else { return false }
+                        try pending.add(batch)
+                        return true
+                    }
+                    try pending.add(try own(batch))
                     try await pending.waitForRoom()
                 }
             }
@@ -121,7 +130,7 @@ public struct ChangeLogRecorder: Sendable {
         var writer: LogSegmentWriter = LogSegmentWriter(of: log.cluster, clusterID: clusterID, after: after)
         try await ChangeFeed.with(members, after: after, care: options.care) { feed in
             while writer.through < through {
-                try await next(of: feed).forEachEvent { (event) throws(ArchiveError) in
+                try own(try await feed.next()).forEachEvent { (event) throws(ArchiveError) in
                     guard event.keyValue.modRevision <= through else { return }
                     try writer.add(event, at: notAfter, caughtUp: caughtUp)
                 }
@@ -134,8 +143,7 @@ public struct ChangeLogRecorder: Sendable {
         }
     }
 
-    private func next(of feed: ChangeFeed) async throws -> ChangeBatch {
-        let batch: ChangeBatch = try await feed.next()
+    private func own(_ batch: ChangeBatch) throws -> ChangeBatch {
         guard batch.header.clusterID == clusterID else { throw foreign(batch.header.clusterID) }
         return batch
     }
@@ -147,19 +155,26 @@ public struct ChangeLogRecorder: Sendable {
         var leasesDue: ContinuousClock.Instant = .now
         var log = log
         var last = last
+        var doubt: HistoryDoubt = HistoryDoubt()
         let start: Timestamp = .now
         while true {
             try await pending.waitUntilDue(options.interval)
             let time = Timestamp.now
             // The revision is read before the segment is taken, so all changes up to it are in this segment or already
             // stored.
-            let reached = await revisionOfMember()
+            let answer: (member: EtcdClient, position: RaftPosition)? = await positionOfMember()
+            let reached: Int64? = answer?.position.revision
             // Full segments can follow each other at once.
-            if reached != nil, leasesDue <= .now {
-                leasesDue = .now + options.interval
-                pending.add(await leases.changes(of: members))
+            if let answer, leasesDue <= .now {
+                leasesDue = .now + options.interval * 0.9
+                pending.add(await leases.changes(at: answer.member, answer.position, used: pending.takeLeases()))
             }
-            guard let segment = pending.take(at: time, reached: reached) else {
+            let ready: PendingSegment.Ready? =
+                pending.byteCount < Self.largeSegment
+                ? pending.take(at: time, reached: reached)
+                : try await BlockingTask.run { pending.take(at: time, reached: reached) }
+            doubt.note(answer?.position, connections: feed.connections)
+            guard let segment = ready else {
                 let through: Int64 = pending.through
                 if through == reached {
                     report(Progress(revision: through, time: time))
@@ -170,7 +185,9 @@ public struct ChangeLogRecorder: Sendable {
             }
             unstored.note(taken: segment)
             // If no member answers, these may be the last changes of the cluster, and they are stored at once.
-            if reached != nil, let last { try await confirm(last) }
+            if reached != nil, doubt.isOpen, let last, try await confirm(last), segment.lastWrite != nil {
+                doubt.noteConfirmed()
+            }
             try await store(segment, in: &log) { problem in
                 report(Progress(revision: segment.name.after, time: segment.first ?? start, problem: problem))
             }
@@ -215,21 +232,23 @@ public struct ChangeLogRecorder: Sendable {
     /// A cluster whose data was replaced by an older state keeps its ID, and its new revisions soon follow those in the
     /// log.
     ///
+    /// - Returns: false if no member could show that revision.
     /// - Throws: `ArchiveError` with the code `incomplete` if they have another history.
-    private func confirm(_ write: KeyValue) async throws(ArchiveError) {
+    @discardableResult
+    private func confirm(_ write: KeyValue) async throws(ArchiveError) -> Bool {
         var isReplaced = false
         for client in members.clients {
             do throws(EtcdError) {
                 let found = try await client.get(
                     write.key, revision: write.modRevision, isSerializable: true, timeout: .seconds(3))
-                guard found != write else { return }
+                guard found != write else { return true }
                 isReplaced = true
             } catch {
                 // A compacted revision, or a member that does not answer, shows nothing.
                 continue
             }
         }
-        guard isReplaced else { return }
+        guard isReplaced else { return false }
         throw ArchiveError(
             .incomplete, "the change log of \(log.cluster)",
             "the cluster has another revision \(write.modRevision) now: its data was replaced by an older state",
@@ -242,10 +261,10 @@ public struct ChangeLogRecorder: Sendable {
             "etcd cluster \(id) answers, but the log is of \(clusterID)")
     }
 
-    /// The latest revision of the first member that answers; nil if no member answers.
-    private func revisionOfMember() async -> Int64? {
+    /// The first member that answers, with its position; nil if no member answers.
+    private func positionOfMember() async -> (member: EtcdClient, position: RaftPosition)? {
         for client in members.clients {
-            if let status = try? await client.status(timeout: .seconds(3)) { return status.header.revision }
+            if let status = try? await client.status(timeout: .seconds(3)) { return (client, RaftPosition(status)) }
         }
         return nil
     }

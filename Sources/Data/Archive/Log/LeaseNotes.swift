@@ -1,63 +1,89 @@
 import Etcd
 import Model
 
-/// Detects granted and ended leases by repeated requests, because a watch reports only keys.
+/// Detects granted and ended leases from their list, because a watch reports only keys.
 ///
-/// A lease without a key that was granted and ended between two lists is missing. One whose ID was granted again has
-/// its old time to live until the next list. A lease with a key is always restored; if its time was never read, with
-/// one hour. So are all new leases while the `HoldRule` allows no list of that many.
+/// Grants and ends are entries of raft, so the list is read only after entries that can be such. The time to live of a
+/// lease is read when it is new. Its ID can be granted again between two lists, so the time is also read when the lease
+/// gets a key after a possible grant.
+///
+/// A lease without a key that was granted and ended between two lists is missing. A lease with a key is always restored;
+/// if its time was never read, with one hour. So are all new leases while the `HoldRule` allows no list of that many.
 struct LeaseNotes {
-    /// How many new leases are requested in one call.
-    ///
-    /// The others wait for the next call.
-    private static let limit = 500
-    /// How many known leases are requested again in each call, in turn: an ID can be granted again between two calls.
-    private static let againLimit = 50
+    private struct Lease {
+        let seconds: Int64
+        /// The value of `grants` when the time was read.
+        let readAt: Int
+    }
+
+    /// How many new leases are requested in one call; the others wait for the next call.
+    private static let limit: Int = 500
+    /// The same for known leases.
+    private static let againLimit: Int = 50
 
     private let care: MemberCare
     private var count: LeaseCount = LeaseCount()
-    private var known: [Int64: Int64] = [:]
-    private var askedLast = Int64.min
-    private var isFirst = true
+    private var known: [Int64: Lease] = [:]
+    /// The known leases whose times must be read again.
+    private var doubted: Set<Int64> = []
+    private var position: RaftPosition?
+    /// How many calls have found entries that can be grants.
+    private var grants: Int = 0
+    /// How many lists must still be read, with the times of all their leases.
+    private var dueLists: Int = 0
+    private var isFirst: Bool = true
 
     init(care: MemberCare) { self.care = care }
 
     /// The changes since the last call, each with the revision of the answer that showed it.
     ///
-    /// The list is empty if no member answers. The next call then finds the missed changes.
-    mutating func changes(of members: EtcdEndpoints) async -> [LogSegment.LeaseNote] {
-        guard await care.allows(count.nextList()) else { return [] }
-        let asked = try? await members.perform { (client) throws(EtcdError) in
-            try await client.leaseList(timeout: .seconds(5))
-        }
-        guard let asked else { return [] }
-        let (now, revision) = (Set(asked.ids), asked.header.revision)
+    /// `present` is what the member has just reported, and `used` are the leases of the keys written since the last call.
+    /// The list is empty if the member does not answer. The next call then finds the missed changes.
+    mutating func changes(at member: EtcdClient, _ present: RaftPosition, used: Set<Int64>) async
+        -> [LogSegment.LeaseNote]
+    {
+        follow(to: present, used: used)
+        guard dueLists > 0, await care.allows(count.nextList()),
+            let list = try? await member.leaseList(timeout: .seconds(5))
+        else { return [] }
+        let (now, revision): (Set<Int64>, Int64) = (Set(list.ids), list.header.revision)
         count = LeaseCount(now.count)
-        var notes = known.keys.filter { !now.contains($0) }.sorted().map { id in
-            LogSegment.LeaseNote(id: id, revision: revision, timeToLive: nil)
-        }
-        if isFirst { notes.append(.census(at: revision)) }
-        isFirst = false
-        known = known.filter { now.contains($0.key) }
-        for id in now.filter({ known[$0] == nil }).sorted().prefix(Self.limit) + turn() {
-            let status = try? await members.perform { (client) throws(EtcdError) in
-                try await client.leaseTimeToLive(id, timeout: .seconds(5))
+        let ended: [Int64] = known.keys.filter { !now.contains($0) }.sorted()
+        var notes: [LogSegment.LeaseNote] = ended.map { .init(id: $0, revision: revision, timeToLive: nil) }
+        if exchange(&isFirst, with: false) { notes.append(.census(at: revision)) }
+        for id in ended { known[id] = nil }
+        doubted.subtract(ended)
+        let again: [Int64] = doubted.sorted { known[$0]?.readAt ?? 0 < known[$1]?.readAt ?? 0 }
+        for id in now.filter({ known[$0] == nil }).sorted().prefix(Self.limit) + again.prefix(Self.againLimit) {
+            let status: LeaseStatus
+            do {
+                status = try await member.leaseTimeToLive(id, timeout: .seconds(5))
+            } catch {
+                // Without a leader each call waits for its limit, and so would the segment.
+                if error.mayRetryElsewhere { break }
+                continue
             }
-            guard let status, status.exists else { continue }
-            let seconds = status.granted.components.seconds
-            guard known.updateValue(seconds, forKey: id) != seconds else { continue }
-            notes.append(
-                LogSegment.LeaseNote(id: id, revision: max(revision, status.header.revision), timeToLive: seconds))
+            guard status.exists else { continue }
+            doubted.remove(id)
+            let seconds: Int64 = status.granted.components.seconds
+            guard known.updateValue(Lease(seconds: seconds, readAt: grants), forKey: id)?.seconds != seconds else {
+                continue
+            }
+            notes.append(.init(id: id, revision: max(revision, status.header.revision), timeToLive: seconds))
         }
+        if known.count == now.count, doubted.isEmpty { dueLists -= 1 }
         return notes
     }
 
-    /// The known leases that are requested again in this call.
-    private mutating func turn() -> [Int64] {
-        let ids = known.keys.sorted()
-        let behind = ids.drop { $0 <= askedLast }.prefix(Self.againLimit)
-        let turn = Array(behind) + ids.prefix { $0 <= askedLast }.prefix(Self.againLimit - behind.count)
-        askedLast = turn.last ?? askedLast
-        return turn
+    private mutating func follow(to present: RaftPosition, used: Set<Int64>) {
+        let former: RaftPosition? = exchange(&position, with: present)
+        if former.map(present.hasOnlyWritten) != true {
+            // A member does not read its index and its revision at one instant, so this position can hide a later grant.
+            (grants, dueLists) = (grants + 1, 2)
+        } else if !used.isEmpty || !known.isEmpty && present != former {
+            // The end of a lease with keys makes a revision.
+            dueLists = max(dueLists, 1)
+        }
+        for id in used where known[id]?.readAt ?? grants < grants { doubted.insert(id) }
     }
 }

@@ -26,9 +26,9 @@ public struct LogSegmentWriter: Sendable {
     /// The number of notes about leases that were added.
     public private(set) var leaseCount = 0
 
-    private var writer = ProtobufWriter()
-    private var change = ProtobufWriter()
-    private var pair = ProtobufWriter()
+    private var writer = ProtobufWriter(capacity: 480)
+    private var change = ProtobufWriter(capacity: 96)
+    private var pair = ProtobufWriter(capacity: 96)
     private var open: (revision: Int64, time: Timestamp, caughtUp: CatchUp?)?
 
     /// Starts a segment of one incarnation of a cluster after a revision.

@@ -28,6 +28,8 @@ final class PendingSegment: Sendable {
         var writer: LogSegmentWriter
         var times: (first: Timestamp?, last: Timestamp)?
         var lastWrite: KeyValue?
+        /// The leases of the keys that were written since `takeLeases`.
+        var leases: Set<Int64> = []
         var endsCaughtUp: Bool = false
         var lacksTimes: Bool = false
         /// The last time at which no later change than the received ones had happened; nil if that is unknown.
@@ -55,6 +57,15 @@ final class PendingSegment: Sendable {
     /// The last time at which all changes were received; nil if that is unknown.
     var knownAt: Timestamp? { state.withLock { $0.knownAt } }
 
+    /// The size of the changes in bytes.
+    var byteCount: Int { state.withLock { $0.writer.byteCount } }
+
+    /// Whether there is space for more changes.
+    var hasRoom: Bool { byteCount < limit * 2 }
+
+    /// The leases of the keys that were written since the last call.
+    func takeLeases() -> Set<Int64> { state.withLock { exchange(&$0.leases, with: []) } }
+
     /// Adds the revisions of a batch.
     func add(_ batch: ChangeBatch) throws(ArchiveError) {
         let time: Timestamp = batch.time
@@ -73,6 +84,7 @@ final class PendingSegment: Sendable {
                 let isCaughtUp: Bool = event.keyValue.modRevision <= batch.caughtUpThrough
                 try state.writer.add(event, at: time, caughtUp: isCaughtUp ? caughtUp : nil)
                 state.endsCaughtUp = isCaughtUp
+                if event.keyValue.lease != 0 { state.leases.insert(event.keyValue.lease) }
                 count += 1
                 // No later change of the batch can concern the same key.
                 let isLast = count == batch.eventCount && event.keyValue.value.count <= Self.largestValue
@@ -97,7 +109,7 @@ final class PendingSegment: Sendable {
 
     /// Returns when there is space for more changes.
     func waitForRoom() async throws {
-        while state.withLock({ $0.writer.byteCount >= limit * 2 }) {
+        while !hasRoom {
             await taken.wait()
             try Task.checkCancellation()
         }
@@ -105,13 +117,10 @@ final class PendingSegment: Sendable {
 
     /// Returns after an interval, or earlier if the segment becomes large.
     func waitUntilDue(_ interval: Duration) async throws {
-        guard state.withLock({ $0.writer.byteCount < limit }) else { return }
-        await withTaskGroup(of: Void.self) { group in
-            group.addTask { [grown] in await grown.wait() }
-            group.addTask { try? await Task.sleep(for: interval) }  // A cancelled sleep also ends the wait.
-            await group.next()
-            group.cancelAll()
-        }
+        guard byteCount < limit else { return }
+        let due: ContinuousClock.Instant = SharedTimers.send(grown, after: interval)
+        // The timer of a wait that has ended early sends its signal too.
+        while .now < due, byteCount < limit, !Task.isCancelled { await grown.wait() }
         try Task.checkCancellation()
     }
 
@@ -120,23 +129,23 @@ final class PendingSegment: Sendable {
     /// The next segment starts after it. If it ends before the revision that a member had reached at `time`, or if that
     /// is unknown, later changes may be missing.
     func take(at time: Timestamp, reached: Int64?) -> Ready? {
-        let ready = state.withLock { state -> Ready? in
-            let isComplete: Bool = reached.map { state.writer.through >= $0 } ?? false
-            if isComplete { state.knownAt = time }
-            guard !state.writer.isEmpty, let times = state.times else { return nil }
-            let (lastWrite, covered): (KeyValue?, Timestamp?) = (state.lastWrite, state.knownAt)
-            // Readers know the end of a catch-up by a time, in milliseconds, after that of the last change. That change
-            // can arrive while the member is asked for its revision.
-            let complete: Timestamp = state.endsCaughtUp ? max(time, times.last + .milliseconds(1)) : time
-            let (name, bytes) = state.writer.finished(at: isComplete ? complete : times.last)
-            let next: LogSegmentWriter = LogSegmentWriter(of: cluster, clusterID: clusterID, after: name.through)
-            let lacksTimes: Bool = state.lacksTimes
-            state = State(writer: next, knownAt: covered)
-            return Ready(
-                name: name, bytes: bytes, first: times.first, covered: covered, isComplete: isComplete,
-                lastWrite: lastWrite, lacksTimes: lacksTimes)
+        let former: State? = state.withLock { state in
+            let through: Int64 = state.writer.through
+            if through >= reached ?? .max { state.knownAt = time }
+            guard !state.writer.isEmpty, state.times != nil else { return nil }
+            let writer: LogSegmentWriter = LogSegmentWriter(of: cluster, clusterID: clusterID, after: through)
+            let next: State = State(writer: writer, leases: state.leases, knownAt: state.knownAt)
+            return exchange(&state, with: next)
         }
-        if ready != nil { taken.wake() }
-        return ready
+        guard var ended = former, let times = ended.times else { return nil }
+        taken.wake()
+        let isComplete: Bool = ended.writer.through >= reached ?? .max
+        // Readers know the end of a catch-up by a time, in milliseconds, after that of the last change. That change can
+        // arrive while the member is asked for its revision.
+        let complete: Timestamp = ended.endsCaughtUp ? max(time, times.last + .milliseconds(1)) : time
+        let (name, bytes) = ended.writer.finished(at: isComplete ? complete : times.last)
+        return Ready(
+            name: name, bytes: bytes, first: times.first, covered: ended.knownAt, isComplete: isComplete,
+            lastWrite: ended.lastWrite, lacksTimes: ended.lacksTimes)
     }
 }

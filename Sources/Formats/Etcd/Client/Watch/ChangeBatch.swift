@@ -24,6 +24,7 @@ public struct ChangeBatch: Sendable {
     /// Copies the events of a watch.
     package init(_ batch: WatchBatch, time: Timestamp, caughtUpThrough: Int64) {
         self.init(header: batch.header, time: time, caughtUpThrough: caughtUpThrough)
+        events = ProtobufWriter(capacity: batch.byteCount)
         batch.forEachEvent { add($0.kind, $0.keyValue) }
     }
 

@@ -65,13 +65,14 @@ extension WatchStream {
 
     /// Sends messages at every heartbeat that a living member answers.
     private func beat(_ stream: GRPCStream) async {
-        while !Task.isCancelled {
-            do {
-                try await Task.sleep(for: options.heartbeat)
-            } catch {
-                return  // The connection has ended.
-            }
+        let signal: Wakeup = Wakeup()
+        while true {
+            SharedTimers.send(signal, after: options.heartbeat)
+            await signal.wait()
+            guard !Task.isCancelled else { return }
             state.withLock { state in
+                // Changes show that the member lives, but not how far other watches have come.
+                if state.table.count == 1, let last = state.lastChange, .now - last < options.heartbeat / 2 { return }
                 // The lock ensures that creations are sent in the order in which their answers are expected.
                 for message in state.table.beat() { stream.send(message) }
             }
@@ -114,6 +115,7 @@ extension WatchStream {
     private func take(_ message: WatchMessage, _ client: EtcdClient) async -> EtcdError? {
         let (effects, buffers) = state.withLock { state in
             state.heard += 1
+            if message.events != nil { state.lastChange = .now }
             let effects = state.table.receive(message, from: client.endpoint.url)
             defer { for case .fail(let key, _) in effects { state.buffers[key] = nil } }
             return (effects, state.buffers)

@@ -30,9 +30,12 @@ public final class WatchStream: Sendable {
         var lastFailure: EtcdError?
         /// The number of received messages.
         var heard = 0
+        /// When the last changes arrived.
+        var lastChange: ContinuousClock.Instant?
     }
 
     private let clients: [EtcdClient]
+    let endpointName: String
     let options: Options
     let state = Mutex(State())
     /// Wakes `run` when the first watch is added or a full buffer has space again.
@@ -41,13 +44,12 @@ public final class WatchStream: Sendable {
     /// Creates a stream that connects to the first available member.
     public init(_ endpoints: EtcdEndpoints, options: Options = Options()) {
         clients = endpoints.clients
+        endpointName = endpoints.clients.map(\.endpoint.url).joined(separator: ", ")
         self.options = options
     }
 
     /// Why the last connection ended or could not be opened; nil if there was no failure.
     public var lastFailure: EtcdError? { state.withLock { $0.lastFailure } }
-
-    var endpointName: String { clients.map(\.endpoint.url).joined(separator: ", ") }
 
     /// Starts a watch.
     ///

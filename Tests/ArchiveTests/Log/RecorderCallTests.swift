@@ -1,0 +1,76 @@
+import Etcd
+import Model
+import Synchronization
+import TestSupport
+import Testing
+import Transport
+
+@testable import Archive
+
+/// Which calls a recorder can leave out.
+@Suite(.timeLimit(.minutes(10)))
+struct RecorderCallTests {
+    @Test("Leases cost calls only when they can have changed", arguments: RealEtcd.availableVersions)
+    func leases(version: RealEtcd.Version) async throws {
+        let engine = HTTPEngine()
+        defer { engine.shutdown() }
+        try await withRealEtcd(version: version) { etcd in
+            let client = EtcdClient(engine: engine, endpoint: try Endpoint(url: etcd.endpoints[0]))
+            let answers = Mutex(0)
+            var counting = client
+            counting.isBarred = { _ in
+                answers.withLock { $0 += 1 }
+                return false
+            }
+            var leases = LeaseNotes(care: MemberCare())
+            func round(used: Set<Int64> = []) async throws -> String {
+                // A member answers a write before it counts the entry as applied, but not a read.
+                _ = try await client.latestRevision()
+                let notes = await leases.changes(at: counting, RaftPosition(try await client.status()), used: used)
+                let calls = answers.withLock { exchange(&$0, with: 0) }
+                return "\(calls) calls" + notes.map { ", \($0.id): \($0.timeToLive ?? 0)" }.joined()
+            }
+            func settle() async throws { try await eventually("no call is made") { try await round() == "0 calls" } }
+            #expect(try await round() == "1 calls, 0: 0")
+            // A new member has entries of its own.
+            try await eventually("a write needs no list") { () -> Bool in
+                try await client.put("a", "1")
+                return try await round() == "0 calls"
+            }
+            for id in [1, 2] as [Int64] { _ = try await client.leaseGrant(timeToLive: .seconds(700), id: id) }
+            #expect(try await round() == "3 calls, 1: 700, 2: 700")
+            try await settle()
+            try await client.put("a", "2")
+            #expect(try await round() == "1 calls")
+
+            try await client.leaseRevoke(1)
+            _ = try await client.leaseGrant(timeToLive: .seconds(800), id: 1)
+            try await settle()
+            try await client.put([1], [1], lease: .id(1))
+            #expect(try await round(used: [1]) == "2 calls, 1: 800")
+            try await client.leaseRevoke(1)
+            #expect(try await round() == "1 calls, 1: 0")
+        }
+    }
+
+    @Test("The history is checked twice after each sign of a restart")
+    func doubt() {
+        let first = RaftPosition(member: 1, term: 2, index: 50, revision: 10)
+        let cases: [(RaftPosition?, connections: Int, isDoubted: Bool)] = [
+            (first, 1, false), (RaftPosition(member: 1, term: 2, index: 60, revision: 15), 1, false),
+            (first, 2, true), (nil, 1, true), (RaftPosition(member: 2, term: 2, index: 50, revision: 10), 1, true),
+            (RaftPosition(member: 1, term: 3, index: 50, revision: 10), 1, true),
+            (RaftPosition(member: 1, term: 2, index: 9, revision: 11), 1, true),
+            (RaftPosition(member: 1, term: 2, index: 60, revision: 9), 1, true),
+        ]
+        for (position, connections, isDoubted) in cases {
+            var doubt = HistoryDoubt()
+            doubt.note(first, connections: 1)
+            doubt.noteConfirmed()
+            #expect(doubt.isOpen)
+            doubt.noteConfirmed()
+            doubt.note(position, connections: connections)
+            #expect(doubt.isOpen == isDoubted, "\(String(describing: position))")
+        }
+    }
+}
