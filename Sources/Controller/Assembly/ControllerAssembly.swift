@@ -216,8 +216,8 @@ public struct ControllerAssembly: Sendable {
                 store: store, access: access, renewals: renewals, archives: archives, origins: origins,
                 jobs: storageChecks, merges: merges, backups: jobs, logs: logs, installed: installedEtcd),
             copies: CopyKeeper(
-                store: store, access: access, renewals: renewals, archives: archives, jobs: copies, logs: logs,
-                turns: copyTurns),
+                store: store, access: access, renewals: renewals, archives: archives, jobs: copies,
+                logs: probes.logs, turns: copyTurns, wakeups: wakeups),
             sealing: sealing,
             certificates: CertificateKeeper(
                 reader: CertificateReader(store: store, access: access), store: store, local: local), users: users,
@@ -342,7 +342,7 @@ public struct ControllerAssembly: Sendable {
     var backupScheduler: BackupScheduler {
         BackupScheduler(
             store: store, access: access, renewals: renewals, archives: archives, origins: origins,
-            chores: chores, logs: logs, events: events, wakeups: wakeups)
+            chores: chores, logs: logs, liveLogs: probes.logs, events: events, wakeups: wakeups)
     }
 
     /// The adviser of clients that delete backups.

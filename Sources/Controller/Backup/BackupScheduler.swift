@@ -14,6 +14,7 @@ struct BackupScheduler: Sendable {
     let origins: BackupOrigins
     let chores: JobBoard<Never, RetentionListing>
     let logs: JobBoard<ChangeLogPlan.Progress, Int64>
+    let liveLogs: LiveLogs
     let events: EventRecorder
     let wakeups: Wakeups
 
@@ -53,7 +54,7 @@ struct BackupScheduler: Sendable {
             let recording = ChangeLogRecording(
                 cluster: cluster, id: Self.id(cluster.acceptedIncarnation, of: cluster), place: place, known: known,
                 secrets: access.secrets(of: cluster), store: store, renewals: renewals, archives: archives,
-                origins: origins, wakeups: wakeups)
+                origins: origins, logs: liveLogs, wakeups: wakeups)
             await logs.start(recording, for: cluster)
         case .stopRecording: await logs.cancel(ChangeLogRecording.name, for: cluster)
         case .endLog: _ = await logs.forget(cluster)

@@ -5,6 +5,7 @@ import Model
 import Plans
 import Store
 import Synchronization
+import Threads
 
 /// Records every revision between backups, in segments that are never overwritten.
 ///
@@ -16,12 +17,14 @@ struct ChangeLogRecording: Job {
     ///
     /// Each attempt lists the whole log.
     private static let conflictDelay: Duration = .seconds(60)
-    /// How many segments the progress names: more than are stored between two passes.
+    /// How many segments the progress names: more than are stored while a copy takes the former ones.
     private static let recentSegments: Int = 64
     /// The waits between two attempts to store the changes of a replaced recorder.
     private static let handover: Backoff = Backoff(first: .milliseconds(500), cap: .seconds(60))
+    /// The thread of all recorders. They store on other threads, so it never waits, and their load delays no pass.
+    private static let thread: TaskThread = TaskThread()
 
-    let cluster: EtcdCluster
+    @Uncopied var cluster: EtcdCluster
     let id: ClusterIncarnation
     /// The place of the log; other settings of the same place apply at once.
     let place: BackupStorageSpec
@@ -32,6 +35,7 @@ struct ChangeLogRecording: Job {
     let renewals: JobRenewals
     let archives: BackupArchives
     let origins: BackupOrigins
+    let logs: LiveLogs
     let wakeups: Wakeups
 
     var name: String { Self.name }
@@ -39,14 +43,24 @@ struct ChangeLogRecording: Job {
     private typealias Handle = JobHandle<ChangeLogPlan.Progress>
     private typealias Start = JobRenewals.Start<EtcdCluster>
 
+    private struct Beginning: Sendable {
+        let members: EtcdEndpoints
+        let clusterID: ClusterID
+        /// The revision up to which all is stored.
+        let after: Int64
+    }
+
     /// What a recorder leaves to the one that replaces it.
     private final class Course: Sendable {
         let unstored: UnstoredChanges = UnstoredChanges()
         /// The revision after which the first recorder has begun; nil until one begins after a gap.
         let origin: Mutex<Int64?>
-        let progress: Mutex<ChangeLogPlan.Progress?> = Mutex(nil)
+        let live: LiveLogs.Log
 
-        init(after revision: Int64?) { origin = Mutex(revision) }
+        init(after revision: Int64?, _ live: LiveLogs.Log) {
+            origin = Mutex(revision)
+            self.live = live
+        }
     }
 
     /// The inputs of a recorder.
@@ -55,11 +69,17 @@ struct ChangeLogRecording: Job {
     }
 
     @concurrent func run(_ handle: JobHandle<ChangeLogPlan.Progress>) async throws -> Int64 {
-        let course: Course = Course(after: known)
+        let course: Course = Course(after: known, LiveLogs.Log(in: place, of: id.incarnation))
+        logs[cluster.metadata.uid] = course.live
+        defer { logs[cluster.metadata.uid] = nil }
         return try await renewals.hold(JobSource(record: cluster, clusters: [id.name]) { _ in .null }) { start in
             let log: ChangeLog = try await renewals.hold(settings) { try await takeOver(course, $0, handle) }
             course.unstored.reset()
-            return try await follow(start.record, into: log, course, handle)
+            let beginning: Beginning = try await begin(start.record, with: log, course, handle)
+            try await withTaskExecutorPreference(Self.thread) { @concurrent in
+                try await follow(from: beginning, course, handle)
+            }
+            return beginning.after
         }
     }
 
@@ -76,7 +96,7 @@ struct ChangeLogRecording: Job {
                 try await course.unstored.store(in: log)
                 return log
             } catch  where !Task.isCancelled && course.unstored.through != nil {
-                if let last = course.progress.withLock({ $0 }) { handle.report(last.interrupted(by: "\(error)")) }
+                if let last = course.live.progress { report(last.interrupted(by: "\(error)"), course, handle) }
             }
             failures += 1
             try await handle.clock.sleep(for: Self.handover.delay(afterFailures: failures))
@@ -91,20 +111,28 @@ struct ChangeLogRecording: Job {
         return policy
     }
 
-    /// Receives the changes after the end of the log, and gives them to one recorder after the other.
-    private func follow(_ cluster: EtcdCluster, into changes: ChangeLog, _ course: Course, _ handle: Handle)
-        async throws
-        -> Int64
+    /// Finds the members and the end of the log; the list of all segments is not kept beyond this call.
+    private func begin(_ cluster: EtcdCluster, with changes: ChangeLog, _ course: Course, _ handle: Handle)
+        async throws -> Beginning
     {
         let incarnation: String = self.cluster.status.incarnation
-        let members = try await origins.members(of: cluster, incarnation: incarnation)
-        // The log is read before the revision, so that the members have all of it unless their data was replaced.
-        let segments = try await changes.segments()
-        let end = segments.map(\.through).max() ?? 0
-        // A member that lags behind would answer a Status with an earlier revision.
-        let present = try await members.endpoints.perform { (client) throws(EtcdError) in
-            try await client.latestRevision(timeout: .seconds(5))
+        let members: (endpoints: EtcdEndpoints, clusterID: ClusterID)
+        let segments: [LogSegmentName]
+        let present: Int64
+        do {
+            members = try await origins.members(of: cluster, incarnation: incarnation)
+            // The log is read before the revision, so that the members have all of it unless their data was replaced.
+            segments = try await changes.segments()
+            // A member that lags behind would answer a Status with an earlier revision.
+            present = try await members.endpoints.perform { (client) throws(EtcdError) in
+                try await client.latestRevision(timeout: .seconds(5))
+            }
+        } catch  where !Task.isCancelled && !(error is ArchiveError) {
+            // The first error is the one to report.
+            try? await reportEnd(of: changes, beyond: cluster.status.backup?.log, "\(error)", course, handle)
+            throw error
         }
+        let end = segments.map(\.through).max() ?? 0
         guard end <= present else {
             // The first attempt reports the gap at once.
             if known == nil { try await handle.clock.sleep(for: Self.conflictDelay) }
@@ -114,9 +142,36 @@ struct ChangeLogRecording: Job {
             defer { origin = origin ?? present }
             return origin.map { LogSegmentName.reach(segments, from: $0) } ?? present
         }
+        return Beginning(members: members.endpoints, clusterID: members.clusterID, after: after)
+    }
+
+    /// Shows how far a log reaches whose members do not answer, because its last progress may not have been written.
+    private func reportEnd(
+        of log: ChangeLog, beyond status: ChangeLogStatus?, _ problem: String, _ course: Course, _ handle: Handle
+    ) async throws {
+        // Only the first attempt lists the log.
+        guard let status, status.message.isEmpty, let shown = status.revision, let time = status.time else { return }
+        let segments: [LogSegmentName] = try await log.segments()
+        let end: Int64 = LogSegmentName.reach(segments, from: shown)
+        guard end > shown, let last = segments.last(where: { $0.through == end }) else { return }
+        let complete: Timestamp = try await log.times(in: last, listedAs: nil).completeTime ?? time
+        report(ChangeLogPlan.Progress(revision: end, time: max(time, complete), problem: problem), course, handle)
+        // A job that has ended has no progress.
+        for _ in 0..<60 {
+            let record: EtcdCluster? = try await store.find(EtcdCluster.self, named: id.name, in: id.namespace)
+            guard record?.status.backup?.log?.revision ?? end < end else { return }
+            try await handle.clock.sleep(for: .milliseconds(250))
+        }
+    }
+
+    /// Receives the changes after the end of the log, and gives them to one recorder after the other.
+    private func follow(from beginning: Beginning, _ course: Course, _ handle: Handle)
+        async throws
+    {
+        let after: Int64 = beginning.after
         var care: MemberCare = MemberCare(of: cluster, in: store, scratch: archives.scratchDirectory)
         care.turns = archives.catchUps
-        try await ChangeFeed.with(members.endpoints, after: after, care: care) { [care] feed in
+        try await ChangeFeed.with(beginning.members, after: after, care: care) { [care] feed in
             try await renewals.hold(settings) { start in
                 let policy: BackupPolicy = try policy(of: start.record)
                 let log: ChangeLog = try await takeOver(course, start, handle)
@@ -131,12 +186,11 @@ struct ChangeLogRecording: Job {
                 }
                 if options.knownAt == nil, known != nil { options.knownAt = try await lastBackupStart(upTo: revision) }
                 let recorder: ChangeLogRecorder = ChangeLogRecorder(
-                    log, of: members.endpoints, clusterID: members.clusterID, options: options,
+                    log, of: beginning.members, clusterID: beginning.clusterID, options: options,
                     unstored: course.unstored, willStore: start.confirm, reopen: { try await open(policy) })
                 try await record(feed, after: revision, with: recorder, course, handle)
             }
         }
-        return after
     }
 
     /// A time before all changes that follow a revision; without it, a catch-up would promise the time of its own start.
@@ -149,7 +203,6 @@ struct ChangeLogRecording: Job {
     private func record(
         _ feed: ChangeFeed, after: Int64, with recorder: ChangeLogRecorder, _ course: Course, _ handle: Handle
     ) async throws {
-        let hasReported = Atomic(false)
         let segmentEnds: Mutex<[Int64]> = Mutex([after])
         try await recorder.run(feed, after: after) { stored in
             var progress = ChangeLogPlan.Progress(revision: stored.revision, time: stored.time, problem: stored.problem)
@@ -157,13 +210,14 @@ struct ChangeLogRecording: Job {
                 if stored.revision > ends.last ?? 0 { ends = ends.suffix(Self.recentSegments) + [stored.revision] }
                 return ends
             }
-            progress.untimedThrough =
-                stored.lacksTimes ? stored.revision : course.progress.withLock { $0?.untimedThrough ?? 0 }
-            course.progress.withLock { [progress] in $0 = progress }
-            handle.report(progress)
-            // Commands wait for the log to begin. Later progress can wait for the next pass.
-            if !hasReported.exchange(true, ordering: .relaxed) { wakeups.wake(cluster) }
+            progress.untimedThrough = stored.lacksTimes ? stored.revision : course.live.progress?.untimedThrough ?? 0
+            report(progress, course, handle)
         }
+    }
+
+    private func report(_ progress: ChangeLogPlan.Progress, _ course: Course, _ handle: Handle) {
+        handle.report(progress)
+        if course.live.note(progress) { wakeups.wake(cluster) }
     }
 
     private func open(_ policy: BackupPolicy) async throws -> ChangeLog {

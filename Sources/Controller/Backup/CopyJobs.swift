@@ -4,12 +4,13 @@ import ControllerRuntime
 import Model
 import Plans
 import Store
+import Synchronization
 import System
 
 /// Opens the storages at both ends of a copy, with the present Secrets.
 struct CopyEnds: Sendable {
     let route: CopyRoute
-    let cluster: EtcdCluster
+    @Uncopied var cluster: EtcdCluster
     let store: RecordStore
     let access: ClusterAccess
     let archives: BackupArchives
@@ -103,20 +104,62 @@ struct BackupCopying: Job {
     }
 }
 
-/// Copies the newest segments of a change log.
+/// Copies the newest segments of a change log, and then each further one, until a pass has something to decide.
 struct LogCopying: Job {
-    let order: LogCopyOrder
-    let ends: CopyEnds
-    /// The revisions at which the last recorded segments have ended.
-    let recent: [Int64]
+    /// How often the job looks for new segments, which needs no request.
+    private static let interval: Duration = .seconds(5)
+    /// The shortest time between two batches, each of which opens both storages.
+    private static let pause: Duration = .seconds(15)
+
+    let follower: LiveLogs.Follower = LiveLogs.Follower()
+    /// The recording that the job follows; nil if none runs.
+    let recording: LiveLogs.Log?
+    private let order: LogCopyOrder
+    private let ends: CopyEnds
+    private let logs: LiveLogs
+    private let wakeups: Wakeups
+
+    init(order: LogCopyOrder, ends: CopyEnds, logs: LiveLogs, wakeups: Wakeups) {
+        (self.order, self.ends, self.logs, self.wakeups) = (order, ends, logs, wakeups)
+        recording = logs[ends.cluster.metadata.uid].flatMap { $0.isSource(of: order.route) ? $0 : nil }
+    }
 
     var name: String { CopyJob.log(copy: order.route.name).name }
 
     @concurrent func run(_ handle: JobHandle<Never>) async throws -> CopyResult {
+        var present: LogCopyOrder = order
+        while true {
+            let batch: LogCopier.Batch = try await copy(present)
+            let result: CopyResult = .log(
+                present, segments: batch.copied.map { ($0.after + 1)...$0.through }, isComplete: batch.isComplete)
+            guard batch.isComplete, LogSegmentName.reach(batch.copied, from: present.after) >= present.through else {
+                return result
+            }
+            let copied: LogCopyOrder = order.extended(to: present)
+            follower.copied.withLock { $0 = copied }
+            // The status may still have the error of the job before.
+            if present == order { wakeups.wake(ends.cluster) }
+            guard let next = try await successor(of: present, handle) else { return result }
+            present = next
+        }
+    }
+
+    /// Waits for further segments; nil if the recording has ended.
+    private func successor(of last: LogCopyOrder, _ handle: JobHandle<Never>) async throws -> LogCopyOrder? {
+        var waited: Duration = .zero
+        while let recording, logs[ends.cluster.metadata.uid] === recording {
+            try await handle.clock.sleep(for: Self.interval)
+            waited += Self.interval
+            if waited >= Self.pause, let next = recording.progress.flatMap(last.successor) { return next }
+        }
+        return nil
+    }
+
+    private func copy(_ order: LogCopyOrder) async throws -> LogCopier.Batch {
+        let recent: [Int64] = recording?.progress?.segmentEnds.filter { $0 <= order.through } ?? []
         let form: StoredForm = StoredForm(
             compression: ends.cluster.spec.backup?.compression ?? .zstd, key: try? await ends.keys()?.current())
-        let batch: LogCopier.Batch = try await ends.log().copy(
-            after: order.after, recent: recent.last ?? 0 >= order.through ? recent : [], form: form)
-        return .log(order, segments: batch.copied.map { ($0.after + 1)...$0.through }, isComplete: batch.isComplete)
+        return try await ends.log().copy(
+            after: order.after, recent: recent.last == order.through ? recent : [], form: form)
     }
 }

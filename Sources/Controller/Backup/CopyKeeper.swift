@@ -11,8 +11,9 @@ struct CopyKeeper: Sendable {
     let renewals: JobRenewals
     let archives: BackupArchives
     let jobs: JobBoard<Never, CopyResult>
-    let logs: JobBoard<ChangeLogPlan.Progress, Int64>
+    let logs: LiveLogs
     let turns: Limiter
+    let wakeups: Wakeups
 
     func facts(of cluster: EtcdCluster) async throws -> BackupCopyFacts? {
         let wanted: [CopyJob] = BackupCopyStage.jobs(of: cluster)
@@ -21,6 +22,12 @@ struct CopyKeeper: Sendable {
             EtcdBackup.self, in: cluster.metadata.namespace, labels: [EtcdCluster.label: cluster.metadata.name])
         var facts: BackupCopyFacts = BackupCopyFacts(backups, defaultDirectory: archives.defaultDirectory)
         for job in wanted { facts.jobs[job] = await jobs.peek(job.name, for: cluster) }
+        guard let log = logs[cluster.metadata.uid] else { return facts }
+        facts.followed = log.copied
+        let lacksJob: Bool = cluster.backupCopies.contains {
+            $0.logRevision != nil && facts.jobs[.log(copy: $0.name)]?.isUnderway == false
+        }
+        log.expectSegment(after: lacksJob ? cluster.status.backup?.log?.revision : nil)
         return facts
     }
 
@@ -33,13 +40,11 @@ struct CopyKeeper: Sendable {
             let round: BackupCopying = BackupCopying(order: order, ends: ends(order.route), turns: turns)
             await jobs.start(try await renewals.bound(round, to: .upkeep(of: cluster)), for: cluster)
         case .copyLog(let order):
-            var recent: [Int64] = []
-            if case .running(let progress?) = await logs.peek(ChangeLogRecording.name, for: cluster) {
-                recent = progress.segmentEnds
-            }
-            let copying: LogCopying = LogCopying(order: order, ends: ends(order.route), recent: recent)
+            let copying: LogCopying = LogCopying(order: order, ends: ends(order.route), logs: logs, wakeups: wakeups)
+            copying.recording?.setFollower(copying.follower, of: order.route.name)
             await jobs.start(try await renewals.bound(copying, to: .upkeep(of: cluster)), for: cluster)
         case .end(let job):
+            if case .log(let copy) = job { logs[cluster.metadata.uid]?.setFollower(nil, of: copy) }
             await jobs.cancel(job.name, for: cluster)
             _ = await jobs.collect(job.name, for: cluster)
         // If the record has changed meanwhile, the next round asks again.

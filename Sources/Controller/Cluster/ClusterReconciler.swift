@@ -11,6 +11,7 @@ public struct ClusterReconciler: Reconciler {
     private let trends: TrendRecorder
     private let budget: DisruptionKeeper
     private let events: EventRecorder
+    private let logAge: Duration?
 
     init(_ parts: ClusterParts) {
         var workers: ClusterWorkers = [:]
@@ -19,6 +20,7 @@ public struct ClusterReconciler: Reconciler {
         trends = parts.observer.trends
         budget = parts.budget
         events = parts.events
+        logAge = parts.probes.ages.sharedLog
     }
 
     /// Takes the cluster one step towards its spec and writes the observed state into the status.
@@ -43,4 +45,7 @@ public struct ClusterReconciler: Reconciler {
     public func isRoutine(_ cluster: EtcdCluster, since base: EtcdCluster) -> Bool {
         cluster.status.isRoutine(since: base.status)
     }
+
+    /// A shorter time for a change log whose progress other controllers report.
+    public func routineAge(of cluster: EtcdCluster) -> Duration? { cluster.status.backup?.log == nil ? nil : logAge }
 }

@@ -33,6 +33,7 @@ extension EvidenceStage: WorkedStage {
             let hasProcesses: Bool = evidence != .running && cluster.spec.provider == .local
             seen = Seen(evidence, processes: hasProcesses ? try await parts.local.processes.views(of: cluster) : [:])
             seen?.isQuiet = isQuiet
+            seen?.showsLog = isQuiet && parts.probes.ages.sharedLog == nil
         }
     }
 

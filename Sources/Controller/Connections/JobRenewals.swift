@@ -11,12 +11,17 @@ final class JobRenewals: Sendable {
     /// What one attempt of a job works with.
     struct Start<Object: Resource>: Sendable {
         /// The record from which the inputs were read.
-        let record: Object
+        @Uncopied var record: Object
         /// Ends the attempt at once if a setting or a Secret has changed, for a write that cannot wait for a pass.
         let confirm: @Sendable () async throws -> Void
     }
 
     private struct Outdated: Error {}
+
+    /// The revisions of a record and its Secrets at which the inputs were last the same.
+    private final class Confirmed: Sendable {
+        let revisions: Mutex<[Int64?]> = Mutex([])
+    }
 
     private struct Holder {
         let isOutdated: @Sendable () async -> Bool
@@ -45,11 +50,22 @@ final class JobRenewals: Sendable {
             try Task.checkCancellation()
             let record: Object = try await present(source)
             let inputs: JobInputs = try await inputs(of: record, source)
+            let secrets: [String] = source.keepsSecrets ? JobInputs.secretNames(in: inputs.settings) : []
+            let read: [RecordID] =
+                [RecordID(of: record)]
+                + secrets.map { RecordID(Secret.kind, namespace: record.metadata.namespace, name: $0) }
+            let confirmed: Confirmed = Confirmed()
             let start: Start<Object> = Start(record: record) { [self] in
+                // Settings and Secrets change only with a write.
+                let revisions: [Int64?] = await revisions(of: read)
+                if !revisions.contains(nil), confirmed.revisions.withLock({ $0 == revisions }) { return }
                 var own: JobSource<Object> = source
                 var known: JobInputs = inputs
                 (own.clusters, known.ways) = ([], [])
-                if await differ(known, from: own) { throw Outdated() }
+                // The job continues while the store fails.
+                guard let found = try? await self.inputs(of: present(own), own) else { return }
+                guard found == known else { throw Outdated() }
+                confirmed.revisions.withLock { $0 = revisions }
             }
             if let result = try await attempt(source, with: inputs, { try await work(start) }) { return result }
         }
@@ -125,6 +141,13 @@ final class JobRenewals: Sendable {
     /// Whether the present inputs are other ones; jobs continue while the store fails, and the next pass asks again.
     private func differ<Object: Resource>(_ known: JobInputs, from source: JobSource<Object>) async -> Bool {
         (try? await inputs(of: present(source), source)).map { $0 != known } ?? false
+    }
+
+    /// The revision of each record; nil for one that is missing or cannot be read.
+    private func revisions(of records: [RecordID]) async -> [Int64?] {
+        var revisions: [Int64?] = []
+        for id in records { revisions.append(try? await access.store.get(id).revision) }
+        return revisions
     }
 
     /// The stored record; the deletion of a record ends its jobs in another way.

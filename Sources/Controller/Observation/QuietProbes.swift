@@ -17,10 +17,13 @@ final class QuietProbes: Component {
         let cluster: Duration
         /// The result of a health inspection is stale after any restart, so writing it more often gains nothing.
         let health: Duration
+        /// The age for a cluster with a change log, if other controllers would report an older status as behind.
+        let sharedLog: Duration?
 
         /// Controllers that share their records see only what the leader writes.
         init(areShared: Bool) {
             (cluster, health) = areShared ? (.seconds(60), .seconds(60)) : (.seconds(300), .seconds(3600))
+            sharedLog = areShared ? .seconds(20) : nil
         }
     }
 
@@ -48,6 +51,8 @@ final class QuietProbes: Component {
 
     let name: String = "quiet probes"
     let ages: RoutineAges
+    /// Each probe shows the progress of the cluster's change log too.
+    let logs: LiveLogs = LiveLogs()
     private let observer: ClusterObserver
     private let queue: WorkQueue<RecordID, ContinuousClock> = WorkQueue(clock: ContinuousClock())
     /// By the ID of the cluster.
@@ -131,7 +136,9 @@ final class QuietProbes: Component {
     }
 
     private func show(_ health: QuietHealth, in cluster: RecordID, at revision: Int64) -> Bool {
-        observer.store.refresh(cluster, at: revision, limit: ages.cluster) { (old: EtcdCluster) in health.shown(in: old)
+        observer.store.refresh(cluster, at: revision, limit: ages.cluster) { [logs] (old: EtcdCluster) in
+            let shown: EtcdCluster = health.shown(in: old)
+            return logs[old.metadata.uid]?.quiet?.shown(in: shown, at: .now) ?? shown
         }
     }
 

@@ -6,6 +6,8 @@ package struct BackupCopyFacts: Sendable {
     let backups: [EtcdBackup]
     let defaultDirectory: String
     package var jobs: [CopyJob: JobState<Never, CopyResult>] = [:]
+    /// What the jobs that go on following the change log have copied without a gap, by the name of the copy.
+    package var followed: [String: LogCopyOrder] = [:]
 
     package init(_ backups: [EtcdBackup], defaultDirectory: String) {
         (self.backups, self.defaultDirectory) = (backups, defaultDirectory)
@@ -42,7 +44,7 @@ package enum BackupCopyStage: ClusterStage {
         if let facts, let policy = cluster.spec.backup, !cluster.status.incarnation.isEmpty {
             for copy in policy.copies {
                 var plan: CopyPlan = CopyPlan(copy, of: cluster, policy, facts, at: pass.now)
-                let due: Timestamp = plan.advance(&step)
+                let due: Timestamp = plan.advance(&step, showsLog: pass.showsLog)
                 pass.nextBackup = min(pass.nextBackup ?? due, due)
                 states.append(plan.status)
             }

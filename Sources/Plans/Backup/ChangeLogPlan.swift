@@ -23,6 +23,12 @@ package enum ChangeLogPlan {
             (self.revision, self.time, self.problem) = (revision, time, problem)
         }
 
+        /// Whether a pass must judge it at once; nil stands for a recording that has not reported yet.
+        package func isNews(after former: Progress?) -> Bool {
+            guard let former else { return true }
+            return (problem == nil) != (former.problem == nil) || untimedThrough != former.untimedThrough
+        }
+
         /// The same progress, after which no changes can be stored.
         package func interrupted(by problem: String) -> Progress {
             Progress(revision: revision, time: time, problem: problem)
@@ -43,6 +49,9 @@ package enum ChangeLogPlan {
     private static let problemLimit = Duration.seconds(120)
     /// The delay before a recording that ended is restarted.
     static let restartDelay = Duration.seconds(10)
+    /// How much older than the log its stored status can be, because progress alone causes no write of the record.
+    private static let unwrittenAge: Duration = .seconds(420)
+    private static let resuming: String = "the recording resumes, and has not reported how far the log reaches"
     /// The delay before a failed pruning is repeated.
     private static let pruningDelay = Duration.seconds(3600)
 
@@ -116,11 +125,28 @@ package enum ChangeLogPlan {
             isRecording = true
         }
         step.record.status.backup?.log = log
-        step.record.status.conditions.set(condition(log, wanted, at: now), at: now, generation: generation)
+        var logged: Condition = condition(log, wanted, at: now)
+        if logged.status == .false, isRecording, !hasProgress,
+            mayBeOutdated(log, wanted, step.record.status.conditions[.logged], at: now)
+        {
+            logged = Condition(.logged, .unknown, reason: "NotBegun", message: resuming)
+        }
+        step.record.status.conditions.set(logged, at: now, generation: generation)
         // The records of earlier backups keep the former settings of the storage, which may no longer work.
         let isProven: Bool = backups.good.contains { $0.status.storage == place }
         let next: Need = need(for: log, behind: base, isRecording: isRecording, hasProgress: hasProgress)
         return next == .settled && !isProven ? .needsBackup : next
+    }
+
+    /// Whether a log may seem behind only because a former controller has not written its last progress.
+    private static func mayBeOutdated(
+        _ log: ChangeLogStatus, _ wanted: ChangeLogPolicy, _ former: Condition?, at now: Timestamp
+    ) -> Bool {
+        guard let former, let time = log.time, log.message.isEmpty, log.gapTime == nil,
+            now - time <= wanted.longestLag + unwrittenAge
+        else { return false }
+        return former.status == .true
+            || former.status == .unknown && now - (former.lastTransitionTime ?? time) <= wanted.longestLag
     }
 
     /// What the log requires next.
@@ -239,7 +265,7 @@ package enum ChangeLogPlan {
         }
         if let last = log.endTime, now - last < restartDelay { return nil }
         // After a long pause, the new recording would count as stuck before it can report anything.
-        if isStuck(nil, log, for: problemLimit, at: now) { log.endTime = now.wholeSeconds }
+        if isStuck(nil, log, for: problemLimit / 2, at: now) { log.endTime = now.wholeSeconds }
         if !isBroken {
             log.gapTime = nil
             log.sinceTime = log.sinceTime ?? base?.status.completionTime

@@ -43,6 +43,17 @@ package struct LogCopyOrder: Sendable, Equatable {
     package let through: Int64
     /// The time up to which the first storage has all changes.
     let time: Timestamp
+
+    /// The order for the changes that a recorder has stored since this one; nil if there are none.
+    package func successor(upTo progress: ChangeLogPlan.Progress) -> LogCopyOrder? {
+        guard progress.revision > through else { return nil }
+        return LogCopyOrder(route: route, after: through, through: progress.revision, time: progress.time.wholeSeconds)
+    }
+
+    /// This order together with all its successors up to one.
+    package func extended(to last: LogCopyOrder) -> LogCopyOrder {
+        LogCopyOrder(route: route, after: after, through: last.through, time: last.time)
+    }
 }
 
 /// The result of a job of a copy.

@@ -4,7 +4,7 @@ import Model
 struct CopyPlan {
     typealias Draft = Step<EtcdCluster, BackupCopyEffect>
 
-    /// The longest time between two jobs that copy the change log.
+    /// The longest time between two passes that start to copy the change log, unless the recorder asks for them.
     private static let logInterval: Duration = .seconds(20)
     /// The longest time between two verifications of the newest backup.
     private static let verificationInterval: Duration = .seconds(86_400)
@@ -45,7 +45,7 @@ struct CopyPlan {
     }
 
     /// Takes the next step, and returns when the following one is due.
-    mutating func advance(_ step: inout Draft) -> Timestamp {
+    mutating func advance(_ step: inout Draft, showsLog: Bool) -> Timestamp {
         let (round, log): (CopyJob, CopyJob) = (.round(copy: route.name), .log(copy: route.name))
         if status.storage != route.target || status.incarnation != route.incarnation {
             step.effects += [round, log].filter(isUnderway).map(BackupCopyEffect.end)
@@ -53,6 +53,15 @@ struct CopyPlan {
         }
         status.keySecrets = Set(status.keySecrets + offered.compactMap { $0.status.encryption?.secretRef.name })
             .sorted()
+        if let copied = facts.followed[route.name] {
+            let isContinued: Bool = copied.route == route && status.continues(with: copied)
+            if isContinued {
+                status.take(copied, at: now)
+                status.logMessage = ""
+            }
+            // A round may have found that some of these segments are missing again.
+            if isUnderway(log), !isContinued || facts.jobs[round]?.hasEnded ?? false { step.effects.append(.end(log)) }
+        }
         for job in [log, round] { collect(job, &step) }
         if !isUnderway(round), isRoundDue { step.effects.append(.copy(order)) }
         if let logged, let copied = status.logRevision, copied < logged.revision {
@@ -62,12 +71,11 @@ struct CopyPlan {
         } else {
             status.logMessage = ""
         }
-        if let logged { noteRecoverable(to: logged.time, with: logged.revision) }
-        // Nothing waited before the copy was added, or while it was complete.
-        status.behindTime = waitingTime.map { min(now.wholeSeconds, max($0, status.behindTime ?? now)) }
+        if let logged { status.noteRecoverable(to: logged.time, with: logged.revision, at: now) }
+        status.noteWaiting(since: waitingTime, at: now)
         // The end of a job wakes the cluster.
         let next: Timestamp = status.nextTime.flatMap { $0 > now ? $0 : nil } ?? now + BackupPresence.retryDelay
-        return logged == nil || cluster.spec.hibernated ? next : min(next, now + Self.logInterval)
+        return logged == nil || showsLog || cluster.spec.hibernated ? next : min(next, now + Self.logInterval)
     }
 
     private func isUnderway(_ job: CopyJob) -> Bool { facts.jobs[job]?.isUnderway ?? false }
@@ -141,7 +149,7 @@ struct CopyPlan {
             }
             status.logRevision = segments.map(\.upperBound).reduce(isComplete ? order.through : order.after, max)
             status.logMessage = ""
-            noteRecoverable(to: order.time, with: order.through)
+            status.noteRecoverable(to: order.time, with: order.through, at: now)
         // A round has its errors in its result.
         case .failed(let error): status.logMessage = "\(error)"
         default: break
@@ -170,7 +178,9 @@ struct CopyPlan {
         if reach ?? 0 < status.revision ?? 0 { status.recoverableTo = nil }
         status.revision = reach
         status.logRevision = reach.map { min($0, status.logRevision ?? $0) }
-        if let newest = good.first { noteRecoverable(to: newest.startTime.wholeSeconds, with: newest.heldRevision) }
+        if let newest = good.first {
+            status.noteRecoverable(to: newest.startTime.wholeSeconds, with: newest.heldRevision, at: now)
+        }
     }
 
     private func report(_ round: CopyRound, _ step: inout Draft) {
@@ -193,12 +203,6 @@ struct CopyPlan {
         }
     }
 
-    /// Notes that the copy restores a time, if it has the revision that the cluster had then.
-    private mutating func noteRecoverable(to time: Timestamp, with revision: Int64) {
-        guard let reach = status.revision, reach >= revision else { return }
-        status.recoverableTo = status.recoverableTo.flatMap { $0.isAhead(of: now) ? nil : max($0, time) } ?? time
-    }
-
     /// Since when the first storage has something newer than the copy; nil if it has not.
     private var waitingTime: Timestamp? {
         let newer: ArraySlice<EtcdBackup> = offered.prefix {
@@ -206,5 +210,31 @@ struct CopyPlan {
         }
         let lacksChanges: Bool = logged.map { $0.revision > status.revision ?? 0 } ?? false
         return [newer.last?.finishTime, lacksChanges ? status.recoverableTo : nil].compactMap(\.self).min()
+    }
+}
+
+extension BackupCopyStatus {
+    /// Whether copied changes leave no gap after those that the copy is known to have.
+    func continues(with copied: LogCopyOrder) -> Bool {
+        copied.route.target == storage && copied.route.incarnation == incarnation && copied.after <= logRevision ?? .min
+    }
+
+    /// Notes that the copy has all changes of an order.
+    mutating func take(_ copied: LogCopyOrder, at now: Timestamp) {
+        revision = revision.map { $0 >= copied.after ? max($0, copied.through) : $0 }
+        logRevision = logRevision.map { max($0, copied.through) }
+        noteRecoverable(to: copied.time, with: copied.through, at: now)
+    }
+
+    /// Notes that the copy restores a time, if it has the revision that the cluster had then.
+    mutating func noteRecoverable(to time: Timestamp, with needed: Int64, at now: Timestamp) {
+        guard let revision, revision >= needed else { return }
+        recoverableTo = recoverableTo.flatMap { $0.isAhead(of: now) ? nil : max($0, time) } ?? time
+    }
+
+    /// Notes since when the first storage has something newer; nil if it has not.
+    mutating func noteWaiting(since time: Timestamp?, at now: Timestamp) {
+        // Nothing waited before the copy was added, or while it was complete.
+        behindTime = time.map { min(now.wholeSeconds, max($0, behindTime ?? now)) }
     }
 }

@@ -21,6 +21,8 @@ package struct ClusterPass {
     var hasNextStep: Bool = false
     /// Whether probes keep the figures of the status current without a pass.
     var isQuiet: Bool = false
+    /// Whether they show the progress of a change log too.
+    var showsLog: Bool = false
     /// The password of root; nil if users are not managed.
     var rootPassword: String?
     /// Whether the certificates could not be issued, stored or distributed.

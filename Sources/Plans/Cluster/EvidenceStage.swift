@@ -16,6 +16,8 @@ package enum EvidenceStage: ClusterStage {
         let processes: [String: ProcessView]
         /// Whether probes keep the figures of the status current without a pass (``QuietHealth``).
         package var isQuiet: Bool = false
+        /// Whether they show the progress of a change log too (``QuietLog``), to the readers of all controllers.
+        package var showsLog: Bool = false
 
         package init(_ evidence: ClusterEvidence, processes: [String: ProcessView] = [:]) {
             self.evidence = evidence
@@ -28,7 +30,7 @@ package enum EvidenceStage: ClusterStage {
     > {
         guard let seen else { return Awaited(effect: Effect.observe(at: pass.now)).step(cluster) }
         var step: Step<EtcdCluster, Never> = Step(cluster)
-        pass.isQuiet = seen.isQuiet
+        (pass.isQuiet, pass.showsLog) = (seen.isQuiet, seen.showsLog)
         seen.evidence.judge(with: seen.processes, &step, &pass)
         return Step(adopting: step)
     }

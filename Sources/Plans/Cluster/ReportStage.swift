@@ -30,7 +30,9 @@ package enum ReportStage: ClusterStage {
         if let wait = pass.nextChange ?? (pass.hasNextStep ? .zero : nil) {
             step.next = .again(after: wait, because: "the members are being changed")
         } else {
-            step.next = sooner(outcome(step.record, pass.nextBackup, now, isQuiet: pass.isQuiet), pass.nextDrill, now)
+            let needsLog: Bool = cluster.spec.backup?.log != nil
+            let isQuiet: Bool = needsLog ? pass.showsLog && QuietLog.isSteady(cluster, at: now) : pass.isQuiet
+            step.next = sooner(outcome(step.record, pass.nextBackup, now, isQuiet: isQuiet), pass.nextDrill, now)
         }
         return step
     }
@@ -69,8 +71,8 @@ package enum ReportStage: ClusterStage {
         // The inspection of the cluster wakes this loop after a change. The status of a quiet cluster must still be
         // recent enough for reports (`ReportBuilder`). Without a health inspection only this loop observes the members.
         var look: Duration = max(cluster.lookInterval, pollInterval * 20)
-        // Processes and the progress of a change log are read only in passes.
-        if isQuiet, cluster.spec.provider == .imported, cluster.spec.backup?.log == nil {
+        // Processes are read only in passes.
+        if isQuiet, cluster.spec.provider == .imported {
             look = max(look, min(cluster.lookInterval * 6, EtcdCluster.longestLookInterval))
         }
         let untilBackup = nextBackup.map { max(.milliseconds(100), $0 - now) } ?? look

@@ -76,6 +76,18 @@ struct MapPlan {
 
     // MARK: Between checks
 
+    /// The map with the progress that the status of a cluster shows; nil if a check must come first.
+    static func following(
+        _ progress: ChangeLogPlan.Progress, _ map: RestoreMapStatus, of cluster: EtcdCluster, at now: Timestamp
+    ) -> RestoreMapStatus? {
+        let facts: RestoreMapFacts = RestoreMapFacts(
+            [], of: cluster, defaultDirectory: "", recording: .running(progress), at: now)
+        var plan: MapPlan = MapPlan(map, of: cluster, facts, donors: [], at: now)
+        plan.watchRecorder()
+        plan.follow()
+        return plan.isFollowing ? plan.map : nil
+    }
+
     /// Counts the starts of the recorder, and its returns from a stall: it has caught up changes then.
     private mutating func watchRecorder() {
         guard facts.isRecording, let time = log?.time, let limit = cluster.spec.backup?.log?.longestLag else {

@@ -20,7 +20,37 @@ extension EtcdClusterStatus {
             Routine.keep(wordingOf: before.message, in: &quiet.inspections[index].message)
         }
         Routine.keep(wordingOf: old.conditions, in: &quiet.conditions)
+        if var backup = quiet.backup, let before = old.backup {
+            Self.keepProgress(of: before, in: &backup)
+            quiet.backup = backup
+        }
         return quiet == old
+    }
+
+    /// The storages themselves show how far a change log and its copies have come.
+    private static func keepProgress(of before: ClusterBackupStatus, in backup: inout ClusterBackupStatus) {
+        guard var log = backup.log, let former = before.log, log.message.isEmpty else { return }
+        keepGrown(former.revision, in: &log.revision)
+        keepGrown(former.time, in: &log.time)
+        backup.log = log
+        keepGrown(before.recoverableTo, in: &backup.recoverableTo)
+        for (index, map) in zip(backup.maps.indices, before.maps) {
+            keepGrown(map.checks.recordedTime, in: &backup.maps[index].checks.recordedTime)
+            guard let span = map.spans.last, var last = backup.maps[index].spans.popLast() else { continue }
+            (last.lastRevision, last.to) = (min(last.lastRevision, span.lastRevision), min(last.to, span.to))
+            backup.maps[index].spans.append(last)
+        }
+        for (index, copy) in zip(backup.copies.indices, before.copies) {
+            keepGrown(copy.revision, in: &backup.copies[index].revision)
+            keepGrown(copy.logRevision, in: &backup.copies[index].logRevision)
+            keepGrown(copy.recoverableTo, in: &backup.copies[index].recoverableTo)
+            backup.copies[index].behindTime = copy.behindTime
+        }
+    }
+
+    /// A promise that shrinks is news, because the former one would return after a crash.
+    private static func keepGrown<Figure: Comparable>(_ old: Figure?, in new: inout Figure?) {
+        if let old { new = new.map { min($0, old) } }
     }
 
     private static func keepFigures(of before: MemberStatus, in member: inout MemberStatus) {

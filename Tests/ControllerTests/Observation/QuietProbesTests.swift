@@ -1,4 +1,5 @@
 import ControllerRuntime
+import Glibc
 import Model
 import Store
 import Telemetry
@@ -58,6 +59,82 @@ struct QuietProbesTests {
                 try await eventually("it is healthy again") { try await health().verdict == .healthy }
                 try await etcd.kill(0)
                 try await eventually("the failure is reported") { try await cluster().status.phase == .unknown }
+            }
+        }
+    }
+
+    @Test("A segment and its copy need no pass and no write, and an idle cluster does not touch its storages")
+    func changeLog() async throws {
+        let directory = try TemporaryDirectory("storages")
+        defer { withExtendedLifetime(directory) {} }
+        try await withRealEtcd { etcd in
+            try await ControllerParts.run(loops: ControllerLoops.Options()) { parts in
+                var (policy, log, copy) = (BackupPolicy(), ChangeLogPolicy(), BackupCopy())
+                (log.interval, copy.name, copy.storage.path) = (.seconds(1), "far", directory.file("far"))
+                (policy.interval, policy.log, policy.copies) = (.seconds(86_400), log, [copy])
+                policy.storage.path = directory.file("first")
+                _ = try await parts.importCluster("a", at: etcd.endpoints) {
+                    $0.spec.backup = policy
+                    $0.spec.inspections.health.interval = .seconds(1)
+                    $0.spec.inspections.consistency.enabled = false
+                    $0.spec.inspections.checkup.enabled = false
+                }
+                @Sendable func cluster() async throws -> EtcdCluster {
+                    try await parts.store.get(EtcdCluster.self, named: "a", in: "default")
+                }
+                func work() async throws -> String {
+                    "\(await passes(parts)) \(try await cluster().metadata.resourceVersion)"
+                }
+                var revision: Int64 = 1
+                func write() async throws {
+                    _ = try await etcd.etcdctl("put", "key", "value")
+                    revision += 1
+                    try await eventually("the map has the revision", timeout: .seconds(60)) {
+                        try await cluster().restoreMap?.spans.last?.lastRevision == revision
+                    }
+                }
+                func awaitCopy() async throws {
+                    try await eventually("the copy has the revision", timeout: .seconds(60)) {
+                        try await cluster().backupCopies.first?.revision == revision
+                    }
+                }
+                try await awaitCopy()
+                try await write()
+                try await awaitCopy()
+                // Each cluster has a pass from time to time, with or without a log.
+                try await eventually("a segment is shown without work", timeout: .seconds(120)) { () -> Bool in
+                    let before = try await work()
+                    try await write()
+                    return try await work() == before
+                }
+                try await eventually("it is copied without work", timeout: .seconds(240)) { () -> Bool in
+                    try await write()
+                    var before = try await work()
+                    while case let present = try await work(), try await cluster().backupCopies[0].revision != revision
+                    {
+                        before = present
+                        try await Task.sleep(for: .milliseconds(200))
+                    }
+                    return try await work() == before
+                }
+
+                let events = inotify_init1(O_NONBLOCK | O_CLOEXEC)
+                defer { close(events) }
+                let incarnation = try await cluster().status.incarnation
+                for name in ["first", "far"] {
+                    let path = directory.file("\(name)/default/a/\(incarnation)/log")
+                    try #require(inotify_add_watch(events, path, UInt32(IN_OPEN | IN_CREATE | IN_DELETE)) >= 0)
+                }
+                try await eventually("idle time is shown without work", timeout: .seconds(120)) { () -> Bool in
+                    let (before, end) = (try await work(), Timestamp.now + .seconds(2))
+                    try await eventually("both storages restore a later time") { () -> Bool in
+                        let status = try await cluster().status.backup
+                        return [status?.recoverableTo, status?.copies[0].recoverableTo].allSatisfy { $0 ?? end > end }
+                    }
+                    var buffer = [UInt8](repeating: 0, count: 1 << 16)
+                    let isUntouched = read(events, &buffer, 1 << 16) < 0
+                    return try await work() == before && isUntouched
+                }
             }
         }
     }

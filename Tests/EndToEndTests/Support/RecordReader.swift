@@ -59,7 +59,12 @@ final class RecordReader: Sendable {
                 return last
             }
             group.addTask {
-                try await Task.sleep(for: limit)
+                // A watch gets no event for times and figures.
+                let end = ContinuousClock.now + limit
+                while .now < end {
+                    try await Task.sleep(for: .seconds(1))
+                    if let present = try? await self.record(Record.self, name), isDone(present) { return present }
+                }
                 return nil
             }
             defer { group.cancelAll() }

@@ -46,6 +46,18 @@ struct BackupCopyStageTests {
         #expect((copy.behindTime == nil) == (reach == 20))
     }
 
+    @Test("A job that follows the log counts only while it continues what the copy has", arguments: [10, 9] as [Int64])
+    mutating func following(copied: Int64) throws {
+        var (facts, pass) = (BackupCopyFacts([backup], defaultDirectory: "/"), ClusterPass(over: cluster, at: Self.now))
+        facts.followed["east"] =
+            step().effects.compactMap { if case .copyLog(let order) = $0 { order } else { nil } }.first
+        facts.jobs = [.log(copy: "east"): .running(nil)]
+        cluster.status.backup?.copies[0].logRevision = copied
+        let next = BackupCopyStage.step(cluster, facts, in: &pass)
+        #expect(next.record.status.backup?.copies[0].revision == (copied == 10 ? 20 : 10))
+        #expect(next.effects.contains(.end(.log(copy: "east"))) == (copied == 9))
+    }
+
     @Test("Another place is not known to hold anything, and the jobs of a removed copy end")
     mutating func edited() {
         cluster.spec.backup?.copies.removeLast()

@@ -18,6 +18,7 @@ final class ChangeLogModel: Activity {
         /// The time of the last complete log before this recording; nil once the recording has caught up.
         var notBefore: Timestamp?
         var unstored: [ModelStorage.Segment] = []
+        var log: (place: BackupStorageSpec, incarnation: String)?
 
         init(of cluster: String, in storage: ModelStorage, reportingAt time: Timestamp) {
             (self.cluster, self.storage, nextTime) = (cluster, storage, time)
@@ -62,7 +63,13 @@ final class ChangeLogModel: Activity {
         let last = log.first { $0.revisions.through == recording.received && $0.notBefore == nil }
         let time = status?.revision ?? .max <= recording.received ?? 0 ? status?.time : nil
         recording.notBefore = max(time ?? Life.start, last?.time ?? Life.start)
+        recording.log = (spec, cluster.acceptedIncarnation)
         recordings.append(recording)
+    }
+
+    func quiet(of cluster: EtcdCluster) -> QuietLog? {
+        guard case .running(let progress?) = recording(of: cluster), let log = self[cluster]?.log else { return nil }
+        return QuietLog(progress, in: log.place, of: log.incarnation)
     }
 
     private func receive(_ revision: Int64, of cluster: EtcdCluster, by recording: Recording) {

@@ -17,7 +17,10 @@ extension EvidenceStage: ModelledStage {
         let evidence = controller.clusters.observer(of: cluster).evidence(of: cluster)
         let hasProcesses = evidence != .running && cluster.spec.provider == .local
         seen = Seen(evidence, processes: hasProcesses ? controller.members.views(of: cluster) : [:])
-        seen?.isQuiet = controller.probes.confirm(cluster)
+        let isQuiet = controller.probes.confirm(cluster)
+        seen?.isQuiet = isQuiet
+        // No modelled job follows a log into its copy.
+        seen?.showsLog = isQuiet && cluster.backupCopies.isEmpty
     }
 
     static func isRoutine(_: Effect) -> Bool { true }

@@ -110,6 +110,15 @@ final class QuietProbeModel: Activity {
         }
         own.seen = seen
         probed[name] = own
+        showLog(of: own.cluster.newest)
+    }
+
+    private func showLog(of cluster: EtcdCluster) {
+        guard let log = controller.backups.logs.quiet(of: cluster) else { return }
+        let shown = log.shown(in: cluster, at: life.now)
+        guard shown != cluster else { return }
+        life.count("a probe shows the change log")
+        store.clusters.refresh(shown)
     }
 
     private func handBack(_ name: String) {

@@ -1,0 +1,78 @@
+import Model
+import Testing
+
+@testable import Plans
+
+/// Each test begins with a log that reaches revision 20, and a map that follows it.
+struct QuietLogTests {
+    private static let start = BackupPlanTests.start + .seconds(600)
+    private static let later = start + .seconds(30)
+
+    private var backup = BackupPlanTests.backup(.succeeded, minutes: 0, revision: 10)
+    private var cluster = EtcdCluster()
+    private var place = BackupStorageSpec()
+    private var progress = ChangeLogPlan.Progress(revision: 25, time: Self.later)
+
+    init() {
+        var (policy, span) = (BackupPolicy(), RestoreSpan())
+        place.path = "/first"
+        (policy.interval, policy.storage, policy.log) = (.seconds(86_400), place, ChangeLogPolicy())
+        (cluster.spec.backup, cluster.status.incarnation, backup.status.storage) = (policy, "a", place)
+        let first = ChangeLogPlan.Progress(revision: 20, time: Self.start)
+        cluster = pass(.absent, at: Self.start)
+        cluster = pass(.running(first), at: Self.start)
+        (span.firstRevision, span.lastRevision, span.from, span.to) = (10, 20, backup.finishTime, Self.start)
+        cluster.status.backup?.maps[0].spans = [span]
+        cluster.status.backup?.maps[0].checks.checkedRecordings = 1
+        cluster = pass(.running(first), at: Self.start)
+    }
+
+    private func pass(_ recording: JobState<ChangeLogPlan.Progress, Int64>, at now: Timestamp) -> EtcdCluster {
+        var pass = ClusterPass(over: cluster, at: now)
+        var facts = ScheduleFacts([backup], of: cluster, defaultDirectory: "/", at: now)
+        facts.recording = recording
+        let next = ScheduleStage.step(cluster, facts, in: &pass).record
+        let maps = RestoreMapFacts([backup], of: next, defaultDirectory: "/", recording: recording, at: now)
+        return RestoreMapStage.step(next, maps, in: &pass).record
+    }
+
+    private var shown: EtcdCluster { QuietLog(progress, in: place, of: "a").shown(in: cluster, at: progress.time) }
+
+    @Test("Readers get what a pass would write, and only a promise that shrinks must be stored")
+    func likePass() {
+        #expect(shown == pass(.running(progress), at: Self.later))
+        #expect(shown.status.backup?.recoverableTo == Self.later && shown.restoreMap?.spans.last?.lastRevision == 25)
+        #expect(shown.status.isRoutine(since: cluster.status) && !cluster.status.isRoutine(since: shown.status))
+        #expect(QuietLog.isSteady(shown, at: Self.later) && !QuietLog.isSteady(cluster, at: Self.later))
+    }
+
+    @Test("All other progress waits for a pass")
+    func news() {
+        let obstacles: [String: (inout Self) -> Void] = [
+            "a problem": { $0.progress = $0.progress.interrupted(by: "the disk is full") },
+            "changes without times": { $0.progress.untimedThrough = 25 },
+            "a stall": { $0.progress = .init(revision: 25, time: Self.start + .seconds(200)) },
+            "a lower revision": { $0.progress = .init(revision: 19, time: Self.later) },
+            "an earlier time": { $0.progress = .init(revision: 25, time: Self.start - .seconds(1)) },
+            "another storage": { $0.place.path = "/second" },
+            "another incarnation": { $0.cluster.status.backup?.log?.incarnation = "b" },
+            "a gap": { $0.cluster.status.backup?.log?.gapTime = Self.start },
+            "an unchecked start": { $0.cluster.status.backup?.maps[0].checks.recordings = 2 },
+        ]
+        for (name, change) in obstacles {
+            var changed = self
+            change(&changed)
+            #expect(changed.shown == changed.cluster, "\(name)")
+        }
+    }
+
+    @Test(
+        "After a restart, a log is not called behind because its progress was not written",
+        arguments: [(60, "Recording"), (300, "NotBegun"), (900, "LogBehind")])
+    mutating func restart(seconds: Int, reason: String) {
+        let now = Self.start + .seconds(seconds)
+        cluster = pass(.absent, at: now)
+        #expect(cluster.status.conditions[.logged]?.reason == reason)
+        #expect(pass(.running(nil), at: now + .seconds(110)).status.conditions[.logged]?.reason == "LogBehind")
+    }
+}
