@@ -27,7 +27,8 @@ struct Bench {
         "load", "snapshot", "range", "verify", "keyspace", "pages", "restore", "copy", "compare", "migrate",
     ]
     private static let onTheirOwn = [
-        "exact", "legacy", "fleet", "members", "start", "list", "watch", "records", "dashboard", "logs", "gateway",
+        "exact", "legacy", "fleet", "protected", "realistic", "members", "start", "list", "watch", "records",
+        "dashboard", "logs", "gateway",
         "flood", "harm", "merge",
     ]
     private static let all = onDatabase + onTheirOwn
@@ -57,6 +58,8 @@ struct Bench {
         case "exact": try await ExactBenchmark(options).run()
         case "legacy": try await EtcdV2Benchmark(options).run()
         case "fleet": try await FleetBenchmark(options).run()
+        case "protected": try await ProtectedFleetBenchmark(options, .protected).run()
+        case "realistic": try await ProtectedFleetBenchmark(options, .realistic).run()
         case "members": try await MembersBenchmark(options).run()
         case "list": try await ListBenchmark(options).run()
         case "dashboard": try await DashboardBenchmark(options).run()

@@ -37,6 +37,8 @@ struct BenchOptions: Sendable {
     var watches = 5_000
     /// How long the fleet is watched, and how long a row of `harm` lasts at least, in seconds.
     var window = 60
+    /// How long a protected fleet may take for its first backups and inspections before it is watched, in seconds.
+    var settle = 600
     /// The rows of the benchmark `harm`.
     var rows = HarmBenchmark.Row.allCases
     /// Whether its databases are in the page cache.
@@ -101,6 +103,7 @@ struct BenchOptions: Sendable {
             case "--rows": rows = try choices(word)
             case "--cache": caches = try choices(word)
             case "--revisions": revisions = try number(word)
+            case "--settle": settle = try number(word)
             case "--window": window = try number(word)
             default:
                 guard !word.hasPrefix("-") else { throw BenchError("there is no option \(word)") }

@@ -109,7 +109,7 @@ struct Controller: Sendable {
     }
 
     /// Asks the API for a path as the admin; the answer, and how long it took.
-    func get(_ path: String) async throws -> (body: String, took: Duration) {
+    func get(_ path: String, accepting statuses: [Int] = [200]) async throws -> (body: String, took: Duration) {
         let (server, token) = try access()
         let engine = HTTPEngine(name: "bench")
         defer { engine.shutdown() }
@@ -120,7 +120,7 @@ struct Controller: Sendable {
             path: path, headers: [("Authorization", "Bearer \(token)")], timeout: .seconds(30))
         let start = ContinuousClock.now
         let response = try await client.send(request)
-        guard response.status == 200 else { throw BenchError("GET \(path): \(response.status)") }
+        guard statuses.contains(response.status) else { throw BenchError("GET \(path): \(response.status)") }
         return (response.text, .now - start)
     }
 
