@@ -80,6 +80,22 @@ struct HTTP2SessionTests {
         #expect(client.events == [.settings, .pingAnswered])
     }
 
+    @Test("Only the ping that measures the bandwidth is answered late, and only once")
+    func bandwidthPing() throws {
+        var settings = HTTP2Settings()
+        settings.bandwidthPingDelay = 2
+        let client = RecordingPeer(.client, settings)
+        try client.talk(to: server)
+        let frame: [UInt8] = [0, 0, 8, 6, 0, 0, 0, 0, 0, 2, 4, 16, 16, 9, 14, 7, 7]
+        try frame.withUnsafeBytes { try client.session.receive($0) }
+        server.session.ping()
+        for answers in [1, 1, 2, 2, 2] {
+            try client.talk(to: server)
+            #expect(server.events.filter { $0 == .pingAnswered }.count == answers)
+            #expect(client.session.request(Self.request, tag: 1) != nil)
+        }
+    }
+
     @Test("After GOAWAY an open call is finished, and one that crossed it is refused")
     func goAway() throws {
         let first = try begin()

@@ -19,6 +19,9 @@ public final class HTTP2Session {
         let isServer: Bool
         let opensConnectionWindow: Bool
         let maximumHeaderBytes: Int
+        let bandwidthPingDelay: Int
+        /// The requests that are left until a ping of that kind is answered; 0 if none waits.
+        var requestsBeforePingAnswer: Int = 0
         /// The stream whose headers are being read.
         var reading: HTTP2Stream = HTTP2Stream(id: 0, tag: 0)
         var headerBytes: Int = 0
@@ -27,6 +30,9 @@ public final class HTTP2Session {
         var limit: Int = 0
         var violation: String?
     }
+
+    /// The content of `bdpPing` in grpc-go.
+    fileprivate static let bandwidthPing: [UInt8] = [2, 4, 16, 16, 9, 14, 7, 7]
 
     private let session: OpaquePointer
     private let state: UnsafeMutablePointer<State>
@@ -39,7 +45,7 @@ public final class HTTP2Session {
         state.initialize(
             to: State(
                 delegate: delegate, isServer: role == .server, opensConnectionWindow: settings.opensConnectionWindow,
-                maximumHeaderBytes: settings.maximumHeaderBytes))
+                maximumHeaderBytes: settings.maximumHeaderBytes, bandwidthPingDelay: settings.bandwidthPingDelay))
         var (callbacks, option, session): (OpaquePointer?, OpaquePointer?, OpaquePointer?)
         guard nghttp2_session_callbacks_new(&callbacks) == 0, nghttp2_option_new(&option) == 0 else {
             fatalError("out of memory")
@@ -51,6 +57,7 @@ public final class HTTP2Session {
         Callbacks.install(in: callbacks)
         nghttp2_option_set_no_auto_window_update(option, 1)
         nghttp2_option_set_no_closed_streams(option, 1)
+        if settings.bandwidthPingDelay > 0 { nghttp2_option_set_no_auto_ping_ack(option, 1) }
         // etcd accepts any :authority, and clientv3 3.4 sends a URL there. A server checks the characters itself.
         if role == .server { nghttp2_option_set_no_http_messaging(option, 1) }
         // A header that came in must be able to go out again, even if it cannot be compressed.
@@ -150,6 +157,10 @@ public final class HTTP2Session {
     /// The pseudo-headers come first. The delegate is asked for the body.
     public func request(_ headers: HTTP2Headers, tag: UInt, hasBody: Bool = true) -> Int32? {
         guard acceptsRequests else { return nil }
+        if state.pointee.requestsBeforePingAnswer == 1 {
+            nghttp2_submit_ping(session, UInt8(NGHTTP2_FLAG_ACK.rawValue), Self.bandwidthPing)
+        }
+        state.pointee.requestsBeforePingAnswer = max(state.pointee.requestsBeforePingAnswer - 1, 0)
         let id = Self.submit(headers, hasBody: hasBody) {
             nghttp2_submit_request(session, nil, $0, $1, $2, UnsafeMutableRawPointer(bitPattern: tag))
         }
@@ -348,10 +359,21 @@ private struct Callbacks {
             if isFlagged, let stream = stream(head.stream_id) { delegate.ended(stream) }
         case NGHTTP2_SETTINGS.rawValue where !isFlagged: delegate.happened(.settings)
         case NGHTTP2_PING.rawValue where isFlagged: delegate.happened(.pingAnswered)
+        case NGHTTP2_PING.rawValue where state.pointee.bandwidthPingDelay > 0:
+            answerPing(withUnsafeBytes(of: frame.pointee.ping.opaque_data) { Array($0) })
         case NGHTTP2_GOAWAY.rawValue:
             let notice = frame.pointee.goaway
             delegate.happened(.goAway(lastStream: notice.last_stream_id, code: HTTP2Code(rawValue: notice.error_code)))
         default: break
+        }
+    }
+
+    /// Answers at once, unless the ping only measures the bandwidth: others keep the connection alive, or end it.
+    private func answerPing(_ content: [UInt8]) {
+        if content == HTTP2Session.bandwidthPing, state.pointee.requestsBeforePingAnswer == 0 {
+            state.pointee.requestsBeforePingAnswer = state.pointee.bandwidthPingDelay
+        } else {
+            nghttp2_submit_ping(session, UInt8(NGHTTP2_FLAG_ACK.rawValue), content)
         }
     }
 

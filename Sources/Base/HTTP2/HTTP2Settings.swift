@@ -18,6 +18,11 @@ public struct HTTP2Settings: Sendable, Hashable {
     public var resetBurst: Int = 100_000
     /// How many streams a client can reset in a second, in the long run.
     public var resetsPerSecond: Int = 10_000
+    /// How many further requests a client begins before it answers a ping with which grpc-go measures the bandwidth.
+    ///
+    /// The server sends such a ping for each request, unless one is unanswered, and has no time limit for it
+    /// (`bdpEstimator`). Late answers keep its windows at 64 KiB, so they suit only small requests.
+    public var bandwidthPingDelay: Int = 0
 
     public init() {}
 }

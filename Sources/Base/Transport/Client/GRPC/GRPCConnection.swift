@@ -19,7 +19,8 @@ final class GRPCConnection: HTTP2Delegate {
     let isShared: Bool
     private(set) weak var pool: EndpointPool?
     private(set) lazy var link: HTTP2Link = HTTP2Link(
-        to: endpoint, delegate: self, buffers: loop.grpc.buffers, poller: loop.poller, tag: number)
+        to: endpoint, delegate: self, buffers: loop.grpc.buffers, poller: loop.poller, tag: number,
+        hasSmallRequests: isShared)
     /// Whether it takes no new transfer, and is closed after its last one.
     var isRetired: Bool = false
     /// Whether the server has announced its end, or has ended it.

@@ -41,12 +41,17 @@ final class HTTP2Link {
     private var watched: (reads: Bool, writes: Bool) = (false, true)
 
     /// Creates a link whose events have a tag; `dial` opens it.
-    init(to endpoint: Endpoint, delegate: any HTTP2Delegate, buffers: Buffers, poller: Poller, tag: Int) {
+    init(
+        to endpoint: Endpoint, delegate: any HTTP2Delegate, buffers: Buffers, poller: Poller, tag: Int,
+        hasSmallRequests: Bool = false
+    ) {
         var settings = HTTP2Settings()
         // The windows never limit a distant server. A slow reader stops it through TCP instead.
         (settings.streamWindow, settings.connectionWindow) = (32 << 20, 32 << 20)
         // The message of an error can quote a key.
         settings.maximumHeaderBytes = 1 << 20
+        // Without TLS, the ping and its answer would double the packets of a probe.
+        if hasSmallRequests { settings.bandwidthPingDelay = 64 }
         session = HTTP2Session(.client, settings: settings, delegate: delegate)
         (self.endpoint, self.buffers, self.poller, self.tag) = (endpoint, buffers, poller, tag)
     }
