@@ -63,8 +63,11 @@ public struct CheckupObserver: Sendable {
         case .unreachable, .timeout, .otherMember: return member
         default: break
         }
+        var shown: [String] = []
         member.metrics = Self.metrics(
-            await finder.metrics(of: dialled, target, timeout: limit()).map { reader.read($0, peers: peers) })
+            await finder.metrics(of: dialled, target, timeout: limit(), noteCertificates: { shown = $0 }).map {
+                reader.read($0, peers: peers)
+            })
         member.list = await .asking { () async throws(EtcdError) in
             try await client.memberList(linearizable: false, timeout: limit()).members.map { listed in
                 ListedMember(
@@ -80,7 +83,11 @@ public struct CheckupObserver: Sendable {
         {
             member.process = Self.process(String(decoding: bytes, as: UTF8.self))
         }
-        member.clientCertificate = await certificates.read(client.endpoint, timeout: limit(), on: finder.engine)
+        if let certificate = ServedCertificate(chain: shown) {
+            member.clientCertificate = .answered(certificate)
+        } else {
+            member.clientCertificate = await certificates.read(client.endpoint, timeout: limit(), on: finder.engine)
+        }
         // A learner refuses to list the members.
         let peerURLs = member.list.answer?.first { $0.id == member.id }?.peerURLs ?? dialled.peerURLs
         // Many clusters have one authority for both ports, which then accept the same client certificate.

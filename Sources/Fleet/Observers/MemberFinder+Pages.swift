@@ -8,10 +8,11 @@ extension MemberFinder {
 
     /// Reads `/metrics` of a member, from one of the target's metrics URLs or from its client port.
     ///
-    /// A page counts only if it does not have the ID of another member.
-    func metrics(of member: DialledMember, _ target: ClusterTarget, timeout: Duration, isLast: Bool = false) async
-        -> Evidence<[UInt8]>
-    {
+    /// A page counts only if it does not have the ID of another member. `noteCertificates` gets those of the client port.
+    func metrics(
+        of member: DialledMember, _ target: ClusterTarget, timeout: Duration, isLast: Bool = false,
+        noteCertificates: (([String]) -> Void)? = nil
+    ) async -> Evidence<[UInt8]> {
         guard let own = member.client?.endpoint else { return .notAsked }
         let deadline = ContinuousClock.now + timeout
         let given = target.metricsEndpoints
@@ -21,7 +22,8 @@ extension MemberFinder {
             if Self.isPage(page, of: member) ?? false { return .answered(page) }
         }
         let answer = await page(
-            "/metrics", at: own, timeout: max(.milliseconds(50), deadline - ContinuousClock.now), isLast: isLast)
+            "/metrics", at: own, timeout: max(.milliseconds(50), deadline - ContinuousClock.now), isLast: isLast,
+            noteCertificates: noteCertificates)
         guard let page = answer.answer, Self.isPage(page, of: member) == false else { return answer }
         return .failed(EvidenceFailure(.otherMember, "another member answers at \(own.url)/metrics"))
     }
@@ -38,13 +40,17 @@ extension MemberFinder {
     /// Reads a page that a member serves over HTTP, such as `/debug/vars`.
     ///
     /// The connection ends after the last page, because it would hold memory and a file on both sides for minutes.
-    func page(_ path: String, at endpoint: Endpoint, timeout: Duration, isLast: Bool = false) async -> Evidence<[UInt8]>
-    {
+    func page(
+        _ path: String, at endpoint: Endpoint, timeout: Duration, isLast: Bool = false,
+        noteCertificates: (([String]) -> Void)? = nil
+    ) async -> Evidence<[UInt8]> {
         var request = HTTPClientRequest(path: path, timeout: timeout)
         if isLast { request.headers = [("Connection", "close")] }
         request.maximumAnswerByteCount = Self.largestPage
+        request.readsCertificates = noteCertificates != nil
         do {
             let answer = try await HTTPClient(engine: engine, endpoint: endpoint).send(request)
+            noteCertificates?(answer.certificates)
             guard answer.status == 200 else {
                 return .failed(.status(answer.status, at: path))
             }

@@ -16,7 +16,12 @@ final class ServedCertificates: Sendable {
         let end: ContinuousClock.Instant
     }
 
-    private let known = Mutex<[String: Entry]>([:])
+    private struct State {
+        var entries: [String: Entry] = [:]
+        var nextSweep: ContinuousClock.Instant = .now
+    }
+
+    private let known: Mutex<State> = Mutex(State())
 
     /// The certificate of a port; not asked for if the endpoint has no TLS.
     func read(_ endpoint: Endpoint, isPeerPort: Bool = false, timeout: Duration, on engine: HTTPEngine) async
@@ -24,37 +29,46 @@ final class ServedCertificates: Sendable {
     {
         guard endpoint.scheme == .https else { return .notAsked }
         let now = ContinuousClock.now
-        let entry = known.withLock { known in
-            known = known.filter { $0.value.end > now }
-            return known[endpoint.url]
+        let entry: Entry? = known.withLock { known in
+            if now >= known.nextSweep {
+                known = State(entries: known.entries.filter { $0.value.end > now }, nextSweep: now + Self.lifetime)
+            }
+            return known.entries[endpoint.url]
         }
-        if let entry { return .answered(entry.certificate) }
+        if let entry, entry.end > now { return .answered(entry.certificate) }
         // A handshake that is cut off is an error in the log of the member.
         guard timeout >= .seconds(1) else {
             return .failed(EvidenceFailure(.timeout, "the time limit of the inspection passed before"))
         }
-        let chain: [Certificate]
+        let chain: [String]
         do {
-            let texts = try await CertificateProbe.read(endpoint, timeout: timeout, on: engine)
-            chain = texts.compactMap { try? Certificate(pem: $0) }
+            chain = try await CertificateProbe.read(endpoint, timeout: timeout, on: engine)
         } catch {
             return .failed(EvidenceFailure(error.kind == .deadlineExceeded ? .timeout : .other, error.message))
         }
-        guard let own = chain.first else {
+        guard let certificate = ServedCertificate(chain: chain) else {
             return .failed(EvidenceFailure(.other, "\(endpoint.url) sent no certificate"))
         }
-        let authority = chain.dropFirst().min { $0.notAfter < $1.notAfter }.map { ServedCertificate($0) }
-        var certificate = ServedCertificate(own)
-        (certificate.authorityNotBefore, certificate.authorityExpires) = (authority?.notBefore, authority?.expires)
         let first = min(certificate.expires, certificate.authorityExpires ?? certificate.expires)
         if isPeerPort, first - .now > Self.soon {
-            known.withLock { $0[endpoint.url] = Entry(certificate: certificate, end: now + Self.lifetime) }
+            known.withLock { $0.entries[endpoint.url] = Entry(certificate: certificate, end: now + Self.lifetime) }
         }
         return .answered(certificate)
     }
 }
 
 extension ServedCertificate {
+    /// The times of the PEM texts that a server sent, its own first; nil without a certificate.
+    init?(chain texts: [String]) {
+        let chain: [Certificate] = texts.compactMap { try? Certificate(pem: $0) }
+        guard let own = chain.first else { return nil }
+        let authority: ServedCertificate? = chain.dropFirst().min { $0.notAfter < $1.notAfter }.map {
+            ServedCertificate($0)
+        }
+        self.init(own)
+        (authorityNotBefore, authorityExpires) = (authority?.notBefore, authority?.expires)
+    }
+
     /// The times of a certificate, without those of its authority.
     init(_ certificate: Certificate) {
         func time(_ moment: Duration) -> Timestamp { Timestamp(secondsSinceEpoch: moment.components.seconds) }

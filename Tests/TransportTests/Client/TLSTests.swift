@@ -23,7 +23,13 @@ struct TLSTests {
             let run = try await Snapshot.read(channel)
             #expect(run.byteCount == run.announced)
             let http = HTTPClient(engine: engine, endpoint: endpoint)
-            #expect(try await http.send(HTTPClientRequest(path: "/version")).text.contains("etcdserver"))
+            var request = HTTPClientRequest(path: "/version")
+            request.readsCertificates = true
+            let first = try await http.send(request)
+            #expect(first.text.contains("etcdserver"))
+            #expect(first.certificates == [fixture.http.certificatePEM])
+            #expect(
+                try await http.send(request).certificates.isEmpty, "An open connection shows no present certificate.")
         }
     }
 

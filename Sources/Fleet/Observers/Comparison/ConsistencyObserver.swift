@@ -60,6 +60,8 @@ public struct ConsistencyObserver: Sendable {
             let sparing: SparingComparer = SparingComparer(
                 finder: finder, probe: probe, learners: learners, rule: rule, pause: pause)
             await compareData(&observation, named: name, order, sparing, timeout: timeout, &budget)
+            // The next pages are read in some minutes.
+            for client in membership.members.compactMap(\.client) { EtcdPages(client).close() }
         }
         for (index, member) in observation.members.enumerated() {
             observation.members[index].held = finder.holds.time(at: member.endpoint, of: target.name)

@@ -8,6 +8,9 @@ public struct EtcdPages: Sendable {
     /// Creates a reader that uses the connection and the time limit of a client.
     public init(_ client: EtcdClient) { self.client = client }
 
+    /// Closes the idle connections for pages, each of which holds more memory than all else that a client has.
+    package func close() { client.http.close() }
+
     /// The number of keys in the member's store, from its metric `etcd_debugging_mvcc_keys_total`.
     ///
     /// It equals a count of the whole keyspace but causes no load. The value was exact on etcd 3.4.23, also after

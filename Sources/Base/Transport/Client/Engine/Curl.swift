@@ -52,6 +52,7 @@ final class CurlEasy {
         set(CURLOPT_HTTP_VERSION, Int(CURL_HTTP_VERSION_1_1))
         lodestone_curl_set_reuse(handle, transfer.isRider ? 1 : 0, transfer.request.kind == .call ? 1 : 0)
         if transfer.request.kind == .connect { lodestone_curl_set_probe(handle) }
+        if transfer.request.readsCertificates { set(CURLOPT_CERTINFO, 1) }
         setList(CURLOPT_HTTPHEADER, headers)
         setList(CURLOPT_CONNECT_TO, transfer.pool.connectTo.map { [$0] } ?? [])
         setBody(transfer.request)

@@ -53,9 +53,10 @@ final class EngineLoop: TaskExecutor, @unchecked Sendable {
     /// (`curl_multi_remove_handle`). With ten thousand connections in one set this would take longer than the transfer.
     private var multis = [CurlMulti?](repeating: nil, count: setCount)
     private static let setCount: Int = 64
-    /// Whether a set may contain finished transfers.
-    private var mayHaveFinished: [Bool]
-    var timers: [ContinuousClock.Instant?]
+    /// The sets that may contain finished transfers.
+    private var mayHaveFinished: Set<Int> = []
+    /// By the number of the set.
+    var timers: [Int: ContinuousClock.Instant] = [:]
     var deadlines = DeadlineHeap()
     var running: [ObjectIdentifier: Transfer] = [:]
     /// The open sockets of libcurl with their pools.
@@ -65,6 +66,8 @@ final class EngineLoop: TaskExecutor, @unchecked Sendable {
     /// The transfers and connections for gRPC.
     private(set) lazy var grpc: GRPCConnections = GRPCConnections(self)
     private var spareHandles: [CurlEasy] = []
+    /// An empty list that takes turns with that of the inbox, so that neither has to grow again.
+    private var spareCommands: [Command] = []
     private var isStopping = false
 
     /// A socket and its pool, as long as the pool is used.
@@ -80,8 +83,6 @@ final class EngineLoop: TaskExecutor, @unchecked Sendable {
             return nil
         }
         self.poller = poller
-        timers = Array(repeating: nil, count: multis.count)
-        mayHaveFinished = Array(repeating: false, count: multis.count)
     }
 
     /// Passes a command to the thread.
@@ -141,11 +142,11 @@ final class EngineLoop: TaskExecutor, @unchecked Sendable {
                 case Poller.idle: idleConnectionEnded(event.descriptor)
                 case Poller.grpc: grpc.handle(event)
                 default:
-                    mayHaveFinished[event.tag] = true
+                    mayHaveFinished.insert(event.tag)
                     multis[event.tag]?.advance(event)
                 }
             }
-            line.admit(TurnLine.share(afterEvents: events.count))
+            if !line.isEmpty { line.admit(TurnLine.share(afterEvents: events.count)) }
             for _ in 0..<Self.rounds { guard drainInbox() else { break } }
             fireTimers()
             reapFinished()
@@ -162,7 +163,11 @@ final class EngineLoop: TaskExecutor, @unchecked Sendable {
 
     /// Returns whether there was a command.
     private func drainInbox() -> Bool {
-        let commands: [Command] = inbox.withLock { exchange(&$0.commands, with: []) }
+        var commands: [Command] = inbox.withLock { exchange(&$0.commands, with: exchange(&spareCommands, with: [])) }
+        defer {
+            commands.removeAll(keepingCapacity: true)
+            spareCommands = commands
+        }
         for command in commands {
             switch command {
             case .start(let transfer): admit(transfer)
@@ -183,9 +188,7 @@ final class EngineLoop: TaskExecutor, @unchecked Sendable {
     private func timeUntilNextTimer() -> Int32? {
         var next = deadlines.earliest
         if let timer = grpc.nextTimer { next = min(next ?? timer, timer) }
-        for case .some(let timer) in timers where next.map({ timer < $0 }) ?? true {
-            next = timer
-        }
+        if let timer = timers.values.min() { next = min(next ?? timer, timer) }
         guard let next else {
             return nil
         }
@@ -198,14 +201,13 @@ final class EngineLoop: TaskExecutor, @unchecked Sendable {
     }
 
     private func fireTimers() {
-        guard timers.contains(where: { $0 != nil }) || deadlines.earliest != nil else {
+        guard !timers.isEmpty || deadlines.earliest != nil else {
             return
         }
         let now = ContinuousClock.now
-        for index in timers.indices {
-            guard let timer = timers[index], timer <= now else { continue }
+        for (index, timer) in timers where timer <= now {
             timers[index] = nil
-            mayHaveFinished[index] = true
+            mayHaveFinished.insert(index)
             multis[index]?.timeOut()
         }
         while let transfer = deadlines.popFirst(until: now) {
@@ -214,8 +216,7 @@ final class EngineLoop: TaskExecutor, @unchecked Sendable {
     }
 
     private func reapFinished() {
-        for index in mayHaveFinished.indices where mayHaveFinished[index] {
-            mayHaveFinished[index] = false
+        while let index = mayHaveFinished.popFirst() {
             while let (transfer, easy, code) = multis[index]?.nextFinished() {
                 attemptEnded(transfer, easy, code: code)
             }
@@ -283,7 +284,7 @@ final class EngineLoop: TaskExecutor, @unchecked Sendable {
         let index = Self.set(of: key)
         let isUsed =
             running.values.contains { Self.set(of: $0.pool.key) == index }
-            || sockets.values.contains { $0.key != key && Self.set(of: $0.key) == index }
+            || sockets.values.contains { !endedPorts.contains($0.localPort) && Self.set(of: $0.key) == index }
         guard !isUsed, let multi = multis[index] else {
             return
         }

@@ -54,6 +54,6 @@ struct TransferOutcome: Sendable {
     var httpStatus = 0
     /// The time to open the connection, if this transfer opened one.
     var connectTime: Duration = .zero
-    /// The certificates of the server as PEM texts, if the transfer only opened a connection with TLS.
+    /// The certificates of the server as PEM texts, if the transfer asked for them and opened a connection with TLS.
     var certificates: [String] = []
 }

@@ -44,6 +44,8 @@ struct TransferRequest: Sendable {
     ///
     /// If it is set, the remaining time is sent as `grpc-timeout`.
     var serverGrace: Duration?
+    /// Whether the outcome has the certificates of the server, if libcurl opens a connection for the request.
+    var readsCertificates: Bool = false
 
     /// Whether it is a gRPC call that shares its connection with others at the same time.
     var isShared: Bool { lane == .shared && kind == .call && isIdempotent }

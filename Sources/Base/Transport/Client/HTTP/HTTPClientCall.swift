@@ -54,7 +54,9 @@ final class HTTPClientCall: TransferObserver, @unchecked Sendable {
             let error = HTTPClientError(failure, outcome, endpoint: endpoint, isIdempotent: request.isIdempotent)
             caller.resume(returning: .failure(error))
         } else {
-            caller.resume(returning: .success(HTTPClientResponse(head: reader.head, body: body)))
+            caller.resume(
+                returning: .success(
+                    HTTPClientResponse(head: reader.head, body: body, certificates: outcome.certificates)))
         }
     }
 }

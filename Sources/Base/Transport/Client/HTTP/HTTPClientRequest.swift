@@ -32,6 +32,8 @@ public struct HTTPClientRequest: Sendable {
     ///
     /// Streams have no limit.
     public var maximumAnswerByteCount: Int
+    /// Whether the response has the `certificates` of the server.
+    public var readsCertificates: Bool = false
 
     public init(
         method: String = "GET", path: String, headers: [(name: String, value: String)] = [], body: [UInt8]? = nil,
@@ -76,6 +78,6 @@ public struct HTTPClientRequest: Sendable {
             kind: kind, method: method, path: path, headers: lines,
             body: content.map { isSupplied ? .streamed(byteCount: $0.count) : .bytes(PinnedBody($0)) } ?? .none,
             deadline: .after(timeout),
-            idleTimeout: idleTimeout?.limited, isIdempotent: isIdempotent)
+            idleTimeout: idleTimeout?.limited, isIdempotent: isIdempotent, readsCertificates: readsCertificates)
     }
 }

@@ -3,6 +3,10 @@ public struct HTTPClientResponse: Sendable {
     /// The status and the header fields.
     public let head: HTTPClientHead
     public let body: [UInt8]
+    /// The certificates of the server as PEM texts, its own first; empty unless the request asked for them.
+    ///
+    /// They are also empty on a connection that was already open, because the server may have others by now.
+    public let certificates: [String]
 
     /// The status, 200 or higher.
     ///
