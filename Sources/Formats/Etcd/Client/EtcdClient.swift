@@ -69,7 +69,8 @@ public struct EtcdClient: Sendable {
         session = credentials.map { credentials in
             AuthSession(at: endpoint.url) { () async throws(EtcdError) in
                 do throws(EtcdError) {
-                    return try await Self.authenticate(credentials, over: channel, timeout: timeout)
+                    return try await Self.authenticate(
+                        credentials, over: channel, timeout: timeout, lane: sharesConnection ? .shared : .unary)
                 } catch {
                     guard error.code == .learner, !others.isEmpty else { throw error }
                     return try await Self.authenticate(credentials, at: others, engine, timeout: timeout, error)
@@ -231,7 +232,7 @@ public struct EtcdClient: Sendable {
     }
 
     static func authenticate(
-        _ credentials: EtcdCredentials, over channel: GRPCChannel, timeout: Duration
+        _ credentials: EtcdCredentials, over channel: GRPCChannel, timeout: Duration, lane: Lane = .unary
     ) async throws(EtcdError) -> String {
         var writer = ProtobufWriter()
         writer.string(1, credentials.user)
@@ -239,7 +240,8 @@ public struct EtcdClient: Sendable {
         let message: GRPCMessage
         do {
             message = try await channel.unary(
-                EtcdMethod.authenticate.path, writer.bytes, options: CallOptions(timeout: timeout, isIdempotent: true))
+                EtcdMethod.authenticate.path, writer.bytes,
+                options: CallOptions(timeout: timeout, isIdempotent: true, lane: lane))
         } catch {
             throw EtcdError(error, isIdempotent: true)
         }
