@@ -68,6 +68,23 @@ struct HarmlessComparisonTests {
         }
     }
 
+    @Test("A comparison leaves only the connection of the probes open")
+    func connections() async throws {
+        let fixture = try TLSFixture()
+        try await withRealEtcd(tls: fixture.server) { etcd in
+            let engine = HTTPEngine()
+            defer { engine.shutdown() }
+            let finder = MemberFinder(engine: engine)
+            var (target, budget) = (ClusterTarget(endpoints: etcd.endpoints), ComparisonBudget())
+            target.tls = fixture.client
+            let seen = await ConsistencyObserver.forTests(finder, pause: .milliseconds(50))
+                .observe(target, named: "test", timeout: .seconds(60), budget: &budget)
+            #expect(seen.members.first?.gauges != nil)
+            try await eventually("the connection for pages is closed") { engine.statistics.openConnections == 1 }
+            #expect(finder.clientCount == 1)
+        }
+    }
+
     @Test(
         "Snapshots give etcd's own hash, and name the member with a changed byte", arguments: RealEtcd.availableReleases
     )
