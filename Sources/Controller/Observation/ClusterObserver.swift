@@ -51,7 +51,7 @@ struct ClusterObserver: Sendable {
 
     /// Probes the members now, and puts the result on the board; nil if the controller stops.
     func probe(_ target: ClusterTarget, named key: String, timeout: Duration) async -> HealthObservation? {
-        await engine.awaitTurn()
+        await engine.awaitTurn(needsHandshakes: target.tls != nil && !isConnected(to: key))
         let start: ObservationBoard.Start = board.begin(key)
         var seen: HealthObservation = await undisturbedHealth(target, named: key, timeout: timeout)
         let freezes = seen.freezes
@@ -72,6 +72,12 @@ struct ClusterObserver: Sendable {
         // The migration whose record does not mention this freeze lifts it.
         for owner in freezes.compactMap(noteFreeze) { wakeups.wake(owner) }
         return seen
+    }
+
+    /// Whether a member answered the last probe, so that its connection is probably open.
+    private func isConnected(to key: String) -> Bool {
+        board.health(of: key, notOlderThan: .seconds(3600))?.members
+            .contains { $0.status.answer != nil || $0.isServing } ?? false
     }
 
     /// Probes up to three times if a member seems not to serve while the controller itself was held up.

@@ -33,7 +33,7 @@ struct EngineTurnTests {
         defer { engine.shutdown() }
         await withDiscardingTaskGroup { group in
             for index in 0..<500 {
-                group.addTask { await engine.awaitTurn() }
+                group.addTask { await engine.awaitTurn(needsHandshakes: index.isMultiple(of: 2)) }
                 if ends, index == 250 { engine.shutdown() }
             }
         }

@@ -88,6 +88,33 @@ struct SharedConnectionTests {
         }
     }
 
+    @Test("Handshakes outlive the deadlines of their calls, and silent ones keep no probe waiting for ever")
+    func slowHandshakes() async throws {
+        try await Self.withChannel(tls: true) { etcd, engine, first in
+            let channels: [GRPCChannel] = try (0..<30).map { index in
+                var tls = first.endpoint.tls
+                // Other options make another connection.
+                tls?.certificateAuthority? += String(repeating: "\n", count: index)
+                return GRPCChannel(engine: engine, endpoint: try Endpoint(url: first.endpoint.url, tls: tls))
+            }
+            etcd.pause(0)
+            let calls = channels.map { channel in
+                Task {
+                    await channel.attempt(
+                        EtcdWire.range, EtcdWire.rangeRequest("k"), options: Self.options(.seconds(3)))
+                }
+            }
+            for call in calls { #expect(await call.value.failure?.wasSent == .no) }
+            await engine.awaitTurn(needsHandshakes: true)
+            etcd.resume(0)
+            try await eventually("the handshakes end without a call") { engine.statistics.openConnections == 30 }
+            for channel in channels {
+                _ = try await channel.call(EtcdWire.range, EtcdWire.rangeRequest("k"), options: Self.options())
+            }
+            #expect(engine.statistics.connectionsOpened == 30)
+        }
+    }
+
     @Test("A cancelled call ends at once and does not disturb the others")
     func cancellation() async throws {
         try await Self.withChannel { etcd, engine, channel in

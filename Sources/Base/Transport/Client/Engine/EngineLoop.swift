@@ -8,7 +8,7 @@ import Threads
 /// from other threads.
 ///
 /// `@unchecked Sendable` is correct because only the thread of `run()` uses the properties, except `inbox`, `poller`,
-/// `line` and `counters`, which every thread can use.
+/// the lines and `counters`, which every thread can use.
 final class EngineLoop: TaskExecutor, @unchecked Sendable {
     /// The commands of other threads.
     enum Command: Sendable {
@@ -27,7 +27,7 @@ final class EngineLoop: TaskExecutor, @unchecked Sendable {
         /// Continues a task that runs on this thread.
         case run(UnownedJob)
         /// Continues a task when the thread has time for further calls.
-        case awaitTurn(CheckedContinuation<Void, Never>)
+        case awaitTurn(CheckedContinuation<Void, Never>, TurnLine)
         /// Ends all transfers and the thread.
         case stop
     }
@@ -46,6 +46,8 @@ final class EngineLoop: TaskExecutor, @unchecked Sendable {
     let counters = EngineCounters()
     let poller: Poller
     let line: TurnLine = TurnLine()
+    /// The tasks whose calls need TLS handshakes, each of which costs as much as dozens of calls.
+    let handshakeLine: TurnLine = TurnLine()
     private let inbox = Mutex(Inbox())
     /// The transfer sets of libcurl, created when they are first needed.
     ///
@@ -132,7 +134,9 @@ final class EngineLoop: TaskExecutor, @unchecked Sendable {
                 inbox.isAwake = !inbox.commands.isEmpty
                 return !inbox.isAwake
             }
-            let wait: Int32? = isIdle && line.isEmpty ? timeUntilNextTimer() : 0
+            var wait: Int32? = isIdle && line.isEmpty ? timeUntilNextTimer() : 0
+            // The handshake with a silent server makes room without an event.
+            if !handshakeLine.isEmpty { wait = grpc.hasRoomForHandshakes ? 0 : min(wait ?? .max, 50) }
             poller.wait(milliseconds: wait, into: &events)
             inbox.withLock { $0.isAwake = true }
             let start: ContinuousClock.Instant = .now
@@ -147,6 +151,7 @@ final class EngineLoop: TaskExecutor, @unchecked Sendable {
                 }
             }
             if !line.isEmpty { line.admit(TurnLine.share(afterEvents: events.count)) }
+            if !handshakeLine.isEmpty, grpc.hasRoomForHandshakes { handshakeLine.admit(2) }
             for _ in 0..<Self.rounds { guard drainInbox() else { break } }
             fireTimers()
             reapFinished()
@@ -178,7 +183,7 @@ final class EngineLoop: TaskExecutor, @unchecked Sendable {
             case .closeConnections(let numbers): grpc.closeIdle(numbers)
             case .resolved(let host, let answer): grpc.resolved(host, answer)
             case .run(let job): job.runSynchronously(on: asUnownedTaskExecutor())
-            case .awaitTurn(let task): line.add(task)
+            case .awaitTurn(let task, let line): line.add(task)
             case .stop: isStopping = true
             }
         }
@@ -232,8 +237,9 @@ final class EngineLoop: TaskExecutor, @unchecked Sendable {
             transfer.finish(TransferOutcome(failure: .engineStopped, wasStarted: false))
         }
         for case .run(let job) in late { runElsewhere(job) }
-        for case .awaitTurn(let task) in late { line.add(task) }
+        for case .awaitTurn(let task, _) in late { line.add(task) }
         line.admit(.max)
+        handshakeLine.admit(.max)
         grpc.stop()
         // The end of one transfer may start another one from the queue.
         while let transfer = running.values.first {

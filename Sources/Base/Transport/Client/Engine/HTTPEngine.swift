@@ -80,14 +80,18 @@ public final class HTTPEngine: Sendable {
     /// Waits until the engine has handled the answers that have arrived; returns at once after its end.
     ///
     /// Call this before a measured call. An overloaded process then begins it late, and does not measure its own delay.
-    public func awaitTurn() async {
+    /// A task that `needsHandshakes` of TLS also waits for most of those that are running; other tasks pass it.
+    public func awaitTurn(needsHandshakes: Bool = false) async {
         await withCheckedContinuation { task in
-            if !loop.post(.awaitTurn(task)) { task.resume() }
+            if !loop.post(.awaitTurn(task, needsHandshakes ? loop.handshakeLine : loop.line)) { task.resume() }
         }
     }
 
-    /// The number of tasks in ``awaitTurn()``, and for how long there has always been one.
-    public var waitingForTurn: (count: Int, age: Duration) { loop.line.waiting }
+    /// The number of tasks in ``awaitTurn(needsHandshakes:)``, and for how long there has always been one.
+    public var waitingForTurn: (count: Int, age: Duration) {
+        let (calls, handshakes) = (loop.line.waiting, loop.handshakeLine.waiting)
+        return (calls.count + handshakes.count, max(calls.age, handshakes.age))
+    }
 
     /// How often the thread was held up for so long that calls may have reached their time limits because of it.
     public var stalls: Int { loop.counters.stalls.load(ordering: .relaxed) }

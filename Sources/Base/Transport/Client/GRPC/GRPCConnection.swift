@@ -27,6 +27,8 @@ final class GRPCConnection: HTTP2Delegate {
     var isLost: Bool = false
     /// Whether the search for its server has begun.
     var hasBegun: Bool = false
+    /// When its TLS handshake began; nil unless it is shared.
+    var handshakeStart: ContinuousClock.Instant?
     /// Whether the statistics count it as open.
     var isCounted: Bool = false
     /// Whether it is in the list of those that have something to do.
@@ -48,6 +50,9 @@ final class GRPCConnection: HTTP2Delegate {
 
     /// Whether a further transfer can use it.
     var isUsable: Bool { !isRetired && link.session.acceptsRequests }
+
+    /// Whether it is so new that a call may have spent its time on the TLS handshake; 20 s is the limit of gRPC for that.
+    var isNew: Bool { handshakeStart.map { $0.duration(to: .now) < .seconds(20) } ?? false }
 
     /// Adds a transfer, which a `flush` of the open connection sends.
     func add(_ transfer: Transfer) {

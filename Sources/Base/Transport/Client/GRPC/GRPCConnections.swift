@@ -12,6 +12,11 @@ final class GRPCConnections {
     /// How many idle connections to a server are kept: as many as its lanes can use.
     private static let idleLimit: Int = Lane.allCases.reduce(0) { $0 + $1.width }
 
+    /// How many handshakes of shared connections run before further probes of unconnected servers wait.
+    private static let handshakeLimit: Int = 24
+    /// A longer handshake does not count, because its server may be silent.
+    private static let longestHandshake: Duration = .seconds(1)
+
     private struct CachedContext {
         weak var context: TLSContext?
     }
@@ -26,6 +31,8 @@ final class GRPCConnections {
     private var lookups: [String: [Int]] = [:]
     /// The connections that have further addresses to try.
     private var dialing: [GRPCConnection] = []
+    /// The shared connections that may still be in their TLS handshakes, with the starts of these.
+    private var handshakes: [Int: ContinuousClock.Instant] = [:]
     /// The members of a cluster share their certificates, which cost more to read than a handshake.
     private var contexts: [TLSOptions: CachedContext] = [:]
     private var contextLimit: Int = 16
@@ -42,7 +49,11 @@ final class GRPCConnections {
         connection.remove(transfer)
         // The server may be gone, so later calls use another connection. A cancelled call that had a connection for
         // itself closes it too, because the rest of a large answer would delay the next one.
-        if connection.isShared ? failure.isDeadline : transfer.stream != nil { connection.isRetired = true }
+        // But a slow handshake continues for later calls. If each call began another, an overload would never end.
+        let wasConnecting: Bool = connection.isNew && !(transfer.isRider && connection.link.isGreeted)
+        if connection.isShared ? failure.isDeadline && !wasConnecting : transfer.stream != nil {
+            connection.isRetired = true
+        }
         connection.ended.append((transfer, .failed(failure)))
         settle(connection)
         schedule(connection)
@@ -63,6 +74,13 @@ final class GRPCConnections {
     /// Connects to a host whose lookup has ended.
     func resolved(_ host: String, _ answer: NameLookup.Answer) {
         for connection in (lookups.removeValue(forKey: host) ?? []).compactMap({ all[$0] }) { dial(connection, answer) }
+    }
+
+    /// Whether so few TLS handshakes run that a further one would not wait for them.
+    var hasRoomForHandshakes: Bool {
+        guard handshakes.count >= Self.handshakeLimit else { return true }
+        let oldest: ContinuousClock.Instant = .now - Self.longestHandshake
+        return handshakes.values.count { $0 > oldest } < Self.handshakeLimit
     }
 
     /// When `flush` must be called although no event occurs.
@@ -118,6 +136,9 @@ final class GRPCConnections {
         let (pool, isShared) = (transfer.pool, transfer.request.isShared)
         var found: GRPCConnection?
         if isShared {
+            if let old = pool.sharedConnection.flatMap({ all[$0] }), old.link.isInHandshake, !old.isNew, old.isIdle {
+                close(old)
+            }
             found = pool.sharedConnection.flatMap { all[$0] }.flatMap { $0.isUsable ? $0 : nil }
         } else if transfer.request.kind == .call, !isRepeated {
             // What ended one connection may have ended the other idle ones, so a repeated call gets a new one.
@@ -222,6 +243,7 @@ final class GRPCConnections {
     private func perform(on connection: GRPCConnection, _ work: () throws(TransferFailure) -> Void) {
         do {
             try work()
+            if connection.isShared { noteHandshake(of: connection) }
             if connection.link.isOpen, !connection.isCounted {
                 connection.isCounted = true
                 loop.counters.connectionsOpened.add(1, ordering: .relaxed)
@@ -234,12 +256,21 @@ final class GRPCConnections {
         settle(connection)
     }
 
+    private func noteHandshake(of connection: GRPCConnection) {
+        if connection.link.isInHandshake {
+            connection.handshakeStart = connection.handshakeStart ?? .now
+            handshakes[connection.number] = connection.handshakeStart
+        } else if !handshakes.isEmpty {
+            handshakes[connection.number] = nil
+        }
+    }
+
     /// Closes or keeps a connection that has become idle, and ends its attempts that are over.
     ///
     /// The connection comes first, so that the next call from the queue finds it.
     private func settle(_ connection: GRPCConnection) {
         if connection.isIdle, all[connection.number] != nil {
-            if !connection.isUsable || !connection.link.isOpen {
+            if !connection.isUsable || !(connection.link.isOpen || connection.isNew) {
                 close(connection)
             } else if !connection.isShared, !connection.ended.isEmpty {
                 connection.pool?.idleConnections.append(connection.number)
@@ -253,6 +284,7 @@ final class GRPCConnections {
     private func close(_ connection: GRPCConnection) {
         guard all.removeValue(forKey: connection.number) != nil else { return }
         connection.link.close()
+        handshakes[connection.number] = nil
         connection.pool?.idleConnections.removeAll { $0 == connection.number }
         if connection.isCounted { loop.counters.connectionsClosed.add(1, ordering: .relaxed) }
     }

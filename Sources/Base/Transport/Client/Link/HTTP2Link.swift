@@ -82,6 +82,9 @@ final class HTTP2Link {
         try dialNext()
     }
 
+    /// Whether TCP is connected, but the server has not yet confirmed the TLS handshake with its settings.
+    var isInHandshake: Bool { !isGreeted && tls != nil && socket >= 0 }
+
     /// When `dialNext` is due; nil if the link is connected or has no further address.
     var nextDial: ContinuousClock.Instant? { dialer?.nextAttempt }
 
