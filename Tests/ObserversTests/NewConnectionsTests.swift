@@ -33,6 +33,14 @@ struct NewConnectionsTests {
         #expect(schedule.due == now)
     }
 
+    @Test("A timeout while the controller was held up neither begins nor ends a finding")
+    func heldUp() {
+        let (now, timeout) = (ContinuousClock.now, EvidenceFailure(.timeout, ""))
+        var schedule = NewConnections.Schedule(due: now, lastProbe: now)
+        let counted = [true, true, false, true, false, true].map { schedule.note(timeout, at: now, wasHeldUp: $0) }
+        #expect(counted == [nil, nil, nil, nil, timeout, timeout])
+    }
+
     @Test("A certificate that clients do not trust is found beside a working connection, and so is its repair")
     func replacedCertificate() async throws {
         let (good, other) = (try TLSFixture(), try TLSFixture())

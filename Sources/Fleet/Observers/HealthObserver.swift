@@ -78,7 +78,7 @@ public struct HealthObserver: Sendable {
             guard left >= .milliseconds(200), let id = members[index].id, let client = membership.members[index].client
             else { continue }
             members[index].newConnectionFailure = await newConnections.failure(
-                of: id, in: name, at: client, timeout: left / (members.count - index + 1))
+                of: id, in: name, at: client, on: finder.engine, timeout: left / (members.count - index + 1))
         }
     }
 

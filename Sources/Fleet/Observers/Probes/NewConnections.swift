@@ -1,6 +1,7 @@
 import Etcd
 import Model
 import Synchronization
+import Transport
 
 /// Sometimes connects to a member as a new client would.
 ///
@@ -22,7 +23,11 @@ final class NewConnections: Sendable {
         /// Notes an attempt, and returns its failure if that counts.
         ///
         /// A member that is stopping or busy fails one attempt too. So only a rejected certificate counts at once.
-        mutating func note(_ failure: EvidenceFailure?, at now: ContinuousClock.Instant) -> EvidenceFailure? {
+        /// A timeout while this process `wasHeldUp` begins no finding, and the attempt stays due.
+        mutating func note(_ failure: EvidenceFailure?, at now: ContinuousClock.Instant, wasHeldUp: Bool = false)
+            -> EvidenceFailure?
+        {
+            if wasHeldUp, failure?.failureClass == .timeout, failures < 2 { return nil }
             (failures, due) = failure == nil ? (0, now + NewConnections.interval) : (failures + 1, now)
             return failures > 1 || failure?.failureClass == .refused ? failure : nil
         }
@@ -58,18 +63,23 @@ final class NewConnections: Sendable {
     }
 
     /// Connects to a member that has just answered a probe, if that is due; returns why new clients cannot connect.
-    func failure(of member: MemberID, in cluster: String, at client: EtcdClient, timeout: Duration) async
+    func failure(
+        of member: MemberID, in cluster: String, at client: EtcdClient, on engine: HTTPEngine, timeout: Duration
+    ) async
         -> EvidenceFailure?
     {
         guard isDue(member, in: cluster, lostConnections: client.lostConnections) else { return nil }
         let deadline: ContinuousClock.Instant = .now + timeout
+        let stalls: Int = engine.stalls
         var failure: EvidenceFailure? = await Self.attempt(client, timeout: timeout)
         // A member that stops during the handshake seems to reject the certificate.
         if failure?.failureClass == .refused {
             failure = await Self.attempt(client, timeout: max(.milliseconds(50), deadline - .now))
         }
         guard !Task.isCancelled else { return nil }
-        return state.withLock { [failure] in $0.clusters[cluster]?[member]?.schedule.note(failure, at: .now) }
+        return state.withLock { [failure] in
+            $0.clusters[cluster]?[member]?.schedule.note(failure, at: .now, wasHeldUp: engine.stalls != stalls)
+        }
     }
 
     private func isDue(_ member: MemberID, in cluster: String, lostConnections: Int) -> Bool {

@@ -42,6 +42,10 @@ final class EngineLoop: TaskExecutor, @unchecked Sendable {
     private static let stall: Duration = .milliseconds(300)
     /// How often commands may cause further ones before the sockets get their turn.
     private static let rounds: Int = 8
+    /// How long a turn works on new connections.
+    ///
+    /// A TLS handshake computes for milliseconds, so many in one turn would make the servers of other calls seem slow.
+    private static let openingTime: Duration = .milliseconds(10)
 
     let counters = EngineCounters()
     let poller: Poller
@@ -70,6 +74,8 @@ final class EngineLoop: TaskExecutor, @unchecked Sendable {
     private var spareHandles: [CurlEasy] = []
     /// An empty list that takes turns with that of the inbox, so that neither has to grow again.
     private var spareCommands: [Command] = []
+    /// Since when each turn has left work on new connections to the next one.
+    private var openingsWaitSince: ContinuousClock.Instant?
     private var isStopping = false
 
     /// A socket and its pool, as long as the pool is used.
@@ -141,17 +147,9 @@ final class EngineLoop: TaskExecutor, @unchecked Sendable {
             inbox.withLock { $0.isAwake = true }
             let start: ContinuousClock.Instant = .now
             if let wait { noteDelay(start - end - .milliseconds(wait)) }
-            for event in events {
-                switch event.tag {
-                case Poller.idle: idleConnectionEnded(event.descriptor)
-                case Poller.grpc: grpc.handle(event)
-                default:
-                    mayHaveFinished.insert(event.tag)
-                    multis[event.tag]?.advance(event)
-                }
-            }
-            if !line.isEmpty { line.admit(TurnLine.share(afterEvents: events.count)) }
-            if !handshakeLine.isEmpty, grpc.hasRoomForHandshakes { handshakeLine.admit(2) }
+            let handled: Int = handle(events, at: start)
+            if !line.isEmpty { line.admit(TurnLine.share(afterEvents: handled)) }
+            if !handshakeLine.isEmpty, handled == events.count, grpc.hasRoomForHandshakes { handshakeLine.admit(2) }
             for _ in 0..<Self.rounds { guard drainInbox() else { break } }
             fireTimers()
             reapFinished()
@@ -160,6 +158,41 @@ final class EngineLoop: TaskExecutor, @unchecked Sendable {
             noteDelay(end - start)
         }
         stop()
+    }
+
+    /// Returns how many events it has handled; the poller reports the others again.
+    private func handle(_ events: [Poller.Event], at start: ContinuousClock.Instant) -> Int {
+        var (spent, handled): (Duration, Int) = (.zero, 0)
+        for event in events {
+            if isOpening(event) {
+                guard spent < Self.openingTime else { continue }
+                spent += ContinuousClock().measure { handle(event) }
+            } else {
+                handle(event)
+            }
+            handled += 1
+        }
+        if let since = openingsWaitSince { noteDelay(start - since) }
+        openingsWaitSince = handled == events.count ? nil : openingsWaitSince ?? start
+        return handled
+    }
+
+    private func isOpening(_ event: Poller.Event) -> Bool {
+        switch event.tag {
+        case Poller.idle: false
+        case Poller.grpc: grpc.isOpening(event)
+        default: sockets[event.descriptor] == nil
+        }
+    }
+
+    private func handle(_ event: Poller.Event) {
+        switch event.tag {
+        case Poller.idle: idleConnectionEnded(event.descriptor)
+        case Poller.grpc: grpc.handle(event)
+        default:
+            mayHaveFinished.insert(event.tag)
+            multis[event.tag]?.advance(event)
+        }
     }
 
     private func noteDelay(_ delay: Duration) {
@@ -210,10 +243,12 @@ final class EngineLoop: TaskExecutor, @unchecked Sendable {
             return
         }
         let now = ContinuousClock.now
-        for (index, timer) in timers where timer <= now {
+        // libcurl begins its connections in these calls.
+        while let (index, timer) = timers.min(by: { $0.value < $1.value }), timer < now {
             timers[index] = nil
             mayHaveFinished.insert(index)
             multis[index]?.timeOut()
+            if now.duration(to: .now) >= Self.openingTime { break }
         }
         while let transfer = deadlines.popFirst(until: now) {
             deadlinePassed(of: transfer, now: now)

@@ -65,6 +65,11 @@ final class GRPCConnections {
         schedule(connection)
     }
 
+    /// Whether an event continues the opening of a connection with TLS.
+    func isOpening(_ event: Poller.Event) -> Bool {
+        all[event.tag].map { !$0.link.isOpen && $0.endpoint.scheme == .https } ?? false
+    }
+
     func handle(_ event: Poller.Event) {
         guard let connection = all[event.tag] else { return }
         perform(on: connection) { () throws(TransferFailure) in try connection.link.handle(event) }
