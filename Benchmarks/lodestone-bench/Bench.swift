@@ -28,8 +28,7 @@ struct Bench {
     ]
     private static let onTheirOwn = [
         "exact", "legacy", "fleet", "protected", "realistic", "members", "start", "list", "watch", "records",
-        "dashboard", "logs", "gateway",
-        "flood", "harm", "merge",
+        "dashboard", "logs", "gateway", "flood", "harm", "merge",
     ]
     private static let all = onDatabase + onTheirOwn
 
