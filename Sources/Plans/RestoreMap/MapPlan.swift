@@ -228,7 +228,7 @@ struct MapPlan {
             guard let message = copy?.damaged[backup.name] else { continue }
             contents.faults.append(RestoreGap(.damaged, message, ofBackup: backup.name, revision: backup.revision))
         }
-        contents.faults += missingSegments(in: contents)
+        contents.faults += missingSegments(in: contents, check.order)
         guard check.order.former.checks.recordedTime != nil else { return RestoreMap(contents) }
         // The last changes of a new backup reach the log within its interval, which is no gap.
         var settled: StorageContents = contents
@@ -249,7 +249,7 @@ struct MapPlan {
     }
 
     /// The holes in the log whose revisions the storage had; it never had those of the other holes.
-    private func missingSegments(in contents: StorageContents) -> [RestoreGap] {
+    private func missingSegments(in contents: StorageContents, _ order: CheckOrder) -> [RestoreGap] {
         guard let oldest = contents.backups.map(\.revision).min() else { return [] }
         /// A log that has lost its backup is of use only together with the changes since the backup before.
         func start(of span: RestoreSpan) -> Int64 {
@@ -258,8 +258,10 @@ struct MapPlan {
             else { return span.firstRevision }
             return contents.backups.map(\.revision).filter { $0 <= span.firstRevision }.max() ?? span.firstRevision
         }
+        // The last span has grown while the check ran, by segments that came after its listing.
+        let end: Int64 = (order.former.spans.map(\.lastRevision) + contents.segments.map(\.through)).max() ?? 0
         let had: [StorageContents.Segment] =
-            map.spans.map { StorageContents.Segment(after: start(of: $0), through: $0.lastRevision) }
+            map.spans.map { StorageContents.Segment(after: start(of: $0), through: min($0.lastRevision, end)) }
             + map.faults.filter(\.backup.isEmpty).map {
                 StorageContents.Segment(after: $0.afterRevision, through: $0.throughRevision)
             }

@@ -46,6 +46,23 @@ struct QuietLogTests {
         #expect(QuietLog.isSteady(shown, at: Self.later) && !QuietLog.isSteady(cluster, at: Self.later))
     }
 
+    @Test("A check does not miss the segments that came after its listing", arguments: [20, 15] as [Int64])
+    func duringCheck(listed: Int64) throws {
+        let (map, next) = (try #require(cluster.restoreMap), shown)
+        var (check, listing) = (StorageCheck(CheckOrder(former: map, time: Self.start)), StorageCheck.Listing())
+        listing.contents.backups = [
+            .init(backup.storedName, revision: 10, started: backup.finishTime, finished: backup.finishTime)
+        ]
+        listing.contents.segments = [.init(after: 10, through: listed)]
+        while let action = check.next { check.take(.success(action == .list ? .listed(listing) : .done)) }
+        var facts = RestoreMapFacts(
+            [backup], of: next, defaultDirectory: "/", recording: .running(progress), at: Self.later)
+        facts.jobs[map.job] = .succeeded(check)
+        var pass = ClusterPass(over: next, at: Self.later)
+        let faults = RestoreMapStage.step(next, facts, in: &pass).record.restoreMap?.faults
+        #expect(faults?.map(\.afterRevision) == (listed == 20 ? [] : [15]))
+    }
+
     @Test("All other progress waits for a pass")
     func news() {
         let obstacles: [String: (inout Self) -> Void] = [
