@@ -8,7 +8,7 @@ final class FormWriter {
     /// For data of Kubernetes nearly as small as level 1, and twice as fast for data that cannot be compressed.
     private static let level: Int32 = -2
     /// The size in bytes up to which an object gets its form in memory, without the large buffers of a stream.
-    private static let smallSize: Int = 256 << 10
+    static let smallSize: Int = 256 << 10
     private static let frames: ZstdFrameMaker = ZstdFrameMaker(level: level)
 
     private let output: Output

@@ -138,3 +138,29 @@ final class ZstdDecompressor {
         guard isAtEnd else { throw Failure(description: "the compressed data ends too early") }
     }
 }
+
+/// Decompresses the frames of a `ZstdFrameMaker` with one context.
+///
+/// `@unchecked Sendable` is correct because only the holder of the lock uses the context.
+final class ZstdFrameReader: @unchecked Sendable {
+    private let context: OpaquePointer
+    private let lock: Mutex<Void> = Mutex(())
+
+    init() {
+        guard let made = ZSTD_createDCtx() else { preconditionFailure("libzstd could not allocate memory") }
+        context = made
+    }
+
+    deinit { ZSTD_freeDCtx(context) }
+
+    /// The content of exactly one sound frame that names a size within a limit; `ZstdDecompressor` judges all others.
+    func content(of frame: [UInt8], upTo limit: Int) -> [UInt8]? {
+        let size: Int = Int(clamping: ZSTD_getFrameContentSize(frame, frame.count))
+        guard size > 0, size <= limit, ZSTD_findFrameCompressedSize(frame, frame.count) == frame.count else {
+            return nil
+        }
+        var content: [UInt8] = [UInt8](repeating: 0, count: size)
+        let made: Int = lock.withLock { _ in ZSTD_decompressDCtx(context, &content, size, frame, frame.count) }
+        return made == size ? content : nil
+    }
+}

@@ -2,6 +2,8 @@ import Crypto
 import Model
 
 extension LogSegment {
+    private static let frames: ZstdFrameReader = ZstdFrameReader()
+
     /// The plain bytes of a stored segment.
     ///
     /// Its name shows its compression and encryption.
@@ -56,6 +58,7 @@ extension LogSegment {
     }
 
     private static func decompress(_ stored: [UInt8], _ subject: String, _ limit: Int) throws -> [UInt8] {
+        if let small = frames.content(of: stored, upTo: min(limit, FormWriter.smallSize)) { return small }
         var plain: [UInt8] = []
         // Growing would copy the bytes again and again; reserved pages that stay unused cost nothing.
         plain.reserveCapacity(min(stored.count * 16, 16 << 20))
