@@ -114,7 +114,7 @@ extension ReportBuilder {
             cause =
                 "the last \(loss.ageText) would be lost, and spec.backup.log allows \(allowed.ageText); "
                 + (known.flatMap { $0.isEmpty ? nil : $0 }
-                    ?? "the controller has stored no reason, so its own disk may be full")
+                    ?? "the controller has stored no reason, so its own disk may be full, or it has just started")
         }
         return cause.map {
             Finding(
