@@ -21,13 +21,13 @@ struct ChangeLogRecording: Job {
     private static let recentSegments: Int = 64
     /// The waits between two attempts to store the changes of a replaced recorder.
     private static let handover: Backoff = Backoff(first: .milliseconds(500), cap: .seconds(60))
-    /// The thread of all recorders. They store on other threads, so it never waits, and their load delays no pass.
+    /// The thread of all recorders, whose load so delays no pass; they store on other threads.
     private static let thread: TaskThread = TaskThread()
 
     @Uncopied var cluster: EtcdCluster
     let id: ClusterIncarnation
     /// The place of the log; other settings of the same place apply at once.
-    let place: BackupStorageSpec
+    @Uncopied var place: BackupStorageSpec
     /// The revision up to which all is stored; nil after a gap.
     let known: Int64?
     let secrets: RecordSecrets
@@ -48,6 +48,7 @@ struct ChangeLogRecording: Job {
         let clusterID: ClusterID
         /// The revision up to which all is stored.
         let after: Int64
+        let care: MemberCare
     }
 
     /// What a recorder leaves to the one that replaces it.
@@ -73,9 +74,11 @@ struct ChangeLogRecording: Job {
         logs[cluster.metadata.uid] = course.live
         defer { logs[cluster.metadata.uid] = nil }
         return try await renewals.hold(JobSource(record: cluster, clusters: [id.name]) { _ in .null }) { start in
-            let log: ChangeLog = try await renewals.hold(settings) { try await takeOver(course, $0, handle) }
-            course.unstored.reset()
-            let beginning: Beginning = try await begin(start.record, with: log, course, handle)
+            let beginning: Beginning = try await BriefTask.run {
+                let log: ChangeLog = try await renewals.hold(settings) { try await takeOver(course, $0, handle) }
+                course.unstored.reset()
+                return try await begin(start.record, with: log, course, handle)
+            }
             try await withTaskExecutorPreference(Self.thread) { @concurrent in
                 try await follow(from: beginning, course, handle)
             }
@@ -142,7 +145,9 @@ struct ChangeLogRecording: Job {
             defer { origin = origin ?? present }
             return origin.map { LogSegmentName.reach(segments, from: $0) } ?? present
         }
-        return Beginning(members: members.endpoints, clusterID: members.clusterID, after: after)
+        var care: MemberCare = MemberCare(of: cluster, in: store, scratch: archives.scratchDirectory)
+        care.turns = archives.catchUps
+        return Beginning(members: members.endpoints, clusterID: members.clusterID, after: after, care: care)
     }
 
     /// Shows how far a log reaches whose members do not answer, because its last progress may not have been written.
@@ -168,29 +173,35 @@ struct ChangeLogRecording: Job {
     private func follow(from beginning: Beginning, _ course: Course, _ handle: Handle)
         async throws
     {
-        let after: Int64 = beginning.after
-        var care: MemberCare = MemberCare(of: cluster, in: store, scratch: archives.scratchDirectory)
-        care.turns = archives.catchUps
-        try await ChangeFeed.with(beginning.members, after: after, care: care) { [care] feed in
+        try await ChangeFeed.with(beginning.members, after: beginning.after, care: beginning.care) { feed in
             try await renewals.hold(settings) { start in
-                let policy: BackupPolicy = try policy(of: start.record)
-                let log: ChangeLog = try await takeOver(course, start, handle)
-                let revision: Int64 = course.unstored.through ?? after
-                var options: ChangeLogRecorder.Options = ChangeLogRecorder.Options()
-                (options.interval, options.care) = (policy.log?.interval ?? options.interval, care)
-                // After a gap, the next backup waits for the first progress.
-                if known == nil { options.interval = min(options.interval, .seconds(5)) }
-                // Changes that are caught up happened after the time in the status, unless the log has lost some since.
-                if let status = start.record.status.backup?.log, status.revision ?? .max <= revision {
-                    options.knownAt = status.time
+                let revision: Int64 = course.unstored.through ?? beginning.after
+                let recorder: ChangeLogRecorder = try await BriefTask.run {
+                    let log: ChangeLog = try await takeOver(course, start, handle)
+                    return ChangeLogRecorder(
+                        log, of: beginning.members, clusterID: beginning.clusterID,
+                        options: try await options(of: start.record, after: revision, care: beginning.care),
+                        unstored: course.unstored, willStore: start.confirm,
+                        reopen: { try await open(policy(of: start.record)) })
                 }
-                if options.knownAt == nil, known != nil { options.knownAt = try await lastBackupStart(upTo: revision) }
-                let recorder: ChangeLogRecorder = ChangeLogRecorder(
-                    log, of: beginning.members, clusterID: beginning.clusterID, options: options,
-                    unstored: course.unstored, willStore: start.confirm, reopen: { try await open(policy) })
                 try await record(feed, after: revision, with: recorder, course, handle)
             }
         }
+    }
+
+    private func options(of cluster: EtcdCluster, after revision: Int64, care: MemberCare) async throws
+        -> ChangeLogRecorder.Options
+    {
+        var options: ChangeLogRecorder.Options = ChangeLogRecorder.Options()
+        (options.interval, options.care) = (cluster.spec.backup?.log?.interval ?? options.interval, care)
+        // After a gap, the next backup waits for the first progress.
+        if known == nil { options.interval = min(options.interval, .seconds(5)) }
+        // Changes that are caught up happened after the time in the status, unless the log has lost some since.
+        if let status = cluster.status.backup?.log, status.revision ?? .max <= revision {
+            options.knownAt = status.time
+        }
+        if options.knownAt == nil, known != nil { options.knownAt = try await lastBackupStart(upTo: revision) }
+        return options
     }
 
     /// A time before all changes that follow a revision; without it, a catch-up would promise the time of its own start.

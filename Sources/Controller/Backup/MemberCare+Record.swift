@@ -8,7 +8,10 @@ extension MemberCare {
         let (name, namespace): (String, String) = (cluster.metadata.name, cluster.metadata.namespace)
         let first: HoldRule = HoldRule(of: cluster)
         self.init(scratch: scratch) {
-            (try? await store.find(EtcdCluster.self, named: name, in: namespace)).map(HoldRule.init(of:)) ?? first
+            let present: HoldRule? = try? await BriefTask.run {
+                HoldRule(of: try await store.get(EtcdCluster.self, named: name, in: namespace))
+            }
+            return present ?? first
         }
     }
 }

@@ -48,27 +48,34 @@ final class JobRenewals: Sendable {
     ) async throws -> Result {
         while true {
             try Task.checkCancellation()
-            let record: Object = try await present(source)
-            let inputs: JobInputs = try await inputs(of: record, source)
-            let secrets: [String] = source.keepsSecrets ? JobInputs.secretNames(in: inputs.settings) : []
-            let read: [RecordID] =
-                [RecordID(of: record)]
-                + secrets.map { RecordID(Secret.kind, namespace: record.metadata.namespace, name: $0) }
-            let confirmed: Confirmed = Confirmed()
-            let start: Start<Object> = Start(record: record) { [self] in
-                // Settings and Secrets change only with a write.
-                let revisions: [Int64?] = await revisions(of: read)
-                if !revisions.contains(nil), confirmed.revisions.withLock({ $0 == revisions }) { return }
+            let (start, inputs): (Start<Object>, JobInputs) = try await BriefTask.run { try await self.begin(source) }
+            if let result = try await attempt(source, with: inputs, { try await work(start) }) { return result }
+        }
+    }
+
+    private func begin<Object: Resource>(_ source: JobSource<Object>) async throws -> (Start<Object>, JobInputs) {
+        let record: Object = try await present(source)
+        let inputs: JobInputs = try await inputs(of: record, source)
+        let secrets: [String] = source.keepsSecrets ? JobInputs.secretNames(in: inputs.settings) : []
+        let read: [RecordID] =
+            [RecordID(of: record)]
+            + secrets.map { RecordID(Secret.kind, namespace: record.metadata.namespace, name: $0) }
+        let confirmed: Confirmed = Confirmed()
+        let start: Start<Object> = Start(record: record) { [self] in
+            // Settings and Secrets change only with a write.
+            let revisions: [Int64?] = await revisions(of: read)
+            if !revisions.contains(nil), confirmed.revisions.withLock({ $0 == revisions }) { return }
+            try await BriefTask.run {
                 var own: JobSource<Object> = source
                 var known: JobInputs = inputs
                 (own.clusters, known.ways) = ([], [])
                 // The job continues while the store fails.
-                guard let found = try? await self.inputs(of: present(own), own) else { return }
+                guard let found = try? await self.inputs(of: self.present(own), own) else { return }
                 guard found == known else { throw Outdated() }
                 confirmed.revisions.withLock { $0 = revisions }
             }
-            if let result = try await attempt(source, with: inputs, { try await work(start) }) { return result }
         }
+        return (start, inputs)
     }
 
     /// A job that ends as cancelled when its inputs change, also while it waits; its step then decides again.
@@ -114,7 +121,7 @@ final class JobRenewals: Sendable {
         }
         defer { release(number, of: records) }
         // No pass has seen this holder yet.
-        guard await !holder.isOutdated() else { return nil }
+        guard try await !BriefTask.run(holder.isOutdated) else { return nil }
         return try await withThrowingTaskGroup(of: Result?.self) { group in
             defer { group.cancelAll() }
             group.addTask {

@@ -86,7 +86,7 @@ public struct ChangeLogRecorder: Sendable {
         async throws
     {
         // A segment that cannot be read shows nothing about the members.
-        let end: LogEnd? = try? await LogEnd(of: log, at: revision)
+        let end: LogEnd? = try? await BlockingTask.run { try await LogEnd(of: log, at: revision) }
         let (last, knownAt): (KeyValue?, Timestamp?) = (
             end?.lastWrite, [end?.time, options.knownAt].compactMap(\.self).max()
         )
