@@ -139,7 +139,7 @@ public struct EtcdClusterSpec: Structure {
     public var args: [String: String] = [:]
     public var backup: BackupPolicy?
     /// The backup that a new cluster is restored from; Local only, cannot be added later.
-    public var restore: ClusterRestore?
+    @Indirect public var restore: ClusterRestore?
     public var inspections = InspectionSwitches()
     /// The longest time for which one call of Lodestone may hold up a member; `HoldRule.standardLimit` if not given.
     public var holdLimit: Duration?
@@ -209,7 +209,8 @@ public struct EtcdClusterSpec: Structure {
                 + "have no former flags: they wait for a correction, and keep their data.",
             .atMost(64)),
         Field(
-            "restore", \.restore, "The backup that a new cluster is restored from. Local only; cannot be added later."),
+            "restore", indirect: \._restore,
+            "The backup that a new cluster is restored from. Local only; cannot be added later."),
         Field("backup", \.backup, "When backups are made, where they are stored and how many are kept."),
         Field("inspections", \.inspections, "The inspections of the cluster, with their intervals and thresholds."),
         Field(

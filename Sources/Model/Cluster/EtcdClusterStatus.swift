@@ -52,16 +52,16 @@ public struct EtcdClusterStatus: Structure {
     public var observedTime: Timestamp?
     public var backup: ClusterBackupStatus?
     /// The restore that created the cluster, if it was created from a backup or by a migration.
-    public var restore: ClusterRestoreStatus?
+    @Indirect public var restore: ClusterRestoreStatus?
     public var source: SourceProtection?
-    public var drill: ClusterDrillStatus?
-    public var action: ClusterAction?
+    @Indirect public var drill: ClusterDrillStatus?
+    @Indirect public var action: ClusterAction?
     public var disruption: ClusterDisruption?
-    public var operation: ClusterOperation?
-    public var maintenance: ClusterMaintenanceStatus?
-    public var autopilot: ClusterAutopilotStatus?
+    @Indirect public var operation: ClusterOperation?
+    @Indirect public var maintenance: ClusterMaintenanceStatus?
+    @Indirect public var autopilot: ClusterAutopilotStatus?
     public var tls: ClusterTLSStatus?
-    public var rollout: ClusterRolloutStatus?
+    @Indirect public var rollout: ClusterRolloutStatus?
     /// The minor version of a downgrade that may be enabled in etcd; nil if there is none.
     public var downgradingTo: String?
     public var recovery: ClusterRecoveryStatus?
@@ -97,19 +97,19 @@ public struct EtcdClusterStatus: Structure {
         Field("observedTime", \.observedTime, "When the members were last observed."),
         Field("backup", \.backup, "The state of backups."),
         Field(
-            "restore", \.restore,
+            "restore", indirect: \._restore,
             "The restore that created the cluster, if it was created from a backup or by a migration."),
         Field("source", \.source, "What protected the cluster whose data this cluster received."),
-        Field("drill", \.drill, "The trial restores of the cluster's backups."),
-        Field("action", \.action, "The change to the members that the controller makes now or next."),
+        Field("drill", indirect: \._drill, "The trial restores of the cluster's backups."),
+        Field("action", indirect: \._action, "The change to the members that the controller makes now or next."),
         Field(
             "disruption", \.disruption,
             "The member that planned work disrupts now, or that waits for the budget of disruption."),
-        Field("operation", \.operation, "The last operation that a user requested."),
-        Field("maintenance", \.maintenance, "The compaction and the defragmentation of the databases."),
-        Field("autopilot", \.autopilot, "What the autopilot has decided and advises."),
+        Field("operation", indirect: \._operation, "The last operation that a user requested."),
+        Field("maintenance", indirect: \._maintenance, "The compaction and the defragmentation of the databases."),
+        Field("autopilot", indirect: \._autopilot, "What the autopilot has decided and advises."),
         Field("tls", \.tls, "The certificates of a Local cluster with TLS."),
-        Field("rollout", \.rollout, "The last change of all members to other settings, such as an upgrade."),
+        Field("rollout", indirect: \._rollout, "The last change of all members to other settings, such as an upgrade."),
         Field("downgradingTo", \.downgradingTo, "The minor version of a downgrade that may be enabled in etcd."),
         Field("recovery", \.recovery, "The last recovery from the loss of the quorum."),
         Field("hibernation", \.hibernation, "What was stored before the members were stopped for hibernation."),

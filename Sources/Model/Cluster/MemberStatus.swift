@@ -46,9 +46,9 @@ public struct MemberStatus: Structure {
     public var host = ""
     /// The node of Kubernetes on which its Pod runs; empty on a machine, or while the Pod has none.
     public var node: String = ""
-    public var settings: MemberSettings?
+    @Indirect public var settings: MemberSettings?
     /// The settings before the last change; nil once the member serves with the new ones.
-    public var formerSettings: MemberSettings?
+    @Indirect public var formerSettings: MemberSettings?
     /// Why the member joins the running cluster; nil once it has a vote.
     public var joiningFor: ClusterAction.Cause?
     /// The process ID, if Lodestone runs the member.
@@ -99,8 +99,10 @@ public struct MemberStatus: Structure {
         Field(
             "host", \.host, "The machine on which Lodestone runs the member; \"local\" is the controller's machine."),
         Field("node", \.node, "The node of Kubernetes, if the member runs in a Pod."),
-        Field("settings", \.settings, "The settings with which Lodestone runs the member."),
-        Field("formerSettings", \.formerSettings, "The settings before the last change, until the member serves."),
+        Field("settings", indirect: \._settings, "The settings with which Lodestone runs the member."),
+        Field(
+            "formerSettings", indirect: \._formerSettings,
+            "The settings before the last change, until the member serves."),
         Field("joiningFor", \.joiningFor, "Why the member joins the running cluster; empty once it has a vote."),
         Field("pid", \.pid, "The process ID, if Lodestone runs the member."),
         Field("dbSize", \.dbSize, "The size of the member's database file."),

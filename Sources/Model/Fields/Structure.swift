@@ -171,6 +171,19 @@ public final class Field<Root: Sendable>: Sendable {
         }
     }
 
+    /// Creates a field that may have no value, from the storage of its property wrapper.
+    @_semantics("optimize.sil.specialize.generic.never")
+    convenience init<Content: FieldValue>(
+        _ name: String, indirect keyPath: any WritableKeyPath<Root, Indirect<Content>> & Sendable, _ description: String
+    ) {
+        let place: FieldPlace<Root, Indirect<Content>> = FieldPlace(keyPath)
+        self.init(name, description, false, [Rule<Content>](), { place.read(in: $0) { $0.encoded } }) { root, content in
+            var field: Indirect<Content> = Indirect()
+            field.wrappedValue = content
+            place.write(field, in: &root)
+        }
+    }
+
     @_semantics("optimize.sil.specialize.generic.never")
     private init<Content: FieldValue>(
         _ name: String, _ description: String, _ required: Bool, keepsEmpty: Bool = false, _ rules: [Rule<Content>],

@@ -103,7 +103,7 @@ public struct EtcdInspectionStatus: Structure {
     public var findings: [Finding] = []
     public var checks: [CheckResult] = []
     /// What fills the database, as a checkup found it last; nil before the first analysis.
-    public var keyspace: KeyspaceReport?
+    @Indirect public var keyspace: KeyspaceReport?
     /// Which keys are written, as a checkup found it last; nil before the first watch.
     public var writes: WriteReport?
     public var connections: [MemberConnections] = []
@@ -123,7 +123,7 @@ public struct EtcdInspectionStatus: Structure {
         Field("nextRunTime", \.nextRunTime, "When the next run is due."),
         Field("findings", \.findings, "The findings, most severe first."),
         Field("checks", \.checks, "The results of the checks of a Checkup."),
-        Field("keyspace", \.keyspace, "What fills the database, as a Checkup found it last."),
+        Field("keyspace", indirect: \._keyspace, "What fills the database, as a Checkup found it last."),
         Field("writes", \.writes, "Which keys are written, as a Checkup found it last."),
         Field(
             "connections", \.connections,

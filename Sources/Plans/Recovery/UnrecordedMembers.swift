@@ -56,7 +56,8 @@ package struct UnrecordedMembers {
             var member = member
             member.id = home?.identity?.member.text ?? ""
             member.settings = planned.first?.settings
-            if !member.version.isEmpty { member.settings?.version = member.version }
+            let shownVersion: String = member.version
+            if !shownVersion.isEmpty { member.settings?.version = shownVersion }
             let isLearner = home?.stored?.members.contains { $0.id == home?.identity?.member && $0.isLearner } ?? false
             member.joiningFor = isLearner ? .size : nil
             return member
