@@ -119,11 +119,12 @@ extension Dictionary: FieldValue where Key == String, Value: FieldValue {
 
     /// The object, with its members sorted by name so that equal records have equal bytes.
     public var encoded: Model.Value {
-        var members = Model.Value.Members()
-        for (key, value) in sorted(by: { $0.key < $1.key }) {
-            members.append(key, value.encoded)
-        }
-        return .object(members)
+        guard !isEmpty else { return .object(Model.Value.Members()) }
+        var pairs: [(key: String, value: Model.Value)] = []
+        pairs.reserveCapacity(count)
+        for (key, value) in self { pairs.append((key, value.encoded)) }
+        pairs.sort { $0.key < $1.key }
+        return .object(Model.Value.Members(keys: pairs.map { $0.key }, values: pairs.map { $0.value }))
     }
 }
 

@@ -96,6 +96,8 @@ public struct Finding: Structure {
 
     /// Messages quote errors and conditions, in which a command and a name look alike; they get plain quotes.
     private static func plain(_ message: String) -> String {
+        var bytes: String = message
+        if message.isPrintableASCII(), !bytes.withUTF8({ $0.contains(UInt8(ascii: "`")) }) { return message }
         guard message.unicodeScalars.contains(where: \.isActive) else { return message }
         return String(String.UnicodeScalarView(message.unicodeScalars.map { $0 == "`" ? "'" : $0 })).inert
     }

@@ -21,7 +21,9 @@ public struct ByteCount: Sendable, Hashable, Comparable, CustomStringConvertible
     public init?(_ text: String) {
         let unit = Self.units.first { text.hasSuffix($0.suffix) }
         let digits = unit.map { text.dropLast($0.suffix.count) } ?? text[...]
-        guard !digits.isEmpty, digits.allSatisfy({ $0.isASCII && ($0.isNumber || $0 == ".") }) else { return nil }
+        guard !digits.isEmpty,
+            digits.utf8.allSatisfy({ (UInt8(ascii: "0")...UInt8(ascii: "9")).contains($0) || $0 == UInt8(ascii: ".") })
+        else { return nil }
         if let whole = Int64(digits) {
             let (product, overflow) = whole.multipliedReportingOverflow(by: unit?.bytes ?? 1)
             guard !overflow else { return nil }

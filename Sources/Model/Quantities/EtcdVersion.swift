@@ -12,11 +12,20 @@ public struct EtcdVersion: Sendable, Hashable, Comparable, CustomStringConvertib
 
     /// Parses `3.4.23`; a suffix such as `-rc.1` or `+dfsg` is ignored; nil if the text is not a version.
     public init?(_ text: String) {
-        let core = text.prefix { $0 != "-" && $0 != "+" && $0 != "~" }
-        let parts = core.split(separator: ".", omittingEmptySubsequences: false)
-        guard parts.count == 3, parts.allSatisfy({ !$0.isEmpty && $0.utf8.allSatisfy { (48...57).contains($0) } }),
-            let major = Int(parts[0]), let minor = Int(parts[1]), let patch = Int(parts[2])
-        else { return nil }
+        var numbers: (major: Int?, minor: Int?, last: Int?) = (nil, nil, nil)
+        reading: for byte in text.utf8 {
+            switch byte {
+            case UInt8(ascii: "-"), UInt8(ascii: "+"), UInt8(ascii: "~"): break reading
+            case UInt8(ascii: ".") where numbers.major == nil && numbers.last != nil:
+                numbers = (numbers.minor, numbers.last, nil)
+            case UInt8(ascii: "0")...UInt8(ascii: "9"):
+                let (before, digit): (Int, Int) = (numbers.last ?? 0, Int(byte - UInt8(ascii: "0")))
+                guard before <= (Int.max - digit) / 10 else { return nil }
+                numbers.last = before * 10 + digit
+            default: return nil
+            }
+        }
+        guard let major = numbers.major, let minor = numbers.minor, let patch = numbers.last else { return nil }
         self.init(major, minor, patch)
     }
 

@@ -41,6 +41,8 @@ public struct Remedy: Equatable, Sendable, ExpressibleByStringInterpolation, Cus
 
         /// Adds text in which commands stand between backticks.
         public mutating func appendLiteral(_ literal: String) {
+            var literal: String = literal
+            if open == nil, !literal.withUTF8({ $0.contains(UInt8(ascii: "`")) }) { return done.append(text: literal) }
             let pieces = literal.utf8.split(separator: UInt8(ascii: "`"), omittingEmptySubsequences: false)
             for (index, piece) in pieces.map({ String(Substring($0)) }).enumerated() {
                 if index > 0 { (done, open) = (remedy, open == nil ? ShellCommand.StringInterpolation() : nil) }

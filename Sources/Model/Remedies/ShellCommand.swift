@@ -13,16 +13,27 @@ public struct ShellCommand: Hashable, Sendable, ExpressibleByStringInterpolation
 
         /// Adds text in which spaces separate arguments.
         public mutating func appendLiteral(_ literal: String) {
-            for (index, word) in literal.split(separator: " ", omittingEmptySubsequences: false).enumerated() {
-                if index > 0 { isInArgument = false }
-                if !word.isEmpty { appendInterpolation(word) }
+            var literal: String = literal
+            literal.withUTF8 { bytes in
+                var start: Int = 0
+                for end in 0...bytes.count where end == bytes.count || bytes[end] == UInt8(ascii: " ") {
+                    if start > 0 { isInArgument = false }
+                    if start < end {
+                        append(String(decoding: UnsafeBufferPointer(rebasing: bytes[start..<end]), as: UTF8.self))
+                    }
+                    start = end + 1
+                }
             }
         }
 
         /// Adds a value to the current argument.
         public mutating func appendInterpolation(_ value: some CustomStringConvertible) {
-            if !isInArgument { arguments.append("") }
-            arguments[arguments.count - 1] += value.description
+            append(value.description)
+        }
+
+        private mutating func append(_ text: String) {
+            if arguments.isEmpty { arguments.reserveCapacity(4) }
+            if isInArgument { arguments[arguments.count - 1] += text } else { arguments.append(text) }
             isInArgument = true
         }
 
