@@ -12,21 +12,25 @@ public enum FleetMetrics {
     public static func collector(
         of store: RecordStore, findings: @escaping @Sendable () async -> [Finding] = { [] }
     ) -> MetricsRegistry.Collector {
-        let board = ProblemBoard(store: store, findings: findings, unknown: { [] })
+        let board = ProblemBoard(store: store, isForMetrics: true, findings: findings, unknown: { [] })
         return {
             // If the store cannot be read, the readiness probe fails and these series are missing. One record that
             // cannot be read must not hide the others.
-            guard let clusters = try? await store.shownClusters(at: .now),
-                let inspections = try? await store.readable(EtcdInspection.self).objects
+            async let readInspections: [EtcdInspection]? = try? store.readable(EtcdInspection.self).objects
+            guard let clusters = try? await store.shownClusters(at: .now), let inspections = await readInspections
             else { return [] }
+            async let collected: FleetProblems? = try? board.current()
             let migrations = (try? await store.readable(EtcdMigration.self).objects) ?? []
             let notifiers = (try? await store.readable(EtcdNotifier.self).objects) ?? []
             let gateways = (try? await store.readable(EtcdGateway.self).objects) ?? []
             let budget = try? await store.readable(EtcdDisruptionBudget.self).objects.first
-            let shown = clusters.filter { !$0.isDrill }
-            let problems = (try? await board.current())?.problems ?? []
-            let reports = await board.reports
-            return families(clusters: shown, inspections: inspections, reports: reports, problems: problems, at: .now)
+            let fleet: Fleet = Fleet(clusters.filter { !$0.isDrill }, inspections)
+            let ofRecords: [MetricFamily] = families(of: fleet, at: .now)
+            let problems: [Problem] = await collected?.problems ?? []
+            let ofFindings: [MetricFamily] = [
+                findingFamily(fleet, await board.reports), problemFamily(fleet, problems),
+            ]
+            return ofRecords + ofFindings
                 + MigrationMetrics.families(migrations) + NotifierMetrics.families(notifiers)
                 + TrafficBoard.families(gateways, at: .now)
                 + WaveMetrics.families((try? await store.readable(EtcdRollout.self).objects) ?? [])
@@ -41,35 +45,54 @@ public enum FleetMetrics {
         clusters: [EtcdCluster], inspections: [EtcdInspection], reports: [ClusterReport] = [],
         problems: [Problem] = [], at now: Timestamp
     ) -> [MetricFamily] {
-        // Nothing about clusters that are hibernated or being deleted is missing or overdue, so alerts must not find
-        // them. An inspection that a user created outlives its cluster.
-        let awake = clusters.filter { $0.status.phase != .hibernated && $0.metadata.deletionTimestamp == nil }
-        let names = Set(awake.map { [$0.metadata.namespace, $0.metadata.name] })
-        let inspected = inspections.filter { names.contains([$0.metadata.namespace, $0.spec.clusterRef.name]) }
-        let reported = reports.filter { names.contains([$0.namespace, $0.name]) }
-        let open = problems.filter {
-            $0.id.cluster.isEmpty || $0.id.code == .migrationProblem
-                || names.contains([$0.id.namespace, $0.id.cluster])
-        }
-        let last: [MetricFamily] = [
-            quotaFamily(awake, inspected), findingFamily(inspected, reported), problemFamily(open),
-        ]
-        return [phaseFamily(clusters, at: now)] + clusterFamilies(awake) + servingFamilies(awake, at: now)
-            + backupFamilies(awake) + drillFamilies(awake) + inspectionFamilies(inspected, at: now)
-            + LearnerMetrics.families(awake, at: now) + last
+        let fleet: Fleet = Fleet(clusters, inspections)
+        return families(of: fleet, at: now) + [findingFamily(fleet, reports), problemFamily(fleet, problems)]
     }
 
-    private static func phaseFamily(_ clusters: [EtcdCluster], at now: Timestamp) -> MetricFamily {
+    private struct Fleet {
+        let all: [MeasuredCluster]
+        /// Nothing about clusters that are hibernated or being deleted is missing or overdue, so alerts must not find them.
+        let awake: [MeasuredCluster]
+        private var byName: [FleetProblems.Cluster: MeasuredCluster] = [:]
+
+        init(_ clusters: [EtcdCluster], _ inspections: [EtcdInspection]) {
+            all = clusters.map { MeasuredCluster($0) }
+            awake = all.filter { $0.record.status.phase != .hibernated && $0.record.metadata.deletionTimestamp == nil }
+            byName.reserveCapacity(awake.count)
+            for cluster in awake {
+                byName[.init(namespace: cluster.record.metadata.namespace, name: cluster.record.metadata.name)] =
+                    cluster
+            }
+            // An inspection that a user created outlives its cluster.
+            for inspection in inspections {
+                let cluster: MeasuredCluster? = self[inspection.metadata.namespace, inspection.spec.clusterRef.name]
+                cluster?.inspections.append(inspection)
+            }
+        }
+
+        /// Nil unless the cluster is awake.
+        subscript(namespace: String, name: String) -> MeasuredCluster? {
+            byName[.init(namespace: namespace, name: name)]
+        }
+    }
+
+    private static func families(of fleet: Fleet, at now: Timestamp) -> [MetricFamily] {
+        let awake: [MeasuredCluster] = fleet.awake
+        let parts: [[MetricFamily]] = [
+            [phaseFamily(fleet.all, at: now)], clusterFamilies(awake), servingFamilies(awake, at: now),
+            backupFamilies(awake), drillFamilies(awake), inspectionFamilies(awake, at: now),
+            LearnerMetrics.families(awake.map { $0.record }, at: now), [certificateFamily(awake), quotaFamily(awake)],
+        ]
+        return Array(parts.joined())
+    }
+
+    private static func phaseFamily(_ clusters: [MeasuredCluster], at now: Timestamp) -> MetricFamily {
         MetricFamily(
             "lodestone_cluster_phase", "The phase of a cluster: 1 for the current phase.",
             samples: clusters.map {
                 MetricSample(
-                    1,
-                    [
-                        "namespace": $0.metadata.namespace, "cluster": $0.metadata.name,
-                        "phase": phase(of: $0, at: now).rawValue,
-                        "provider": $0.spec.provider.rawValue,
-                    ])
+                    1, of: $0.labels,
+                    ["phase": phase(of: $0.record, at: now).rawValue, "provider": $0.record.spec.provider.rawValue])
             })
     }
 
@@ -78,7 +101,7 @@ public enum FleetMetrics {
         return cluster.isStale(at: now) ? .unknown : cluster.status.shownPhase
     }
 
-    private static func clusterFamilies(_ clusters: [EtcdCluster]) -> [MetricFamily] {
+    private static func clusterFamilies(_ clusters: [MeasuredCluster]) -> [MetricFamily] {
         [
             perCluster("lodestone_cluster_members", "Voting members of a cluster.", clusters) { cluster in
                 Double(cluster.status.members.count(where: \.isVoter))
@@ -127,7 +150,7 @@ public enum FleetMetrics {
             ) { cluster, member in
                 // A member that does not serve has no present lag.
                 guard member.phase == .running, let index = member.raftAppliedIndex else { return nil }
-                return Double(max(0, (cluster.status.members.compactMap(\.raftIndex).max() ?? 0) - index))
+                return Double(max(0, (cluster.record.status.members.compactMap(\.raftIndex).max() ?? 0) - index))
             },
             perMember(
                 "lodestone_member_restarts", "Restarts of a member after its process ended unexpectedly.", clusters
@@ -136,22 +159,20 @@ public enum FleetMetrics {
     }
 
     /// The quotas with which members were started, or for an Imported cluster the one that its members show.
-    private static func quotaFamily(_ clusters: [EtcdCluster], _ inspections: [EtcdInspection]) -> MetricFamily {
-        let byCluster = Dictionary(grouping: inspections) { [$0.metadata.namespace, $0.spec.clusterRef.name] }
-        return perMember(
+    private static func quotaFamily(_ clusters: [MeasuredCluster]) -> MetricFamily {
+        perMember(
             "lodestone_member_quota_bytes", "The database size at which a member rejects writes.", in: clusters
         ) { cluster, member in
-            guard cluster.spec.provider == .imported else {
+            guard cluster.record.spec.provider == .imported else {
                 return member.settings.map { Double(($0.quota ?? .gibibytes(2)).bytes) }
             }
-            let own = byCluster[[cluster.metadata.namespace, cluster.metadata.name]] ?? []
-            return cluster.quota(seenBy: own).map { Double($0.bytes) }
+            return cluster.record.quota(seenBy: cluster.inspections).map { Double($0.bytes) }
         }
     }
 
     /// What is known about members that serve; nothing about clusters that were not observed recently.
-    private static func servingFamilies(_ clusters: [EtcdCluster], at now: Timestamp) -> [MetricFamily] {
-        let seen = clusters.filter { !$0.isStale(at: now) }
+    private static func servingFamilies(_ clusters: [MeasuredCluster], at now: Timestamp) -> [MetricFamily] {
+        let seen = clusters.filter { !$0.record.isStale(at: now) }
         return [
             perCluster("lodestone_cluster_members_ready", "Voting members that serve linearizable reads.", seen) {
                 Double($0.status.readyMembers)
@@ -161,31 +182,27 @@ public enum FleetMetrics {
     }
 
     private static func perMember(
-        _ name: String, _ help: String, _ clusters: [EtcdCluster], _ figure: (MemberStatus) -> Double?
+        _ name: String, _ help: String, _ clusters: [MeasuredCluster], _ figure: (MemberStatus) -> Double?
     ) -> MetricFamily {
         perMember(name, help, in: clusters) { _, member in figure(member) }
     }
 
     private static func perMember(
-        _ name: String, _ help: String, in clusters: [EtcdCluster], _ figure: (EtcdCluster, MemberStatus) -> Double?
+        _ name: String, _ help: String, in clusters: [MeasuredCluster],
+        _ figure: (MeasuredCluster, MemberStatus) -> Double?
     ) -> MetricFamily {
-        MetricFamily(
-            name, help,
-            samples: clusters.flatMap { cluster in
-                cluster.status.members.compactMap { member in
-                    figure(cluster, member).map {
-                        MetricSample(
-                            $0,
-                            [
-                                "namespace": cluster.metadata.namespace, "cluster": cluster.metadata.name,
-                                "member": member.name,
-                            ])
-                    }
-                }
-            })
+        var samples: [MetricSample] = []
+        for cluster in clusters {
+            let members: [MemberStatus] = cluster.record.status.members
+            for index in members.indices {
+                guard let value = figure(cluster, members[index]) else { continue }
+                samples.append(MetricSample(value, of: cluster.members[index]))
+            }
+        }
+        return MetricFamily(name, help, samples: samples)
     }
 
-    private static func backupFamilies(_ clusters: [EtcdCluster]) -> [MetricFamily] {
+    private static func backupFamilies(_ clusters: [MeasuredCluster]) -> [MetricFamily] {
         [
             perCluster(
                 "lodestone_backup_last_success_timestamp_seconds", "When the last good backup was completed.", clusters
@@ -210,7 +227,7 @@ public enum FleetMetrics {
         ]
     }
 
-    private static func drillFamilies(_ clusters: [EtcdCluster]) -> [MetricFamily] {
+    private static func drillFamilies(_ clusters: [MeasuredCluster]) -> [MetricFamily] {
         [
             perCluster(
                 "lodestone_backup_drill_last_success_timestamp_seconds",
@@ -227,119 +244,111 @@ public enum FleetMetrics {
         ]
     }
 
-    /// A value of an inspection, with one more label where a family has several.
-    private struct Figure {
-        var value: Double
-        var label = ""
-        var labelled = ""
-    }
-
-    private static func inspectionFamilies(_ inspections: [EtcdInspection], at now: Timestamp) -> [MetricFamily] {
-        let groups = groups(of: inspections)
+    /// The inspections of one type of a cluster have the same series: users can add further ones.
+    private static func inspectionFamilies(_ clusters: [MeasuredCluster], at now: Timestamp) -> [MetricFamily] {
+        var (verdicts, runs, findings): ([MetricSample], [MetricSample], [MetricSample]) = ([], [], [])
+        for type in InspectionType.allCases {
+            let ofType: SharedLabels = SharedLabels(["type": type.rawValue])
+            let ofVerdicts: [(Verdict, SharedLabels)] = Verdict.allCases.map {
+                ($0, SharedLabels(["type": type.rawValue, "verdict": $0.rawValue]))
+            }
+            let ofSeverities: [(Severity, SharedLabels)] = Severity.allCases.map {
+                ($0, SharedLabels(["type": type.rawValue, "severity": $0.rawValue]))
+            }
+            for cluster in clusters {
+                var (found, severities, last): ([Verdict], [Severity], Timestamp?) = ([], [], nil)
+                for inspection in cluster.inspections where inspection.spec.type == type {
+                    found.append(verdict(of: inspection, at: now))
+                    for finding in inspection.status.findings { severities.append(finding.severity) }
+                    if let time = inspection.status.lastRunTime { last = max(time, last ?? time) }
+                }
+                guard !found.isEmpty else { continue }
+                for index in ofVerdicts.indices where found.contains(ofVerdicts[index].0) {
+                    verdicts.append(MetricSample(1, of: cluster.labels, and: ofVerdicts[index].1))
+                }
+                if let last {
+                    runs.append(MetricSample(Double(last.secondsSinceEpoch), of: cluster.labels, and: ofType))
+                }
+                for (severity, labels) in ofSeverities {
+                    let count: Int = severities.count { $0 == severity }
+                    findings.append(MetricSample(Double(count), of: cluster.labels, and: labels))
+                }
+            }
+        }
         return [
-            perInspection(
-                "lodestone_inspection_verdict", "The verdict of an inspection: 1 for the current verdict.", groups
-            ) { group in
-                Set(group.map { verdict(of: $0, at: now).rawValue }).sorted().map {
-                    Figure(value: 1, label: "verdict", labelled: $0)
-                }
-            },
-            perInspection(
-                "lodestone_inspection_last_run_timestamp_seconds", "When an inspection last ran.", groups
-            ) { group in
-                group.compactMap(\.status.lastRunTime).max().map { [Figure(value: Double($0.secondsSinceEpoch))] } ?? []
-            },
-            perInspection("lodestone_inspection_findings", "Open findings by severity.", groups) { group in
-                Severity.allCases.map { severity in
-                    let count = group.flatMap(\.status.findings).count { $0.severity == severity }
-                    return Figure(value: Double(count), label: "severity", labelled: severity.rawValue)
-                }
-            },
-            certificateFamily(groups),
+            MetricFamily(
+                "lodestone_inspection_verdict", "The verdict of an inspection: 1 for the current verdict.",
+                samples: verdicts),
+            MetricFamily(
+                "lodestone_inspection_last_run_timestamp_seconds", "When an inspection last ran.", samples: runs),
+            MetricFamily("lodestone_inspection_findings", "Open findings by severity.", samples: findings),
         ]
     }
 
-    /// The inspections of one type of each cluster, which have the same series: users can add further ones.
-    private static func groups(of inspections: [EtcdInspection]) -> [[EtcdInspection]] {
-        var places: [[String]: Int] = [:]
-        var groups: [[EtcdInspection]] = []
-        for inspection in inspections {
-            let key = [inspection.metadata.namespace, inspection.spec.clusterRef.name, inspection.spec.type.rawValue]
-            if let place = places[key] {
-                groups[place].append(inspection)
-            } else {
-                places[key] = groups.count
-                groups.append([inspection])
-            }
-        }
-        return groups
-    }
-
     /// The certificates that members serve, as the newest checkup of each cluster saw them.
-    private static func certificateFamily(_ groups: [[EtcdInspection]]) -> MetricFamily {
+    private static func certificateFamily(_ clusters: [MeasuredCluster]) -> MetricFamily {
         func lastRun(_ inspection: EtcdInspection) -> Int64 { inspection.status.lastRunTime?.secondsSinceEpoch ?? 0 }
-        let checkups = groups.compactMap { group in
-            group.filter { $0.spec.type == .checkup }.max { lastRun($0) < lastRun($1) }
-        }
         return MetricFamily(
             "lodestone_member_certificate_not_after_timestamp_seconds",
             "When the first certificate expires that a member serves.",
-            samples: checkups.flatMap { checkup -> [MetricSample] in
+            samples: clusters.flatMap { cluster -> [MetricSample] in
+                let checkups: [EtcdInspection] = cluster.inspections.filter { $0.spec.type == .checkup }
+                guard let checkup = checkups.max(by: { lastRun($0) < lastRun($1) }) else { return [] }
                 let ends = checkup.status.evidence.compactMap { evidence -> (String, Timestamp)? in
                     evidence.figures["certificateExpires"].flatMap { Timestamp($0) }.map { (evidence.member, $0) }
                 }
                 return Dictionary(ends) { min($0, $1) }.sorted { $0.key < $1.key }.map { member, end in
-                    MetricSample(
-                        Double(end.secondsSinceEpoch),
-                        [
-                            "namespace": checkup.metadata.namespace, "cluster": checkup.spec.clusterRef.name,
-                            "member": member,
-                        ])
+                    MetricSample(Double(end.secondsSinceEpoch), of: cluster.labels, ["member": member])
                 }
             })
     }
 
     /// The findings of inspections, and those that the report itself makes, such as a lost backup.
-    private static func findingFamily(_ inspections: [EtcdInspection], _ reports: [ClusterReport]) -> MetricFamily {
-        var samples = inspections.flatMap { inspection in
-            findingSamples(
-                inspection.status.findings, inspection.metadata.namespace, inspection.spec.clusterRef.name,
-                by: inspection.metadata.name)
+    private static func findingFamily(_ fleet: Fleet, _ reports: [ClusterReport]) -> MetricFamily {
+        var samples: [MetricSample] = []
+        for cluster in fleet.awake {
+            for inspection in cluster.inspections where !inspection.status.findings.isEmpty {
+                samples += findingSamples(inspection.status.findings, of: cluster, by: inspection.metadata.name)
+            }
         }
-        for cluster in reports {
-            let own = cluster.findings.filter(\.inspection.isEmpty).map(\.finding)
-            samples += findingSamples(own, cluster.namespace, cluster.name, by: "")
+        for index in reports.indices {
+            guard let cluster = fleet[reports[index].namespace, reports[index].name] else { continue }
+            let own: [Finding] = reports[index].findings.compactMap { $0.inspection.isEmpty ? $0.finding : nil }
+            samples += findingSamples(own, of: cluster, by: "")
         }
         return MetricFamily(
             "lodestone_finding",
             "Open findings of a cluster by code: 1 for information, 2 for a warning, 3 if critical.", samples: samples)
     }
 
-    private static func findingSamples(
-        _ findings: [Finding], _ namespace: String, _ cluster: String, by inspection: String
-    ) -> [MetricSample] {
+    private static func findingSamples(_ findings: [Finding], of cluster: MeasuredCluster, by inspection: String)
+        -> [MetricSample]
+    {
         // Findings with one code may concern several members, but are one series.
-        Dictionary(grouping: findings, by: \.code).sorted { $0.key.rawValue < $1.key.rawValue }.map { code, findings in
-            let worst = findings.map(\.severity).max() ?? .info
-            return MetricSample(
-                level(of: worst),
-                ["namespace": namespace, "cluster": cluster, "inspection": inspection, "code": code.rawValue])
+        var worst: [String: Severity] = [:]
+        for finding in findings {
+            worst[finding.code.rawValue] = max(finding.severity, worst[finding.code.rawValue] ?? .info)
+        }
+        return worst.sorted { $0.key < $1.key }.map { code, severity in
+            MetricSample(level(of: severity), of: cluster.labels, ["inspection": inspection, "code": code])
         }
     }
 
     /// The problems that notifiers get, with the labels of their alerts; Prometheus drops those that are empty.
-    private static func problemFamily(_ problems: [Problem]) -> MetricFamily {
+    private static func problemFamily(_ fleet: Fleet, _ problems: [Problem]) -> MetricFamily {
         MetricFamily(
             "lodestone_problem",
             "The findings of the report, without consequences: 1 for information, 2 for a warning, 3 if critical.",
-            samples: problems.map { problem in
+            samples: problems.compactMap { problem -> MetricSample? in
                 let (id, isMigration) = (problem.id, problem.id.code == .migrationProblem)
+                let ofCluster: SharedLabels? = fleet[id.namespace, id.cluster]?.labels
+                guard id.cluster.isEmpty || isMigration || ofCluster != nil else { return nil }
                 return MetricSample(
                     level(of: problem.finding.severity),
+                    of: ofCluster ?? SharedLabels(["namespace": id.namespace, "cluster": id.cluster]),
                     [
-                        "namespace": id.namespace, "cluster": id.cluster, "code": id.code.rawValue,
-                        "migration": isMigration ? id.object : "", "host": isMigration ? "" : id.object,
-                        "planned": problem.work == nil ? "" : "true",
+                        "code": id.code.rawValue, "migration": isMigration ? id.object : "",
+                        "host": isMigration ? "" : id.object, "planned": problem.work == nil ? "" : "true",
                     ])
             })
     }
@@ -355,40 +364,12 @@ public enum FleetMetrics {
     }
 
     private static func perCluster(
-        _ name: String, _ help: String, _ clusters: [EtcdCluster], _ figure: (EtcdCluster) -> Double?
+        _ name: String, _ help: String, _ clusters: [MeasuredCluster], _ figure: (EtcdCluster) -> Double?
     ) -> MetricFamily {
         MetricFamily(
             name, help,
             samples: clusters.compactMap { cluster in
-                figure(cluster).map {
-                    MetricSample($0, ["namespace": cluster.metadata.namespace, "cluster": cluster.metadata.name])
-                }
+                figure(cluster.record).map { MetricSample($0, of: cluster.labels) }
             })
-    }
-
-    private static func perInspection(
-        _ name: String, _ help: String, _ groups: [[EtcdInspection]], _ figures: ([EtcdInspection]) -> [Figure]
-    ) -> MetricFamily {
-        var samples: [MetricSample] = []
-        for group in groups {
-            guard let inspection = group.first else { continue }
-            let (namespace, cluster) = (inspection.metadata.namespace, inspection.spec.clusterRef.name)
-            let type = inspection.spec.type.rawValue
-            for figure in figures(group) {
-                if figure.label.isEmpty {
-                    samples.append(
-                        MetricSample(figure.value, ["namespace": namespace, "cluster": cluster, "type": type]))
-                } else {
-                    samples.append(
-                        MetricSample(
-                            figure.value,
-                            [
-                                "namespace": namespace, "cluster": cluster, "type": type,
-                                figure.label: figure.labelled,
-                            ]))
-                }
-            }
-        }
-        return MetricFamily(name, help, samples: samples)
     }
 }

@@ -9,6 +9,19 @@ struct MetricsTests {
     private static let tool =
         "\(Project.root)/.build-companions/prometheus/promtool"
 
+    @Test("Shared labels give the same text as those of a single sample")
+    func sharedLabels() {
+        func text(_ sample: MetricSample) -> [UInt8] {
+            PrometheusText.bytes(of: [MetricFamily("a", "", samples: [sample])])
+        }
+        let (value, more) = ("x \"y\"\n\\", SharedLabels(["c": "z"]))
+        let (first, both) = (SharedLabels(["b": value]), text(MetricSample(1, ["b": value, "c": "z"])))
+        #expect(text(MetricSample(1, of: first)) == text(MetricSample(1, ["b": value])))
+        #expect(text(MetricSample(1, of: first, and: more)) == both)
+        #expect(text(MetricSample(1, of: first, ["c": "z"])) == both)
+        #expect(text(MetricSample(1, of: SharedLabels([:]))) == text(MetricSample(1)))
+    }
+
     @Test("The exposition has help, type and escaped labels, ordered by name")
     func exposition() async {
         let metrics = MetricsRegistry()

@@ -33,18 +33,52 @@ public struct MetricFamily: Sendable, Equatable {
 /// One value of one series.
 public struct MetricSample: Sendable, Equatable {
     let suffix: String
-    let labels: [MetricLabel]
+    /// The first labels, if other series have them too.
+    let shared: SharedLabels?
+    let own: [MetricLabel]
     let value: Double
+
+    var labels: [MetricLabel] { (shared?.labels ?? []) + own }
 
     init(suffix: String = "", labels: [MetricLabel], value: Double) {
         self.suffix = suffix
-        self.labels = labels
+        (shared, own) = (nil, labels)
         self.value = value
+    }
+
+    /// Creates the sample of a series whose labels were prepared for many series.
+    public init(_ value: Double, of subject: SharedLabels, and more: SharedLabels? = nil) {
+        (suffix, shared, own, self.value) = ("", subject, more?.labels ?? [], value)
+    }
+
+    /// Creates the sample of a series with prepared labels, and some of its own.
+    public init(_ value: Double, of subject: SharedLabels, _ more: KeyValuePairs<String, String>) {
+        (suffix, shared, self.value) = ("", subject, value)
+        own = more.map { MetricLabel($0.key, $0.value) }
+    }
+
+    public static func == (left: MetricSample, right: MetricSample) -> Bool {
+        left.suffix == right.suffix && left.labels == right.labels && left.value == right.value
     }
 
     /// Creates the sample of the series with these labels.
     public init(_ value: Double, _ labels: KeyValuePairs<String, String> = [:]) {
         self.init(labels: labels.map { MetricLabel($0.key, $0.value) }, value: value)
+    }
+}
+
+/// Labels that many series have, such as those of a cluster; they are checked and escaped once.
+public final class SharedLabels: Sendable {
+    let labels: [MetricLabel]
+    /// The labels as a scrape shows them, without braces.
+    let text: [UInt8]
+
+    public init(_ pairs: KeyValuePairs<String, String>) {
+        labels = pairs.map { MetricLabel($0.key, $0.value) }
+        var text: [UInt8] = []
+        text.reserveCapacity(64)
+        PrometheusText.append(labels, to: &text)
+        self.text = text
     }
 }
 

@@ -76,8 +76,11 @@ public final class MetricsRegistry: Sendable {
         }
         for collector in collectors {
             for family in await collector() {
-                byName[family.name, default: MetricFamily(family.name, family.help, kind: family.kind, samples: [])]
-                    .samples += family.samples
+                if byName[family.name] == nil {
+                    byName[family.name] = family
+                } else {
+                    byName[family.name]?.samples += family.samples
+                }
             }
         }
         return byName.values.sorted { $0.name < $1.name }

@@ -56,6 +56,7 @@ public enum ControllerLoops {
         notifiers.routineAge = .seconds(300)
         // People must hear of failures also while the records cannot be written.
         (inspections.continuesUnstored, notifiers.continuesUnstored) = (true, true)
+        let notifying: NotifierReconciler = parts.makeNotifierReconciler()
         return [
             ControllerLoop(
                 parts.clusterReconciler, store: parts.store, wakeups: parts.wakeups,
@@ -96,7 +97,7 @@ public enum ControllerLoops {
                 related: PoolChanges.all { parts.pools.names }, clock: ContinuousClock(), logger: logger,
                 metrics: metrics),
             ControllerLoop(
-                parts.makeNotifierReconciler(), store: parts.store, wakeups: parts.wakeups,
+                notifying, store: parts.store, wakeups: parts.wakeups,
                 options: notifiers, related: [secrets(parts, of: EtcdNotifier.kind)], clock: ContinuousClock(),
                 logger: logger, metrics: metrics),
             parts.observer, parts.jobs, parts.presence, parts.chores, parts.logs, parts.copies, parts.restores,
@@ -105,9 +106,7 @@ public enum ControllerLoops {
             parts.events, parts.leaks, parts.trends, parts.budget, parts.pools,
             parts.mirrorLoop(options, logger: logger, metrics: metrics), parts.memberWatch, parts.gatewayOrphans,
             parts.deletionWatch(logger: logger), parts.stoppedWork,
-            // A board that is kept would hold reports in memory between the rounds.
-            FindingLog(
-                problems: { try await parts.makeProblemBoard().current() }, events: parts.events, logger: logger),
+            FindingLog(problems: notifying.problems, events: parts.events, logger: logger),
             OrphanWatch(store: parts.store, hosts: parts.local.hosts, orphans: parts.orphans, logger: logger),
             QuarantineKeeper(
                 store: parts.store, hosts: parts.local.hosts, age: options.quarantineAge, logger: logger),

@@ -6,7 +6,7 @@ import Telemetry
 /// Writes a line into the controller's log when a problem of the report begins, changes or ends.
 struct FindingLog: Component {
     let name: String = "log of findings"
-    let problems: @Sendable () async throws -> FleetProblems?
+    let problems: ProblemBoard
     let events: EventRecorder
     let logger: Logger
 
@@ -20,7 +20,7 @@ struct FindingLog: Component {
             guard (try? await Task.sleep(for: .seconds(2))) != nil else { return }
             guard ContinuousClock.now - last >= journal.pause(hasNews: count != seen) else { continue }
             // The loops log the errors of the store, and the next round tries again.
-            if let fleet = try? await problems() {
+            if let fleet = try? await problems.logged(hasNews: count != seen) {
                 for line in journal.lines(for: fleet) { write(line) }
                 seen = count
             }

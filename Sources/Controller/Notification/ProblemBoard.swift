@@ -3,7 +3,7 @@ import Plans
 import Report
 import Store
 
-/// The open problems of the fleet, collected from its report for notifiers and metrics.
+/// The open problems of the fleet, collected from its report for notifiers, the log and metrics.
 actor ProblemBoard {
     /// How long the collection is used.
     private static let interval: Duration = NotifierStep.interval
@@ -11,7 +11,9 @@ actor ProblemBoard {
     private let store: RecordStore
     private let findings: @Sendable () async -> [Finding]
     private let unknown: @Sendable () -> [FindingCode]
+    private let isForMetrics: Bool
     private var fleet: FleetProblems?
+    private var lastStart: ContinuousClock.Instant = .now
     private var end = ContinuousClock.now
     /// The clusters of the last report that have findings of the report itself, such as a lost backup.
     ///
@@ -22,13 +24,15 @@ actor ProblemBoard {
     ///
     /// - Parameters:
     ///   - store: The store of all records.
+    ///   - isForMetrics: Whether it keeps ``reports`` in place of the inventory, which only messages need.
     ///   - findings: Returns the findings that belong to no record.
     ///   - unknown: Returns the codes of those that cannot be known yet.
     init(
-        store: RecordStore, findings: @escaping @Sendable () async -> [Finding],
+        store: RecordStore, isForMetrics: Bool = false, findings: @escaping @Sendable () async -> [Finding],
         unknown: @escaping @Sendable () -> [FindingCode]
     ) {
         (self.store, self.findings, self.unknown) = (store, findings, unknown)
+        self.isForMetrics = isForMetrics
     }
 
     /// The problems, at most one interval old; nil while they are collected for the first time.
@@ -39,6 +43,26 @@ actor ProblemBoard {
         let start = ContinuousClock.now
         // Callers that come meanwhile use the collection of before.
         end = start + Self.interval
+        var collected: FleetProblems = try await collect()
+        // News can start a second collection, which may end first.
+        guard start >= lastStart else { return fleet }
+        lastStart = start
+        if let fleet { collected.follow(fleet) }
+        fleet = collected
+        end = .now + min(max(Self.interval, (.now - start) * 20), .seconds(60))
+        return fleet
+    }
+
+    /// The problems for the log, which shares the collections of notifiers; news makes a collection due at once.
+    ///
+    /// Without a notifier, none stays in memory between two rounds.
+    func logged(hasNews: Bool) async throws -> FleetProblems? {
+        guard fleet != nil else { return try await collect() }
+        if hasNews { end = .now }
+        return try await current()
+    }
+
+    private func collect() async throws -> FleetProblems {
         // One record that cannot be read must not stop the messages about all clusters.
         let inspections = try await store.readable(EtcdInspection.self)
         let backups = try await store.readable(EtcdBackup.self)
@@ -51,9 +75,15 @@ actor ProblemBoard {
         ).with(try await store.readable(EtcdRollout.self).objects)
         let now = Timestamp.now
         let report = records.report(at: now)
-        reports = report.clusters.filter { $0.findings.contains(where: \.inspection.isEmpty) }.map(\.brief)
-        var collected = ReportedProblems.collect(report, of: records, at: now)
-        if let fleet { collected.follow(fleet) }
+        if isForMetrics {
+            reports = []
+            reports.reserveCapacity(report.clusters.count)
+            for index in report.clusters.indices
+            where report.clusters[index].findings.contains(where: \.inspection.isEmpty) {
+                reports.append(report.clusters[index].brief)
+            }
+        }
+        var collected = ReportedProblems.collect(report, of: records, withInventory: !isForMetrics, at: now)
         let machines = try await store.readable(EtcdHost.self)
         collected.inventory?.machines = Set(machines.objects.map(\.metadata.name) + machines.unreadable.map(\.id.name))
         for record in (inspections.unreadable + backups.unreadable).map(\.id) {
@@ -66,9 +96,7 @@ actor ProblemBoard {
                     namespace: record.namespace, cluster: source ?? "", code: .migrationProblem, object: record.name))
         }
         collected.unknown.formUnion(unknown().map { Problem.ID(code: $0) })
-        fleet = collected
-        end = .now + min(max(Self.interval, (.now - start) * 20), .seconds(60))
-        return fleet
+        return collected
     }
 
     /// The clusters to which an inspection or a backup may belong, by its name, which begins with that of the cluster.

@@ -10,10 +10,14 @@ enum ReportedProblems {
         collect(records.report(at: now), of: records, at: now)
     }
 
-    static func collect(_ report: StatusReport, of records: FleetRecords, at now: Timestamp) -> FleetProblems {
+    static func collect(_ report: StatusReport, of records: FleetRecords, withInventory: Bool = true, at now: Timestamp)
+        -> FleetProblems
+    {
         var fleet = FleetProblems(at: now)
-        fleet.inventory = FleetInventory(
-            clusters: records.clusters, inspections: records.inspections, migrations: records.migrations)
+        if withInventory {
+            fleet.inventory = FleetInventory(
+                clusters: records.clusters, inspections: records.inspections, migrations: records.migrations)
+        }
         let clusters = Dictionary(
             records.clusters.map { (Cluster(namespace: $0.metadata.namespace, name: $0.metadata.name), $0) },
             uniquingKeysWith: { first, _ in first })
@@ -26,6 +30,7 @@ enum ReportedProblems {
             let health = own.inspections.filter { $0.type == .health }
             let isUnseen = !health.isEmpty && health.allSatisfy { $0.verdict == .unknown }
             if own.isStale || own.phase == .unknown || isUnseen { fleet.uncertain.insert(place) }
+            guard !own.findings.isEmpty else { continue }
             let id = Problem.ID(namespace: own.namespace, cluster: own.name, code: "")
             let work = DeclaredWork(on: record, records.migrations, at: now)
             // After a restart, the last known phase explains findings until the members are observed again.
@@ -80,7 +85,7 @@ enum ReportedProblems {
         let causes = Symptoms.causes(of: findings).filter {
             $0.code == .statusStale || Symptoms.cause(of: $0, among: former) == nil
         }
-        for code in Set(findings.map(\.code)).subtracting(causes.map(\.code)) {
+        for code in findings.lazy.map(\.code) where !causes.contains(where: { $0.code == code }) {
             var id = place
             id.code = code
             fleet.explained.insert(id)

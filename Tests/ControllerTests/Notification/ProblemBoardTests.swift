@@ -43,6 +43,18 @@ struct ProblemBoardTests {
         }
     }
 
+    @Test("The log and the notifiers share a collection, which news replaces at once")
+    func shared() async throws {
+        try await ControllerParts.run { parts in
+            let board = parts.services.makeProblemBoard()
+            #expect(try await board.current()?.problems == [])
+            try await Self.store("orders", .quorumLost, in: parts)
+            for fleet in [try await board.logged(hasNews: true), try await board.current()] {
+                #expect(fleet?.problems.contains { $0.id.code == .clusterQuorumLost } == true)
+            }
+        }
+    }
+
     @Test("After a start, problems of machines have not ended until the machines were asked")
     func start() async throws {
         try await ControllerParts.run { parts in
