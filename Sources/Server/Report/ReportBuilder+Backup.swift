@@ -185,7 +185,7 @@ extension ReportBuilder {
         _ cluster: EtcdCluster, _ report: BackupReport, _ backups: [EtcdBackup]
     ) -> [Finding] {
         var findings: [Finding] = []
-        let makeBackup = cluster.metadata.command("backup \(cluster.metadata.name)")
+        var makeBackup: ShellCommand { cluster.metadata.command("backup \(cluster.metadata.name)") }
         if report.isOverdue {
             let last = report.age.map { "the newest good backup is \($0.ageText) old" } ?? "no good backup exists yet"
             findings.append(

@@ -5,6 +5,11 @@ public import Model
 /// Stale evidence is reported as `Unknown`: the verdict of an overdue inspection, and the phase of a cluster whose
 /// members were not observed recently.
 public struct ReportBuilder: Sendable {
+    private struct Name: Hashable {
+        let namespace: String
+        let name: String
+    }
+
     let now: Timestamp
 
     /// Creates a builder for a report at a given time.
@@ -21,20 +26,19 @@ public struct ReportBuilder: Sendable {
         migrations: [EtcdMigration] = [], gateways: [EtcdGateway] = [], rollouts: [EtcdRollout] = [],
         findings: [Finding] = []
     ) -> StatusReport {
-        func key(_ metadata: ObjectMeta, _ reference: LocalReference) -> String {
-            "\(metadata.namespace)/\(reference.name)"
-        }
-        let inspections = Dictionary(grouping: inspections) { key($0.metadata, $0.spec.clusterRef) }
-        let backups = Dictionary(grouping: backups) { key($0.metadata, $0.spec.clusterRef) }
-        let gateways = Dictionary(grouping: gateways) { "\($0.metadata.namespace)/\($0.clusterName)" }
+        func key(_ metadata: ObjectMeta, _ name: String) -> Name { Name(namespace: metadata.namespace, name: name) }
+        let inspections = Dictionary(grouping: inspections) { key($0.metadata, $0.spec.clusterRef.name) }
+        let backups = Dictionary(grouping: backups) { key($0.metadata, $0.spec.clusterRef.name) }
+        let gateways = Dictionary(grouping: gateways) { key($0.metadata, $0.clusterName) }
         let held = FleetRolloutFindings.byCluster(rollouts, at: now)
         var report = StatusReport()
         report.time = now.wholeSeconds
         let isBehind: Bool = findings.contains { $0.code == .controllerBehind }
         let reports: [ClusterReport] = clusters.map(StandbyReport.named).map { cluster in
-            let name = "\(cluster.metadata.namespace)/\(cluster.metadata.name)"
+            let name: Name = key(cluster.metadata, cluster.metadata.name)
             var plain = self.report(
-                cluster, inspections[name] ?? [], backups[name] ?? [], gateways[name] ?? [], held[name] ?? [],
+                cluster, inspections[name] ?? [], backups[name] ?? [], gateways[name] ?? [],
+                held.isEmpty ? [] : held["\(name.namespace)/\(name.name)"] ?? [],
                 migrations)
             if isBehind { plain.findings = plain.findings.map(Symptoms.blamingController) }
             return StandbyReport.correct(FreezeRemedy.naming(migrations, in: plain), of: cluster, migrations, at: now)
@@ -118,6 +122,7 @@ public struct ReportBuilder: Sendable {
 
     /// Removes duplicates: several inspections can report one problem, each with its own figures.
     private static func withoutDuplicates(_ all: [ReportedFinding]) -> [ReportedFinding] {
+        guard all.count > 1 else { return all }
         // The health inspection has newer figures of a database than the checkup.
         let hasNewer = all.contains { $0.finding.code == .quotaNearlyUsed && $0.finding.check.isEmpty }
         let findings = all.filter { !hasNewer || $0.finding.code != .quotaNearlyUsed || $0.finding.check.isEmpty }
@@ -222,7 +227,7 @@ public struct ReportBuilder: Sendable {
             report.message = "has not run yet"
             return (report: report, findings: [ReportedFinding]())
         }
-        return (present + missing).sorted { $0.report.type.order < $1.report.type.order }
+        return missing.isEmpty ? present : (present + missing).sorted { $0.report.type.order < $1.report.type.order }
     }
 
     private func inspectionReport(

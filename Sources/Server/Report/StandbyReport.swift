@@ -6,8 +6,9 @@ import Model
 enum StandbyReport {
     /// The cluster with the phase `Standby` if all its members follow a source; its record says `Restoring` then.
     static func named(_ stored: EtcdCluster) -> EtcdCluster {
+        guard stored.status.shownPhase == .standby else { return stored }
         let status = stored.status
-        guard status.shownPhase == .standby, status.observedTime != nil,
+        guard status.observedTime != nil,
             status.readyMembers >= max(1, status.members.count(where: \.isVoter))
         else { return stored }
         var cluster = stored

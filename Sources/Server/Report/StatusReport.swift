@@ -78,19 +78,29 @@ public struct FleetSummary: Structure {
     ///
     /// A finding that another one explains is not counted.
     init(_ reports: [ClusterReport], _ migrations: [MigrationReport], _ others: [Finding]) {
-        let all: [ReportedFinding] = reports.flatMap(\.findings) + migrations.compactMap(\.finding)
-        let findings = all.filter { $0.cause == nil } + others.map { ReportedFinding($0) }
         clusters = reports.count
-        ok = reports.count { $0.state == .ok }
-        attention = reports.count { $0.state == .attention }
-        critical = reports.count { $0.state == .critical }
-        unknown = reports.count { $0.state == .unknown }
-        hibernated = reports.count { $0.state == .hibernated }
-        members = reports.reduce(0) { $0 + ($1.state == .hibernated ? 0 : $1.votingMembers) }
-        serving = reports.reduce(0) { $0 + ($1.isStale ? 0 : $1.readyMembers) }
-        criticalFindings = findings.count { $0.severity == .critical }
-        warningFindings = findings.count { $0.severity == .warning }
-        infoFindings = findings.count { $0.severity == .info }
+        for report in reports {
+            switch report.state {
+            case .ok: ok += 1
+            case .attention: attention += 1
+            case .critical: critical += 1
+            case .unknown: unknown += 1
+            case .hibernated: hibernated += 1
+            }
+            if report.state != .hibernated { members += report.votingMembers }
+            if !report.isStale { serving += report.readyMembers }
+            for finding in report.findings where finding.cause == nil { count(finding.severity) }
+        }
+        for finding in migrations.compactMap(\.finding) where finding.cause == nil { count(finding.severity) }
+        for finding in others { count(finding.severity) }
+    }
+
+    private mutating func count(_ severity: Severity) {
+        switch severity {
+        case .critical: criticalFindings += 1
+        case .warning: warningFindings += 1
+        case .info: infoFindings += 1
+        }
     }
 
     public static let fields: [Field<FleetSummary>] = [
