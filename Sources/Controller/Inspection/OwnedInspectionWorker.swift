@@ -16,7 +16,7 @@ extension OwnedInspectionStage: WorkedStage {
         async throws
     {
         switch effect {
-        case .apply(let inspection): _ = try await parts.store.apply(inspection)
+        case .apply(let inspection): _ = try await parts.store.apply(inspection.document, kind: EtcdInspection.kind)
         case .delete(let inspection): try await parts.store.delete(inspection)
         }
     }

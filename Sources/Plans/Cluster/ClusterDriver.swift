@@ -18,7 +18,7 @@ package struct ClusterDriver {
         self.stored = stored
         pass = ClusterPass(over: stored, at: now)
         cluster = stored
-        cluster.status.phase = stored.actualPhase
+        if stored.status.phase != stored.actualPhase { cluster.status.phase = stored.actualPhase }
         if stored.spec.autopilot != nil { cluster.spec = stored.appliedSpec }
         if stored.metadata.deletionTimestamp == nil, stored.spec.tls == nil, let tls = stored.appliedTLS {
             cluster.spec.tls = tls
@@ -42,7 +42,7 @@ package struct ClusterDriver {
     /// The record to store, however far the pass came; its spec is the stored one.
     package var result: EtcdCluster {
         var record: EtcdCluster = stored
-        record.metadata = cluster.metadata
+        if record.metadata != cluster.metadata { record.metadata = cluster.metadata }
         record.status = cluster.status
         record.status.phase = cluster.storedPhase
         // Only these modes have planned work.

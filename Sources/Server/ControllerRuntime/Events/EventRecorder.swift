@@ -173,7 +173,7 @@ public actor EventRecorder: Component {
             // Only this recorder writes events, and one write per event at a time, so no lock is needed.
             event.metadata.resourceVersion = ""
             event.metadata.uid = ""
-            try await store.apply(event)
+            _ = try await store.apply(event.document, kind: Event.kind)
         } catch {
             dropped.add()
             // The namespace was deleted together with the record.
