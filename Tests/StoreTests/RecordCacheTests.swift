@@ -108,6 +108,23 @@ struct RecordCacheTests {
         #expect(try await listed() == [])
     }
 
+    @Test("A remembered list takes the last state of new records in its order, without the file")
+    func growingList() {
+        let cache = RecordCache()
+        let selection = RecordCache.Selection(kind: Widget.kind.tableName, namespace: nil, label: nil)
+        cache.keep([record("b", 1), record("d", 2)], of: selection, ifStillAt: cache.lookup(selection).moment)
+        cache.apply([
+            Change(kind: .added, record: record("c", 3), previous: nil),
+            Change(kind: .added, record: record("a", 4), previous: nil),
+            Change(kind: .added, record: record("e", 5), previous: nil),
+            Change(kind: .modified, record: record("c", 6), previous: record("c", 3)),
+            Change(kind: .deleted, record: record("e", 7), previous: record("e", 5)),
+            Change(kind: .deleted, record: record("b", 8), previous: record("b", 1)),
+        ])
+        #expect(cache.lookup(selection).records == [record("a", 4), record("c", 6), record("d", 2)])
+        #expect(revision(cache, "e") == nil)
+    }
+
     @Test("A list that was read before a record joined it is not remembered")
     func lateList() {
         let cache = RecordCache()

@@ -33,6 +33,13 @@ public struct RecordID: Sendable, Hashable, CustomStringConvertible {
             && left.kind.group == right.kind.group
     }
 
+    /// The order of lists, in which SQLite compares bytes.
+    func precedes(_ other: RecordID) -> Bool {
+        namespace == other.namespace
+            ? name.utf8.lexicographicallyPrecedes(other.name.utf8)
+            : namespace.utf8.lexicographicallyPrecedes(other.namespace.utf8)
+    }
+
     public func hash(into hasher: inout Hasher) { hasher.combine(digest) }
 
     /// The kind with namespace and name, as in `EtcdCluster default/orders`.

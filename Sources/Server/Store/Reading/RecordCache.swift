@@ -4,7 +4,8 @@ import Synchronization
 /// The last committed states of records, in memory, for callers that read the same records often.
 ///
 /// Each reconcile pass reads its own record and some others. The cache answers without another thread, file access or
-/// parsing. It holds only records that were requested, and also remembers requested names that do not exist.
+/// parsing. It holds only records that were requested or have joined a requested list, and also remembers requested
+/// names that do not exist.
 ///
 /// A record may also have a *fresh* state here: the committed state with a newer status that differs only in times and
 /// figures. Every reader sees the fresh state, under the revision of the committed one, and every write includes it.
@@ -52,6 +53,21 @@ final class RecordCache: Sendable {
         var isClosed: Bool = false
 
         mutating func touch(_ hash: Int) { lastCommits[hash & (lastCommits.count - 1)] = moment.commits }
+
+        /// Adds a record to a selection or removes it, if the records of the selection are known.
+        mutating func set(_ id: RecordID, in selection: Selection, isMember: Bool) {
+            touch(selection.hashValue)
+            guard var ids = members.removeValue(forKey: selection) else { return }
+            var (place, end): (Int, Int) = (0, ids.count)
+            while place < end {
+                let middle: Int = (place + end) / 2
+                if ids[middle].precedes(id) { place = middle + 1 } else { end = middle }
+            }
+            let wasMember: Bool = place < ids.count && ids[place] == id
+            if isMember, !wasMember { ids.insert(id, at: place) }
+            if wasMember, !isMember { ids.remove(at: place) }
+            members[selection] = ids
+        }
 
         func isUntouched(_ hash: Int, since moment: Moment) -> Bool {
             !isClosed && lastCommits[hash & (lastCommits.count - 1)] <= moment.commits
@@ -185,14 +201,13 @@ final class RecordCache: Sendable {
 
     /// Updates the cache with committed changes, before any watch gets them.
     func apply(_ changes: [Change]) {
-        let changed: [Selection] = changes.filter { $0.kind != .modified || $0.record.labels != $0.previous?.labels }
-            .flatMap { Self.selections(with: $0.record) + ($0.previous.map(Self.selections) ?? []) }
+        let moves: [(record: Record, from: [Selection], to: [Selection])] = changes.compactMap { change in
+            guard change.kind != .modified || change.record.labels != change.previous?.labels else { return nil }
+            let (old, new) = (change.previous.map(Self.selections) ?? [], Self.selections(with: change.record))
+            return change.kind == .deleted ? (change.record, old + new, []) : (change.record, old, new)
+        }
         state.withLock { state in
             state.moment.commits += 1
-            for selection in changed {
-                state.touch(selection.hashValue)
-                state.members[selection] = nil
-            }
             for change in changes {
                 let record: Record = change.record
                 state.touch(record.id.digest)
@@ -201,6 +216,24 @@ final class RecordCache: Sendable {
                 state.slots[record.id] = Slot(
                     record: change.kind == .deleted ? nil : Record(record, with: RecordContent(copying: record.content))
                 )
+            }
+            var joined: Set<RecordID> = []
+            for (record, old, new) in moves {
+                for selection in old { state.set(record.id, in: selection, isMember: false) }
+                for selection in new {
+                    state.set(record.id, in: selection, isMember: true)
+                    if state.members[selection] != nil { joined.insert(record.id) }
+                }
+            }
+            // One missing record would send a whole list to the file. Its last change of the commit counts.
+            for change in changes.reversed() where joined.remove(change.record.id) != nil {
+                let record: Record = change.record
+                guard change.kind != .deleted, state.slots[record.id] == nil, state.slots.count < capacity else {
+                    continue
+                }
+                let content: RecordContent = RecordContent(copying: record.content)
+                content.dropDocument()
+                state.keep(Record(record, with: content), of: record.id, since: state.moment, capacity: capacity)
             }
         }
     }
