@@ -33,14 +33,9 @@ struct EventBook {
         var last: Timestamp
     }
 
-    private struct Topic: Hashable {
-        let uid: String
-        let type: String
-        let reason: String
-    }
-
     private struct Recent {
-        var messages: Set<String> = []
+        /// The hashes of the messages.
+        var messages: [Int] = []
         var since: Timestamp
     }
 
@@ -49,20 +44,26 @@ struct EventBook {
     /// The time after which that number starts again.
     static let window: Duration = .seconds(600)
 
-    private var recent: [Topic: Recent] = [:]
+    /// By the hash of record, type and reason; topics with the same hash would only be combined earlier.
+    private var recent: [Int: Recent] = [:]
+    /// The number of topics at which old ones are removed.
+    private var topicLimit: Int = 1024
     private var pending: [Key: Entry] = [:]
 
     mutating func add(_ occurrence: Occurrence) {
         let now = occurrence.time
-        let topic = Topic(uid: occurrence.object.uid, type: occurrence.type, reason: occurrence.reason)
+        let topic: Int = [occurrence.object.uid, occurrence.type, occurrence.reason].hashValue
         var seen = recent[topic] ?? Recent(since: now)
         if now - seen.since > Self.window { seen = Recent(since: now) }
-        let isCombined = !seen.messages.contains(occurrence.message) && seen.messages.count >= Self.distinctMessages
-        if !isCombined { seen.messages.insert(occurrence.message) }
+        let message: Int = occurrence.message.hashValue
+        let isNew: Bool = !seen.messages.contains(message)
+        let isCombined: Bool = isNew && seen.messages.count >= Self.distinctMessages
+        if isNew, !isCombined { seen.messages.append(message) }
         recent[topic] = seen
 
         let key = Key(
-            uid: topic.uid, type: topic.type, reason: topic.reason, message: isCombined ? "" : occurrence.message)
+            uid: occurrence.object.uid, type: occurrence.type, reason: occurrence.reason,
+            message: isCombined ? "" : occurrence.message)
         var entry =
             pending[key]
             ?? Entry(
@@ -76,7 +77,10 @@ struct EventBook {
 
     /// Returns the events to write, and removes topics that had no occurrence for long.
     mutating func takePending(at now: Timestamp) -> [(key: Key, entry: Entry)] {
-        if recent.count > 1024 { recent = recent.filter { now - $0.value.since <= Self.window } }
+        if recent.count > topicLimit {
+            recent = recent.filter { now - $0.value.since <= Self.window }
+            topicLimit = max(1024, recent.count * 2)
+        }
         defer { pending = [:] }
         return pending.map { ($0.key, $0.value) }.sorted { $0.1.first < $1.1.first }
     }

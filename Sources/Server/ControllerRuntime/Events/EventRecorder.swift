@@ -146,9 +146,12 @@ public actor EventRecorder: Component {
         }
         for occurrence in occurrences { book.add(occurrence) }
         let entries = book.takePending(at: now())
-        await withDiscardingTaskGroup { group in
-            for (key, entry) in entries {
-                group.addTask { await self.write(entry, key) }
+        // A commit with thousands of events would keep passes waiting, and send all watches to the file.
+        for start in stride(from: 0, to: entries.count, by: 256) {
+            await withDiscardingTaskGroup { group in
+                for (key, entry) in entries[start...].prefix(256) {
+                    group.addTask { await self.write(entry, key) }
+                }
             }
         }
     }

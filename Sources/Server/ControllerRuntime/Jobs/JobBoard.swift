@@ -23,10 +23,7 @@ public actor JobBoard<Progress: Sendable, Output: Sendable>: Component {
     /// The work of a job: it reports progress through the handle, and ends early if its task is cancelled.
     typealias Work = @Sendable (JobHandle<Progress>) async throws -> Output
 
-    private struct Key: Hashable {
-        let uid: String
-        let job: String
-    }
+    private typealias Key = JobKey
 
     private enum Entry {
         /// The job has failed before, and joins the line at this time.
@@ -59,7 +56,7 @@ public actor JobBoard<Progress: Sendable, Output: Sendable>: Component {
     private let wakeups: Wakeups
     private let clock: any JobClock
     private let logger: Logger
-    private var entries: [Key: Entry] = [:]
+    private var entries: JobTable<Entry> = JobTable()
     private var failures: [Key: JobFailures] = [:]
     private var line: [Key] = []
     private var runningCount = 0
@@ -142,7 +139,7 @@ public actor JobBoard<Progress: Sendable, Output: Sendable>: Component {
 
     /// The names of the record's jobs, in any state.
     public func jobs(of record: some Resource) -> [String] {
-        entries.keys.filter { $0.uid == record.metadata.uid }.map(\.job)
+        entries.keys(of: record.metadata.uid).map(\.job)
     }
 
     /// Returns and removes the result of a job that has ended; nil in every other state.
@@ -171,7 +168,7 @@ public actor JobBoard<Progress: Sendable, Output: Sendable>: Component {
     @discardableResult
     public func forget(recordWith uid: String) -> Bool {
         var isClear = true
-        for key in entries.keys where key.uid == uid {
+        for key in entries.keys(of: uid) {
             cancel(key)
             if case .running = entries[key] {
                 isClear = false
@@ -269,9 +266,9 @@ public actor JobBoard<Progress: Sendable, Output: Sendable>: Component {
     }
 
     private func dropOldResults() {
-        guard entries.count > 2 * Self.keptResults else { return }
+        guard lastNumber.isMultiple(of: 256), entries.count > 2 * Self.keptResults else { return }
         let oldest = Int64(lastNumber) - Int64(Self.keptResults)
-        entries = entries.filter { _, entry in
+        entries.keep { entry in
             guard case .finished(_, let number) = entry else { return true }
             return Int64(number) > oldest
         }
