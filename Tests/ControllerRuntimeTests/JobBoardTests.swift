@@ -23,6 +23,20 @@ struct JobBoardTests {
         return gadget
     }
 
+    @Test(
+        "Later ranks give way to waiting jobs only while other jobs succeed, and the wait is no overload",
+        arguments: [(5, 9, true), (0, 9, false), (5, 2, false), (5, nil, false)] as [(Int, Int?, Bool)])
+    func rush(waiting: Int, success: Int?, precedes: Bool) {
+        let (start, backlog) = (ContinuousClock.now, Backlog())
+        var rush = JobRush()
+        rush.note(waiting: 6, at: start)
+        rush.lastSuccess = success.map { start + .seconds($0) }
+        rush.note(waiting: waiting, at: start + .seconds(10))
+        backlog.add(rank: 1, isListed: false) { [rush] in rush.line("backups", at: start + .seconds(10)) }
+        #expect(backlog.precedes(2) == precedes)
+        #expect(!backlog.precedes(1) && backlog.lines.isEmpty)
+    }
+
     @Test("A job is started once, reports its progress, and wakes its record at its end")
     func life() async throws {
         let (steps, step) = AsyncStream<Void>.makeStream()

@@ -44,6 +44,10 @@ public enum ControllerLoops {
             in: parts.backlog)
         parts.backlog.add(rank: 0) { [probes = parts.probes] in probes.line("health probes") }
         parts.backlog.add(rank: 0) { [observer = parts.observer] in observer.line("observations") }
+        var ofBackups: LoopOptions = LoopOptions()
+        ofBackups.precedence = Precedence("backups", in: parts.backlog)
+        // Backups with the same schedule wait for each other. They must not delay the first probes of new clusters.
+        parts.backlog.add(rank: Precedence.rankOfNew, isListed: false) { [jobs = parts.jobs] in jobs.rushed }
         var hosts = LoopOptions()
         hosts.workers = 64
         var pools = LoopOptions()
@@ -70,7 +74,7 @@ public enum ControllerLoops {
                 parts.inspectionReconciler, store: parts.store, wakeups: parts.wakeups,
                 options: inspections, clock: ContinuousClock(), logger: logger, metrics: metrics),
             ControllerLoop(
-                parts.makeBackupReconciler(), store: parts.store, wakeups: parts.wakeups,
+                parts.makeBackupReconciler(), store: parts.store, wakeups: parts.wakeups, options: ofBackups,
                 related: [secrets(parts, of: EtcdBackup.kind), buckets(parts)], clock: ContinuousClock(),
                 logger: logger,
                 metrics: metrics),

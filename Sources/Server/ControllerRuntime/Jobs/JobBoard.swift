@@ -1,3 +1,4 @@
+internal import Synchronization
 public import Model
 internal import Store
 public import Telemetry
@@ -65,6 +66,7 @@ public actor JobBoard<Progress: Sendable, Output: Sendable>: Component {
     /// The number of waiting jobs for each resource that one of them needs.
     private var waiting: [String: Int] = [:]
     private var lastNumber: UInt64 = 0
+    private nonisolated let rush: Mutex<JobRush> = Mutex(JobRush())
     private let inbox: AsyncStream<Errand>
     private let outbox: AsyncStream<Errand>.Continuation
 
@@ -181,6 +183,9 @@ public actor JobBoard<Progress: Sendable, Output: Sendable>: Component {
 
     public var counts: (waiting: Int, running: Int) { (line.count, runningCount) }
 
+    /// The jobs that wait while others succeed in quick succession, so that more CPU would shorten their wait.
+    public nonisolated var rushed: Backlog.Line { rush.withLock { $0.line(name, at: clock.instant) } }
+
     // MARK: Work
 
     private func enqueue(_ job: Order) {
@@ -220,6 +225,8 @@ public actor JobBoard<Progress: Sendable, Output: Sendable>: Component {
             Self.count(1, job.resource, in: &running)
             outbox.yield(.perform(job))
         }
+        let (count, now): (Int, ContinuousClock.Instant) = (line.count, clock.instant)
+        rush.withLock { $0.note(waiting: count, at: now) }
     }
 
     /// Whether a waiting job can start; without this, each change would read the whole line.
@@ -252,7 +259,10 @@ public actor JobBoard<Progress: Sendable, Output: Sendable>: Component {
         lastNumber += 1
         entries[job.key] = .finished(result, number: lastNumber)
         dropOldResults()
-        if case .success = result { failures[job.key] = nil }
+        if case .success = result {
+            failures[job.key] = nil
+            rush.withLock { [now = clock.instant] in $0.lastSuccess = now }
+        }
         if case .failure(let error) = result, !(error is CancellationError) {
             let now: ContinuousClock.Instant = clock.instant
             failures[job.key] = JobFailures(

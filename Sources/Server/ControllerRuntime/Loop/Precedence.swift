@@ -7,7 +7,7 @@ public struct Precedence: Sendable {
         /// For passes that mostly compute.
         public static let few: Workers = Workers(usual: 16, givingWay: 1)
         /// For passes that mostly wait.
-        public static let many: Workers = Workers(usual: 64, givingWay: 8)
+        public static let many: Workers = Workers(usual: 160, givingWay: 16)
 
         let usual: Int
         /// Never none, so that no work waits for ever.

@@ -18,12 +18,16 @@ public final class Backlog: Sendable {
     /// Work that is due at the same moment waits briefly in any controller.
     private static let grace: Duration = .milliseconds(500)
 
-    private let queues: Mutex<[(rank: Int, line: @Sendable () -> Line)]> = Mutex([])
+    private let queues: Mutex<[(rank: Int, isListed: Bool, line: @Sendable () -> Line)]> = Mutex([])
 
     public init() {}
 
     /// Adds a queue; the rank 0 goes first.
-    public func add(rank: Int, _ line: @escaping @Sendable () -> Line) { queues.withLock { $0.append((rank, line)) } }
+    ///
+    /// A queue that is not listed in ``lines`` is one in which a long wait is no sign of overload.
+    public func add(rank: Int, isListed: Bool = true, _ line: @escaping @Sendable () -> Line) {
+        queues.withLock { $0.append((rank, isListed, line)) }
+    }
 
     /// Whether work waits that goes before a rank.
     func precedes(_ rank: Int) -> Bool {
@@ -32,6 +36,8 @@ public final class Backlog: Sendable {
 
     /// The queues in which work waits, the most important one first.
     public var lines: [Line] {
-        queues.withLock { $0 }.sorted { $0.rank < $1.rank }.map { $0.line() }.filter { $0.count > 0 }
+        queues.withLock { $0 }.filter { $0.isListed }.sorted { $0.rank < $1.rank }.map { $0.line() }.filter {
+            $0.count > 0
+        }
     }
 }
