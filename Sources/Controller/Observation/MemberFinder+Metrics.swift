@@ -5,14 +5,13 @@ import Telemetry
 extension MemberFinder {
     /// The time for which this controller has held each member.
     var metrics: [MetricFamily] {
-        let all: [(cluster: String, member: String, time: HeldTime)] = heldTimes
+        let all: [(labels: SharedLabels, time: HeldTime)] = heldTimes.compactMap { cluster, member, time in
+            let parts: [String] = cluster.utf8.split(separator: UInt8(ascii: "/")).map { String(Substring($0)) }
+            guard parts.count == 2 else { return nil }
+            return (SharedLabels(["namespace": parts[0], "cluster": parts[1], "member": member]), time)
+        }
         func samples(_ figure: (HeldTime) -> Duration) -> [MetricSample] {
-            all.compactMap { cluster, member, time in
-                let parts: [String] = cluster.split(separator: "/").map(String.init)
-                guard parts.count == 2 else { return nil }
-                return MetricSample(
-                    figure(time).seconds, ["namespace": parts[0], "cluster": parts[1], "member": member])
-            }
+            all.map { MetricSample(figure($0.time).seconds, of: $0.labels) }
         }
         return [
             MetricFamily(

@@ -45,7 +45,7 @@ public final class MemberFinder: Sendable {
         var foundAt: ContinuousClock.Instant
         /// Whether an endpoint gave the list, and not only one of the last members.
         let isFromEndpoint: Bool
-        /// The members with their clients, once they were needed again.
+        /// The members with their clients, once they were needed.
         var dialled: Membership?
 
         /// The list, marked as old, so that it is read again next time.
@@ -60,7 +60,7 @@ public final class MemberFinder: Sendable {
         var clients: [ClientKey: EtcdClient] = [:]
         var lists: [String: KnownList] = [:]
         /// The clients that were last needed for each cluster.
-        var used: [String: Set<ClientKey>] = [:]
+        var used: [String: [ClientKey]] = [:]
         /// The clients that were made since the last member list, by the name in their target.
         var made: [String: Set<ClientKey>] = [:]
     }
@@ -91,9 +91,13 @@ public final class MemberFinder: Sendable {
 
     /// How long the clients of this finder have held the members of all clusters that have a record.
     public var heldTimes: [(cluster: String, member: String, time: HeldTime)] {
-        state.withLock { $0.lists.filter { $0.key == $0.value.target.name } }.flatMap { name, known in
-            (known.dialled ?? membership(known)).members.map { (name, $0.name, holds.time(at: $0.endpoint, of: name)) }
+        var all: [(cluster: String, member: String, time: HeldTime)] = []
+        for (name, known) in state.withLock({ $0.lists }) where name == known.target.name {
+            for member in (known.dialled ?? membership(known)).members {
+                all.append((name, member.name, holds.time(at: member.endpoint, of: name)))
+            }
         }
+        return all
     }
 
     private func sharedClient(for url: String, of target: ClusterTarget) throws(EndpointError) -> EtcdClient {
@@ -143,6 +147,7 @@ public final class MemberFinder: Sendable {
             state.withLock { $0.lists[name] = lists.isSettled ? found : found.outdated(by: listLifetime) }
             closeAbandoned(named: name, for: target, found.list)
             var result = membership(found)
+            state.withLock { [result] in if $0.lists[name]?.foundAt == now { $0.lists[name]?.dialled = result } }
             result.problem = lists.problem
             // A member that now belongs to another cluster is reported by its own Status.
             result.strangers = Self.strangers(in: lists, except: result.members.map(\.endpoint))
@@ -184,7 +189,7 @@ public final class MemberFinder: Sendable {
         holds.forget(name)
         let used = state.withLock { state in
             state.lists[name] = nil
-            return (state.used.removeValue(forKey: name) ?? []).union(state.made.removeValue(forKey: name) ?? [])
+            return Set(state.used.removeValue(forKey: name) ?? []).union(state.made.removeValue(forKey: name) ?? [])
         }
         close(used)
     }
@@ -193,12 +198,12 @@ public final class MemberFinder: Sendable {
     /// or certificate.
     private func closeAbandoned(named name: String, for target: ClusterTarget, _ list: [EtcdMember]) {
         let needed = keys(of: target, list)
-        let old = state.withLock { state in
+        let old: [ClientKey] = state.withLock { state in
             // Work that read the record before any of its changes may have asked for a former client again.
             let made: Set<ClientKey> = state.made.removeValue(forKey: target.name) ?? []
-            return made.union(state.used.updateValue(needed, forKey: name) ?? [])
+            return Array(made) + (state.used.updateValue(needed, forKey: name) ?? [])
         }
-        close(old.subtracting(needed))
+        close(Set(old.filter { !needed.contains($0) }))
     }
 
     private func close(_ keys: Set<ClientKey>) {
@@ -210,12 +215,12 @@ public final class MemberFinder: Sendable {
 
     package var clientCount: Int { state.withLock { $0.clients.count } }
 
-    private func keys(of target: ClusterTarget, _ list: [EtcdMember]) -> Set<ClientKey> {
+    private func keys(of target: ClusterTarget, _ list: [EtcdMember]) -> [ClientKey] {
         // Members that are known in advance may still advertise a former address.
         let advertised = target.knownMembers.isEmpty ? list.flatMap(\.clientURLs).map(target.reachable) : []
         let urls =
             target.endpoints + target.lastMembers.map(\.endpoint) + place(list, of: target).map(\.endpoint) + advertised
-        return Set(urls.map { ClientKey($0, of: target) })
+        return Set(urls).map { ClientKey($0, of: target) }
     }
 
     /// Removes the member list of a cluster, so that the next call reads it again.

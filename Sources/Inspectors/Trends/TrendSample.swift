@@ -17,6 +17,6 @@ package struct TrendSample: Sendable, Equatable {
         let last = time.secondsSinceEpoch / 60
         minutes = min(earlier.map { $0.secondsSinceEpoch / 60 + 1 } ?? last, last)...last
         weight = earlier.map { max((time - $0).seconds, 0.001) } ?? 1
-        values = [:]
+        values = Dictionary(minimumCapacity: 12)
     }
 }

@@ -43,12 +43,13 @@ package struct MetricsReader: Sendable {
     package func read(_ page: [UInt8], peers: [MemberID]? = nil) -> MetricReading {
         let peers = peers?.map { Array($0.text.utf8) }
         var reading = MetricReading(selection)
+        var isFound: [Bool] = Array(repeating: false, count: selection.series.count)
         page.withUnsafeBufferPointer { page in
             guard var start = page.baseAddress else { return }
             let last = start + page.count
             while start < last {
                 let end = Self.find(UInt8(ascii: "\n"), from: start, to: last)
-                if start.pointee != UInt8(ascii: "#") { read(from: start, to: end, peers, into: &reading) }
+                if start.pointee != UInt8(ascii: "#") { read(from: start, to: end, peers, into: &reading, &isFound) }
                 start = end == last ? last : end + 1
             }
         }
@@ -59,7 +60,10 @@ package struct MetricsReader: Sendable {
 
     private typealias Place = UnsafePointer<UInt8>
 
-    private func read(from start: Place, to last: Place, _ peers: [[UInt8]]?, into reading: inout MetricReading) {
+    private func read(
+        from start: Place, to last: Place, _ peers: [[UInt8]]?, into reading: inout MetricReading,
+        _ isFound: inout [Bool]
+    ) {
         let end = Self.find(UInt8(ascii: "{"), from: start, to: Self.find(UInt8(ascii: " "), from: start, to: last))
         let length = end - start
         guard length > 0, length < families.count, end < last,
@@ -70,9 +74,13 @@ package struct MetricsReader: Sendable {
         guard space >= end, let value = Self.number(UnsafeBufferPointer(start: space + 1, count: last - space - 1))
         else { return }
         if family.isRoundTrip, let peers, !Self.has(Self.peerLabel, oneOf: peers, from: end, to: space) { return }
-        // The labels of a sample of 0 count too: a missing series is unknown, and not 0.
-        for series in family.series
-        where series.labels.allSatisfy({ Self.has($0.name, oneOf: $0.values, from: end, to: space) }) {
+        // Most samples are 0. Only the first of a series counts: a missing series is unknown, and not 0.
+        for index in family.series.indices where value != 0 || !isFound[family.series[index].place] {
+            let series: Wanted = family.series[index]
+            guard series.labels.allSatisfy({ Self.has($0.name, oneOf: $0.values, from: end, to: space) }) else {
+                continue
+            }
+            isFound[series.place] = true
             reading.add(value, at: series.place)
         }
     }

@@ -1,3 +1,4 @@
+internal import Store
 public import Model
 import Synchronization
 
@@ -99,28 +100,7 @@ public final class WorkQueue<Key: Hashable & Sendable, Time: Clock>: Sendable wh
     ) async {
         await withDiscardingTaskGroup { group in
             for await _ in changes {
-                let now = clock.now
-                let (workers, forNew): (Int, Int) = (workers(), forNew())
-                let (ready, lateness, alarm) = state.withLock { state in
-                    var ready: [Key] = []
-                    var lateness: [Duration] = []
-                    // The stream still delivers its last signal after a cancellation, and cancelled passes free workers.
-                    while !Task.isCancelled, state.runningCount < workers,
-                        let key = state.next(at: now, newLimit: forNew)
-                    {
-                        ready.append(key)
-                        if let due = state.lastDue { lateness.append(due.duration(to: now)) }
-                    }
-                    state.noteWaiting(at: now)
-                    if let passed = state.alarm, passed <= now { state.alarm = nil }
-                    // Each earlier alarm has its own sleeping task; one that wakes too late only checks the queue once
-                    // more.
-                    guard let due = state.nextCheck(after: now), due > now, state.alarm.map({ due < $0 }) ?? true else {
-                        return (ready, lateness, Time.Instant?.none)
-                    }
-                    state.alarm = due
-                    return (ready, lateness, due)
-                }
+                let (ready, lateness, alarm) = takeReady(workers: workers(), forNew: forNew())
                 lateness.forEach(late)
                 for key in ready {
                     group.addTask { [self] in
@@ -129,6 +109,32 @@ public final class WorkQueue<Key: Hashable & Sendable, Time: Clock>: Sendable wh
                 }
                 if let alarm { group.addTask { [self] in await wake(at: alarm) } }
             }
+        }
+    }
+
+    /// The keys that begin now, how late their timers are, and the time of a new alarm.
+    @_specialize(where Key == RecordID, Time == ContinuousClock)
+    private func takeReady(workers: Int, forNew: Int) -> ([Key], [Duration], Time.Instant?) {
+        let now = clock.now
+        return state.withLock { state in
+            var ready: [Key] = []
+            var lateness: [Duration] = []
+            // The stream still delivers its last signal after a cancellation, and cancelled passes free workers.
+            while !Task.isCancelled, state.runningCount < workers,
+                let key = state.next(at: now, newLimit: forNew)
+            {
+                ready.append(key)
+                if let due = state.lastDue { lateness.append(due.duration(to: now)) }
+            }
+            state.noteWaiting(at: now)
+            if let passed = state.alarm, passed <= now { state.alarm = nil }
+            // Each earlier alarm has its own sleeping task; one that wakes too late only checks the queue once
+            // more.
+            guard let due = state.nextCheck(after: now), due > now, state.alarm.map({ due < $0 }) ?? true else {
+                return (ready, lateness, Time.Instant?.none)
+            }
+            state.alarm = due
+            return (ready, lateness, due)
         }
     }
 
@@ -142,6 +148,7 @@ public final class WorkQueue<Key: Hashable & Sendable, Time: Clock>: Sendable wh
         }
     }
 
+    @_specialize(where Key == RecordID, Time == ContinuousClock)
     private func finish(_ key: Key, _ result: Result) {
         let now = clock.now
         let needsCheck = state.withLock { state in
