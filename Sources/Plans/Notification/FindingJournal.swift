@@ -56,7 +56,12 @@ package struct FindingJournal: Sendable {
                 < (left.problem.finding.severity, right.problem.id.cluster)
         }
         let lines: [Line] = Array(all.prefix(Self.mostLines))
-        for line in lines { open[line.problem.id] = remaining.contains(line.problem.id) ? line.problem : nil }
+        for line in lines {
+            var problem: Problem = line.problem
+            // No line shows the remedy, which needs most of the memory.
+            problem.finding.remedySteps = Remedy()
+            open[problem.id] = remaining.contains(problem.id) ? problem : nil
+        }
         (clusters, hasMore) = (fleet.inventory?.clusterCount ?? 0, lines.count < all.count)
         // The next round needs only what was explained.
         fleet.inventory = nil
