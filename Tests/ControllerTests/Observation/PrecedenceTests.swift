@@ -32,6 +32,8 @@ struct PrecedenceTests {
                     return StoredBackup()
                 }
             }
+            let board = Task { await services.jobs.run() }
+            defer { board.cancel() }
             try await eventually("comparisons give way") { services.backlog.precedes(Precedence.rankOfNew + 1) }
             #expect(!services.backlog.precedes(Precedence.rankOfNew))
             #expect(services.backlog.lines.map(\.work) == order)
