@@ -40,6 +40,9 @@ struct SteadyWriter {
         defer { writer.cancel() }
         try await body()
         writer.cancel()
-        return try await writer.value
+        let times: [Double] = try await writer.value
+        // Later benchmarks count the keys of the same database.
+        _ = try await client.delete(.key(Array("bench/writer".utf8)))
+        return times
     }
 }
