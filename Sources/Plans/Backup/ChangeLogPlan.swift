@@ -145,8 +145,8 @@ package enum ChangeLogPlan {
         guard let former, let time = log.time, log.message.isEmpty, log.gapTime == nil,
             now - time <= wanted.longestLag + unwrittenAge
         else { return false }
-        return former.status == .true
-            || former.status == .unknown && now - (former.lastTransitionTime ?? time) <= wanted.longestLag
+        // A recording that starts after a pause sets this time.
+        return former.status != .false && log.endTime.map { now - $0 <= wanted.longestLag } ?? false
     }
 
     /// What the log requires next.
