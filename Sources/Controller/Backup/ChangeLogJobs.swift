@@ -73,7 +73,18 @@ struct ChangeLogRecording: Job {
         let course: Course = Course(after: known, LiveLogs.Log(in: place, of: id.incarnation))
         logs[cluster.metadata.uid] = course.live
         defer { logs[cluster.metadata.uid] = nil }
-        return try await renewals.hold(JobSource(record: cluster, clusters: [id.name]) { _ in .null }) { start in
+        do {
+            return try await run(course, handle)
+        } catch  where Task.isCancelled && store.standing == nil {
+            // The controller may be stopping, and only the status shows until when an idle cluster had no change. Shared
+            // records are written often, and their etcd must not delay a stop. After a failure, the last write counts.
+            try? await store.writeFresh(RecordID(of: cluster))
+            throw error
+        }
+    }
+
+    private func run(_ course: Course, _ handle: Handle) async throws -> Int64 {
+        try await renewals.hold(JobSource(record: cluster, clusters: [id.name]) { _ in .null }) { start in
             let beginning: Beginning = try await BriefTask.run {
                 let log: ChangeLog = try await renewals.hold(settings) { try await takeOver(course, $0, handle) }
                 course.unstored.reset()

@@ -329,6 +329,11 @@ public final class RecordStore: Sendable {
         return refresh(object, since: record, limit: limit) && cache.update(id, at: revision, with: untyped)
     }
 
+    /// Writes the status that `refresh` shows, if there is one.
+    package func writeFresh(_ id: RecordID) async throws(StoreError) {
+        try await writer.write(term: term) { (transaction) throws(StoreError) in try transaction.writeFresh(id) }
+    }
+
     /// Stores the result of a reconcile pass; see ``RecordTransaction/writeBack(_:since:)``.
     func writeBack(_ result: RecordDraft, since base: ObjectMeta) async throws(StoreError) -> Record {
         try await writer.write(keep: true, term: term) { (transaction) throws(StoreError) in

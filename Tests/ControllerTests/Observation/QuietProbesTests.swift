@@ -68,7 +68,8 @@ struct QuietProbesTests {
         let directory = try TemporaryDirectory("storages")
         defer { withExtendedLifetime(directory) {} }
         try await withRealEtcd { etcd in
-            try await ControllerParts.run(loops: ControllerLoops.Options()) { parts in
+            var promised: Timestamp?
+            try await ControllerParts.run(loops: ControllerLoops.Options(), in: directory) { parts in
                 var (policy, log, copy) = (BackupPolicy(), ChangeLogPolicy(), BackupCopy())
                 (log.interval, copy.name, copy.storage.path) = (.seconds(1), "far", directory.file("far"))
                 (policy.interval, policy.log, policy.copies) = (.seconds(86_400), log, [copy])
@@ -135,6 +136,12 @@ struct QuietProbesTests {
                     let isUntouched = read(events, &buffer, 1 << 16) < 0
                     return try await work() == before && isUntouched
                 }
+                promised = try await cluster().status.backup?.log?.time
+            }
+            let shown = try #require(promised)
+            try await ControllerParts.run(in: directory) { parts in
+                let log = try await parts.store.get(EtcdCluster.self, named: "a", in: "default").status.backup?.log
+                #expect(log?.time.map { $0 >= shown } == true, "a stop writes the progress")
             }
         }
     }

@@ -69,6 +69,12 @@ extension RecordTransaction {
         return try save(draft, over: row)
     }
 
+    /// Writes a status that only the memory has.
+    func writeFresh(_ id: RecordID) throws(StoreError) {
+        let row = try existing(id)
+        if row.isFresh { _ = try replace(row, with: row.draft) }
+    }
+
     private static func carry(
         from old: [String: String], to new: [String: String], into current: inout [String: String]
     ) {
