@@ -76,6 +76,8 @@ final class EngineLoop: TaskExecutor, @unchecked Sendable {
     private var spareCommands: [Command] = []
     /// Since when each turn has left work on new connections to the next one.
     private var openingsWaitSince: ContinuousClock.Instant?
+    private var lastAdmission: ContinuousClock.Instant = .now
+    private var lastStall: ContinuousClock.Instant?
     private var isStopping = false
 
     /// A socket and its pool, as long as the pool is used.
@@ -149,7 +151,7 @@ final class EngineLoop: TaskExecutor, @unchecked Sendable {
             if let wait { noteDelay(start - end - .milliseconds(wait)) }
             let handled: Int = handle(events, at: start)
             if !line.isEmpty { line.admit(TurnLine.share(afterEvents: handled)) }
-            if !handshakeLine.isEmpty, handled == events.count, grpc.hasRoomForHandshakes { handshakeLine.admit(2) }
+            if !handshakeLine.isEmpty { admitHandshakes(isBehind: handled < events.count, at: start) }
             for _ in 0..<Self.rounds { guard drainInbox() else { break } }
             fireTimers()
             reapFinished()
@@ -195,8 +197,21 @@ final class EngineLoop: TaskExecutor, @unchecked Sendable {
         }
     }
 
+    /// Continues one task a second even without room, so that other connections cannot keep the line waiting for ever.
+    private func admitHandshakes(isBehind: Bool, at now: ContinuousClock.Instant) {
+        let hasRoom: Bool = !isBehind && grpc.hasRoomForHandshakes
+        guard hasRoom || now - lastAdmission >= .seconds(1) else { return }
+        lastAdmission = now
+        handshakeLine.admit(hasRoom ? 2 : 1)
+    }
+
+    /// Whether the thread was held up after a moment.
+    func hasStalled(since moment: ContinuousClock.Instant) -> Bool { lastStall.map { $0 > moment } ?? false }
+
     private func noteDelay(_ delay: Duration) {
-        if delay > Self.stall { counters.stalls.add(1, ordering: .relaxed) }
+        guard delay > Self.stall else { return }
+        counters.stalls.add(1, ordering: .relaxed)
+        lastStall = .now
     }
 
     /// Returns whether there was a command.

@@ -51,7 +51,10 @@ final class GRPCConnections {
         // itself closes it too, because the rest of a large answer would delay the next one.
         // But a slow handshake continues for later calls. If each call began another, an overload would never end.
         let wasConnecting: Bool = connection.isNew && !(transfer.isRider && connection.link.isGreeted)
-        if connection.isShared ? failure.isDeadline && !wasConnecting : transfer.stream != nil {
+        // For the same reason, a connection with TLS stays if this process may have caused the delay.
+        let wasHeldUp: Bool =
+            connection.handshakeStart != nil && connection.link.isGreeted && loop.hasStalled(since: transfer.lastSign)
+        if connection.isShared ? failure.isDeadline && !wasConnecting && !wasHeldUp : transfer.stream != nil {
             connection.isRetired = true
         }
         connection.ended.append((transfer, .failed(failure)))
