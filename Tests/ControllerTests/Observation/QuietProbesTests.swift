@@ -139,10 +139,10 @@ struct QuietProbesTests {
                 promised = try await cluster().status.backup?.log?.time
             }
             let shown = try #require(promised)
-            try await ControllerParts.run(in: directory) { parts in
-                let log = try await parts.store.get(EtcdCluster.self, named: "a", in: "default").status.backup?.log
-                #expect(log?.time.map { $0 >= shown } == true, "a stop writes the progress")
-            }
+            let store = try await RecordStore.open(StoreOptions(directory: directory.file("store")))
+            let log = try await store.get(EtcdCluster.self, named: "a", in: "default").status.backup?.log
+            await store.close()
+            #expect(log?.time.map { $0 >= shown } == true, "a stop writes the progress")
         }
     }
 
