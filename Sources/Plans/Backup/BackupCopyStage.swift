@@ -6,7 +6,7 @@ package struct BackupCopyFacts: Sendable {
     let backups: [EtcdBackup]
     let defaultDirectory: String
     package var jobs: [CopyJob: JobState<Never, CopyResult>] = [:]
-    /// What the jobs that go on following the change log have copied without a gap, by the name of the copy.
+    /// What the jobs that still follow the change log have copied without a gap, by the name of the copy.
     package var followed: [String: LogCopyOrder] = [:]
 
     package init(_ backups: [EtcdBackup], defaultDirectory: String) {
