@@ -45,9 +45,13 @@ struct RecorderCallTests {
 
             try await client.leaseRevoke(1)
             _ = try await client.leaseGrant(timeToLive: .seconds(800), id: 1)
+            #expect(try await round() == "3 calls, 1: 800")
+            try await settle()
+            _ = try await client.leaseGrant(timeToLive: .seconds(900), id: 3)
+            #expect(try await round() == "2 calls, 3: 900")
             try await settle()
             try await client.put([1], [1], lease: .id(1))
-            #expect(try await round(used: [1]) == "2 calls, 1: 800")
+            #expect(try await round(used: [1]) == "1 calls")
             try await client.leaseRevoke(1)
             #expect(try await round() == "1 calls, 1: 0")
         }

@@ -4,8 +4,8 @@ import Model
 /// Detects granted and ended leases from their list, because a watch reports only keys.
 ///
 /// Grants and ends are entries of raft, so the list is read only after entries that can be such. The time to live of a
-/// lease is read when it is new. Its ID can be granted again between two lists, so the time is also read when the lease
-/// gets a key after a possible grant.
+/// lease is read when it is new. Its ID can be granted again between two lists, so the known times are read again if
+/// there were more such entries than new leases.
 ///
 /// A lease without a key that was granted and ended between two lists is missing. A lease with a key is always restored;
 /// if its time was never read, with one hour. So are all new leases while the `HoldRule` allows no list of that many.
@@ -29,6 +29,10 @@ struct LeaseNotes {
     private var position: RaftPosition?
     /// How many calls have found entries that can be grants.
     private var grants: Int = 0
+    /// The leases of the last list.
+    private var listed: Set<Int64> = []
+    /// How many entries since that list can be grants; nil if that is unknown.
+    private var possibleGrants: Int128?
     /// How many lists must still be read, with the times of all their leases.
     private var dueLists: Int = 0
     private var isFirst: Bool = true
@@ -53,6 +57,9 @@ struct LeaseNotes {
         if exchange(&isFirst, with: false) { notes.append(.census(at: revision)) }
         for id in ended { known[id] = nil }
         doubted.subtract(ended)
+        // A lease that is newer than `present` can hide a repeated grant, but then its own entry is left in the next call.
+        if possibleGrants ?? .max > Int128(now.subtracting(listed).count) { doubted.formUnion(known.keys) }
+        (listed, possibleGrants) = (now, 0)
         let again: [Int64] = doubted.sorted { known[$0]?.readAt ?? 0 < known[$1]?.readAt ?? 0 }
         for id in now.filter({ known[$0] == nil }).sorted().prefix(Self.limit) + again.prefix(Self.againLimit) {
             let status: LeaseStatus
@@ -77,13 +84,14 @@ struct LeaseNotes {
 
     private mutating func follow(to present: RaftPosition, used: Set<Int64>) {
         let former: RaftPosition? = exchange(&position, with: present)
-        if former.map(present.hasOnlyWritten) != true {
+        let entries: Int128? = former.flatMap(present.entriesWithoutRevision)
+        possibleGrants = possibleGrants.flatMap { sum in entries.map { sum + max($0, 0) } }
+        if entries != 0 {
             // A member does not read its index and its revision at one instant, so this position can hide a later grant.
             (grants, dueLists) = (grants + 1, 2)
         } else if !used.isEmpty || !known.isEmpty && present != former {
             // The end of a lease with keys makes a revision.
             dueLists = max(dueLists, 1)
         }
-        for id in used where known[id]?.readAt ?? grants < grants { doubted.insert(id) }
     }
 }

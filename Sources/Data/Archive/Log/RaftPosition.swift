@@ -15,9 +15,9 @@ struct RaftPosition: Equatable {
             && revision >= former.revision
     }
 
-    /// Whether each entry since an earlier position has made a revision, which the grant of a lease does not.
-    func hasOnlyWritten(since former: RaftPosition) -> Bool {
-        continues(former) && Int128(index - former.index) == Int128(revision) - Int128(former.revision)
+    /// How many entries since an earlier position have made no revision, like the grant of a lease; nil if that is unknown.
+    func entriesWithoutRevision(since former: RaftPosition) -> Int128? {
+        continues(former) ? Int128(index - former.index) - (Int128(revision) - Int128(former.revision)) : nil
     }
 }
 
