@@ -36,6 +36,23 @@ struct MemberFinderTests {
         }
     }
 
+    @Test("A record that learns the ID of its cluster keeps its connection")
+    func learntID() async throws {
+        try await withRealEtcd { etcd in
+            let engine = HTTPEngine(name: "test")
+            defer { engine.shutdown() }
+            let finder = MemberFinder(engine: engine)
+            var target = ClusterTarget(endpoints: etcd.endpoints)
+            for _ in 0..<2 {
+                let found = await finder.members(of: target, named: "test", timeout: .seconds(20))
+                target.expectedClusterID = found.clusterID
+                _ = try await #require(found.members.first?.client).status()
+            }
+            #expect(target.expectedClusterID != nil && finder.clientCount == 1)
+            #expect(engine.statistics.connectionsOpened == 1)
+        }
+    }
+
     @Test("A cluster whose endpoints have all left is found at its last members, unless another cluster is there now")
     func lastMembers() async throws {
         try await withRealEtcd { etcd in

@@ -194,8 +194,8 @@ public final class MemberFinder: Sendable {
         close(used)
     }
 
-    /// Closes connections that a changed record does not use any more: to former endpoints, or with a replaced password
-    /// or certificate.
+    /// Closes connections that a changed record does not use any more: to former endpoints, or with a replaced
+    /// certificate.
     private func closeAbandoned(named name: String, for target: ClusterTarget, _ list: [EtcdMember]) {
         let needed = keys(of: target, list)
         let old: [ClientKey] = state.withLock { state in
@@ -203,13 +203,14 @@ public final class MemberFinder: Sendable {
             let made: Set<ClientKey> = state.made.removeValue(forKey: target.name) ?? []
             return Array(made) + (state.used.updateValue(needed, forKey: name) ?? [])
         }
-        close(Set(old.filter { !needed.contains($0) }))
+        close(Set(old.filter { !needed.contains($0) }), keepingConnectionsOf: needed)
     }
 
-    private func close(_ keys: Set<ClientKey>) {
-        let clients = state.withLock { state in keys.compactMap { state.clients.removeValue(forKey: $0) } }
-        for client in clients {
-            client.close()
+    /// Clients with the same URL and certificates share their connections, whatever their users and cluster IDs are.
+    private func close(_ keys: Set<ClientKey>, keepingConnectionsOf needed: [ClientKey] = []) {
+        for key in keys {
+            let client: EtcdClient? = state.withLock { $0.clients.removeValue(forKey: key) }
+            if !needed.contains(where: { $0.url == key.url && $0.tls == key.tls }) { client?.close() }
         }
     }
 
