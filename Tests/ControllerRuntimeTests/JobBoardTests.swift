@@ -25,16 +25,31 @@ struct JobBoardTests {
 
     @Test(
         "Later ranks give way to waiting jobs only while other jobs succeed, and the wait is no overload",
-        arguments: [(5, 9, true), (0, 9, false), (5, 2, false), (5, nil, false)] as [(Int, Int?, Bool)])
+        arguments: [(5, 9, true), (0, 9, false), (5, 0, false), (5, nil, false)] as [(Int, Int?, Bool)])
     func rush(waiting: Int, success: Int?, precedes: Bool) {
         let (start, backlog) = (ContinuousClock.now, Backlog())
         var rush = JobRush()
         rush.note(waiting: 6, at: start)
-        rush.lastSuccess = success.map { start + .seconds($0) }
+        if let success { rush.noteSuccess(at: start + .seconds(success)) }
         rush.note(waiting: waiting, at: start + .seconds(10))
         backlog.add(rank: 1, isListed: false) { [rush] in rush.line("backups", at: start + .seconds(10)) }
         #expect(backlog.precedes(2) == precedes)
         #expect(!backlog.precedes(1) && backlog.lines.isEmpty)
+    }
+
+    @Test(
+        "Short jobs that have waited for five minutes are late",
+        arguments: [(5, 300, 31, true), (5, 299, 31, false), (5, 300, 30, false), (0, 300, 31, false)])
+    func late(waiting: Int, seconds: Int, successes: Int, isLate: Bool) {
+        let start = ContinuousClock.now
+        var rush = JobRush()
+        // A success from before the line does not count.
+        rush.noteSuccess(at: start)
+        rush.note(waiting: 100, at: start)
+        for _ in 0..<successes { rush.noteSuccess(at: start) }
+        rush.note(waiting: waiting, at: start + .seconds(seconds))
+        let expected = isLate ? Backlog.Line("backups", count: 5, age: .seconds(300)) : nil
+        #expect(rush.lateLine("backups", at: start + .seconds(seconds)) == expected)
     }
 
     @Test("A job is started once, reports its progress, and wakes its record at its end")

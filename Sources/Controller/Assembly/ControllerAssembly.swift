@@ -167,8 +167,9 @@ public struct ControllerAssembly: Sendable {
 
     /// Findings that belong to no cluster's record: members without one, and silent machines.
     public var findings: [Finding] {
-        orphans.findings + gatewayOrphans.findings + local.hosts.findings() + budget.findings + pools.findings
-            + mirrorBoard.findings + stoppedWork.findings + Overload.findings(backlog.lines, at: .now)
+        let waiting: [Backlog.Line] = backlog.lines + [jobs.late].compactMap(\.self)
+        return orphans.findings + gatewayOrphans.findings + local.hosts.findings() + budget.findings + pools.findings
+            + mirrorBoard.findings + stoppedWork.findings + Overload.findings(waiting, at: .now)
     }
 
     /// Returns the findings of the report that belong to no record, also those of the API; nil for ``findings`` alone.

@@ -186,6 +186,9 @@ public actor JobBoard<Progress: Sendable, Output: Sendable>: Component {
     /// The jobs that wait while others succeed in quick succession, so that more CPU would shorten their wait.
     public nonisolated var rushed: Backlog.Line { rush.withLock { $0.line(name, at: clock.instant) } }
 
+    /// Such jobs if they have waited for minutes; nil otherwise.
+    public nonisolated var late: Backlog.Line? { rush.withLock { $0.lateLine(name, at: clock.instant) } }
+
     // MARK: Work
 
     private func enqueue(_ job: Order) {
@@ -261,7 +264,7 @@ public actor JobBoard<Progress: Sendable, Output: Sendable>: Component {
         dropOldResults()
         if case .success = result {
             failures[job.key] = nil
-            rush.withLock { [now = clock.instant] in $0.lastSuccess = now }
+            rush.withLock { [now = clock.instant] in $0.noteSuccess(at: now) }
         }
         if case .failure(let error) = result, !(error is CancellationError) {
             let now: ContinuousClock.Instant = clock.instant

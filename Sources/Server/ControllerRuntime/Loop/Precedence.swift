@@ -5,16 +5,14 @@ public struct Precedence: Sendable {
     /// How many passes may run at once.
     public struct Workers: Sendable {
         /// For passes that mostly compute.
-        public static let few: Workers = Workers(usual: 16, givingWay: 1)
+        public static let few: Workers = Workers(usual: 16)
         /// For passes that mostly wait.
-        public static let many: Workers = Workers(usual: 160, givingWay: 16)
+        public static let many: Workers = Workers(usual: 160)
 
         let usual: Int
-        /// Never none, so that no work waits for ever.
-        let givingWay: Int
     }
 
-    /// Records with a queue of their own, which has few workers while work of a lower rank waits.
+    /// Records with a queue of their own, which has one worker while work of a lower rank waits.
     public struct Deferrable: Sendable {
         let work: String
         let rank: Int
@@ -48,6 +46,6 @@ public struct Precedence: Sendable {
         (self.work, self.new, self.deferrable, self.backlog) = (work, new, deferrable, backlog)
     }
 
-    /// How many passes of a rank may run now.
-    func limit(_ workers: Workers, of rank: Int) -> Int { backlog.precedes(rank) ? workers.givingWay : workers.usual }
+    /// How many passes of a rank may run now; never none, so that no work waits for ever.
+    func limit(_ workers: Workers, of rank: Int) -> Int { backlog.precedes(rank) ? 1 : workers.usual }
 }
