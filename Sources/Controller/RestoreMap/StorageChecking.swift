@@ -162,8 +162,10 @@ extension StorageCheck.Listing {
         contents.segments.removeAll { $0.through <= former }
         self.keys = keys?.entries.keys.filter { $0 != BackupKeyring.currentEntry }.sorted() ?? []
         self.objects = segments.map { MergeOrder.Object(StoredSegment($0.value, $0.key)) }
-        for (name, object) in segments where object.isArchived {
-            archivedSegments.insert(StorageCheck.Segment(after: name.after, through: name.through))
+        for (name, object) in segments {
+            let segment: StorageCheck.Segment = StorageCheck.Segment(after: name.after, through: name.through)
+            segmentTimes[segment] = object.modified
+            if object.isArchived { archivedSegments.insert(segment) }
         }
         func note(_ cause: GapCause, _ detail: String, _ name: String, _ manifest: BackupManifest?) {
             guard !replaced.contains(name) else { return }

@@ -2,8 +2,8 @@ package import Model
 
 /// Finds out what one storage really holds: a state machine that a job follows, and the simulation with models.
 ///
-/// It fills the holes that the last check has found, and lists the storage. Then it reads the segments that are new, the
-/// objects that were bad, and those whose turn it is.
+/// It fills the holes that the last check has found, and lists the storage. Then it reads the segments that are new or
+/// rewritten, the objects that were bad, and those whose turn it is.
 package struct StorageCheck: Sendable {
     package typealias Segment = StorageContents.Segment
 
@@ -36,6 +36,8 @@ package struct StorageCheck: Sendable {
         package var replaced: Set<String> = []
         /// When the data of each backup was last written.
         package var modified: [String: Timestamp] = [:]
+        /// The same for each segment.
+        package var segmentTimes: [Segment: Timestamp] = [:]
         package var archivedBackups: Set<String> = []
         package var archivedSegments: Set<Segment> = []
         /// The objects of the segments.
@@ -60,6 +62,8 @@ package struct StorageCheck: Sendable {
 
     /// How many segments from before the first check are read in one check.
     private static let backlog: Int = 500
+    /// How far the clock of a storage may be behind that of the controller.
+    private static let clockSkew: Duration = .seconds(60)
     /// After so many transient errors in a row, the check fails.
     private static let mostFailures: Int = 5
     /// How many faults of the log are kept apart, of each kind.
@@ -177,13 +181,25 @@ package struct StorageCheck: Sendable {
         let archived: Segment? = all.first(where: listing.archivedSegments.contains)
         let hasLostKey: Bool = !memory.keys.allSatisfy(listing.keys.contains)
         let suspects: [Segment] = order.suspects + [Segment(after: start, through: read.after)]
+        let rewritten: Set<Segment> = rewrittenSegments(in: read)
         return all.filter { segment in
             hasLostKey || segment.through > read.through || ends.contains(segment.through) || segment == archived
+                || rewritten.contains(segment)
                 || suspects.contains { max($0.after, segment.after) < min($0.through, segment.through) }
                 || faulty.contains { $0.overlaps(after: segment.after, through: segment.through) }
                 || order.isTurn(
                     of: "\(segment.through)", every: segment.through > newest ? CheckOrder.day : CheckOrder.week)
         }
+    }
+
+    /// The segments in the part that was read which were written again since the last check, and so may be cut.
+    private func rewrittenSegments(in read: Segment) -> Set<Segment> {
+        guard let checked = order.former.checkedTime else { return [] }
+        let times: [Segment: Timestamp] = listing.segmentTimes
+        // The clock of the storage may be behind. Segments from just before that check are not newer than its last one.
+        let last: Timestamp = times.first { $0.key.through == read.through }?.value ?? checked
+        let since: Timestamp = min(checked, max(last, checked - Self.clockSkew))
+        return Set(times.filter { $0.value > since && $0.key.after >= read.after }.keys)
     }
 
     // MARK: What is found

@@ -66,6 +66,17 @@ struct StorageCheckTests {
         #expect(actions == [.list] + [49, 29, after - 1].map { .readSegment(Segment(after: $0, through: $0 + 1)) })
     }
 
+    @Test(
+        "An old segment that was written again is read by the next check",
+        arguments: [(5, -3, true), (5, 9, true), (-5, -3, false), (-30, -40, true), (-61, -900, false)])
+    func rewritten(seconds: Int, ofLast: Int, isRead: Bool) {
+        var listing = Self.listing
+        let (old, last) = (listing.contents.segments[7], listing.contents.segments[49])
+        listing.segmentTimes = [old: Self.start + .seconds(seconds), last: Self.start + .seconds(ofLast)]
+        let actions = Self.run(after: Self.checked, at: Self.start, listing).actions
+        #expect(actions == [.list, .readSegment(last)] + (isRead ? [.readSegment(old)] : []))
+    }
+
     @Test("A storage that fails again and again gives no map")
     func failing() {
         let (check, actions) = Self.run(after: RestoreMapStatus(), at: Self.start) { _ in
