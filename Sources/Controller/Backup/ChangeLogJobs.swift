@@ -70,7 +70,7 @@ struct ChangeLogRecording: Job {
     }
 
     @concurrent func run(_ handle: JobHandle<ChangeLogPlan.Progress>) async throws -> Int64 {
-        let course: Course = Course(after: known, LiveLogs.Log(in: place, of: id.incarnation))
+        let course: Course = Course(after: known, LiveLogs.Log(of: RecordID(of: cluster), id.incarnation, in: place))
         logs[cluster.metadata.uid] = course.live
         defer { logs[cluster.metadata.uid] = nil }
         do {

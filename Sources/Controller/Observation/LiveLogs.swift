@@ -1,5 +1,6 @@
 import Model
 import Plans
+import Store
 import Synchronization
 
 /// How far the change logs that are being recorded have come, for readers and copies that wait for no pass.
@@ -19,12 +20,13 @@ final class LiveLogs: Sendable {
             var awaited: Int64?
         }
 
+        let cluster: RecordID
         private let place: BackupStorageSpec
         private let incarnation: String
         private let state: Mutex<State> = Mutex(State())
 
-        init(in place: BackupStorageSpec, of incarnation: String) {
-            (self.place, self.incarnation) = (place, incarnation)
+        init(of cluster: RecordID, _ incarnation: String, in place: BackupStorageSpec) {
+            (self.cluster, self.place, self.incarnation) = (cluster, place, incarnation)
         }
 
         var progress: ChangeLogPlan.Progress? { state.withLock { $0.progress } }
@@ -62,6 +64,8 @@ final class LiveLogs: Sendable {
 
     /// By the uid of the cluster.
     private let logs: Mutex<[String: Log]> = Mutex([:])
+
+    var all: [Log] { logs.withLock { Array($0.values) } }
 
     subscript(uid: String) -> Log? {
         get { logs.withLock { $0[uid] } }

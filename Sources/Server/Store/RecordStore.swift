@@ -198,6 +198,11 @@ public final class RecordStore: Sendable {
         RecordWatch(query, from: start, reader: reader, cache: cache, hub: hub, path: options.path)
     }
 
+    /// The watches of a kind that have a receiver, which those of the API have while they are up to date.
+    package func clientWatches(of kind: Kind) -> ClientWatches {
+        ClientWatches(queries: hub.queries(of: kind.tableName))
+    }
+
     /// Waits for a revision that another controller has shown to the caller.
     ///
     /// - Throws: `.unavailable` when this controller's view does not get it in a few seconds.

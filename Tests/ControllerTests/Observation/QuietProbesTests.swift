@@ -2,11 +2,26 @@ import ControllerRuntime
 import Glibc
 import Model
 import Store
+import Synchronization
 import Telemetry
 import TestSupport
 import Testing
 
 @testable import Controller
+
+private final class WatchingClient: WatchReceiver {
+    let logged = Mutex<Int64?>(nil)
+
+    func receive(_ events: [RecordWatchEvent], after _: Int64, upTo _: Int64) {
+        for case .modified(let record, _) in events {
+            logged.withLock { $0 = record.document[path: "status", "backup", "log", "revision"]?.integer }
+        }
+    }
+
+    func fellBehind(after _: Int64) { Issue.record("the watch fell behind") }
+
+    func watchEnded() {}
+}
 
 @Suite(.timeLimit(.minutes(10)))
 struct QuietProbesTests {
@@ -135,6 +150,23 @@ struct QuietProbesTests {
                     var buffer = [UInt8](repeating: 0, count: 1 << 16)
                     let isUntouched = read(events, &buffer, 1 << 16) < 0
                     return try await work() == before && isUntouched
+                }
+
+                let client = WatchingClient()
+                let watch = parts.store.watch(StoreQuery(EtcdCluster.kind, name: "a"), from: .present)
+                var iterator = watch.makeAsyncIterator()
+                while iterator.park(client) != .parked { _ = try await iterator.nextPresent() }
+                // One write can be the regular one.
+                for _ in 0..<2 {
+                    try await write()
+                    try await eventually("the watch gets the revision", timeout: .seconds(60)) {
+                        client.logged.withLock { $0 } == revision
+                    }
+                }
+                watch.unpark()
+                let written = try await cluster().status.backup?.log?.time
+                try await eventually("a later time is shown") {
+                    try await cluster().status.backup?.log?.time != written
                 }
                 promised = try await cluster().status.backup?.log?.time
             }

@@ -70,6 +70,11 @@ extension ChangeHub {
         withExtendedLifetime(watch) {}
     }
 
+    /// What the receivers of a kind watch.
+    func queries(of kind: String) -> [StoreQuery] {
+        state.withLock { state in state.parked[kind]?.values.map { $0.feed.query } ?? [] }
+    }
+
     /// Starts the task that delivers changes to the receivers; it ends when all of them are up to date.
     func startDelivery() {
         Task {
