@@ -31,6 +31,7 @@ public struct ControllerAssembly: Sendable {
     let observer: BackgroundObserver
     let observing: ClusterObserver
     let probes: QuietProbes
+    let idleTimes: IdleTimes
     let backlog: Backlog = Backlog()
     let local: LocalProvider
     let orphans = OrphanBoard()
@@ -160,6 +161,7 @@ public struct ControllerAssembly: Sendable {
             connections: ConnectionCounter(hosts: local.hosts), trends: trends, store: store, wakeups: wakeups,
             noteFreeze: { [migrationBoard] in migrationBoard.noteFreeze($0) })
         probes = QuietProbes(observing, ages: .init(areShared: store.standing != nil))
+        idleTimes = IdleTimes(in: store.directory)
         self.upgradeWatch = upgradeWatch
         self.events = events
         self.wakeups = wakeups
@@ -343,7 +345,7 @@ public struct ControllerAssembly: Sendable {
     var backupScheduler: BackupScheduler {
         BackupScheduler(
             store: store, access: access, renewals: renewals, archives: archives, origins: origins,
-            chores: chores, logs: logs, liveLogs: probes.logs, events: events, wakeups: wakeups)
+            chores: chores, logs: logs, liveLogs: probes.logs, idleTimes: idleTimes, events: events, wakeups: wakeups)
     }
 
     /// The adviser of clients that delete backups.

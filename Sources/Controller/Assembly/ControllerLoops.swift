@@ -110,7 +110,7 @@ public enum ControllerLoops {
             parts.events, parts.leaks, parts.trends, parts.budget, parts.pools,
             parts.mirrorLoop(options, logger: logger, metrics: metrics), parts.memberWatch, parts.gatewayOrphans,
             parts.deletionWatch(logger: logger), parts.stoppedWork,
-            WatchedLogs(store: parts.store, logs: parts.probes.logs),
+            WatchedLogs(store: parts.store, logs: parts.probes.logs), parts.idleTimes,
             FindingLog(problems: notifying.problems, events: parts.events, logger: logger),
             OrphanWatch(store: parts.store, hosts: parts.local.hosts, orphans: parts.orphans, logger: logger),
             QuarantineKeeper(

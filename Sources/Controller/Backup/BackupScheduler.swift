@@ -15,6 +15,7 @@ struct BackupScheduler: Sendable {
     let chores: JobBoard<Never, RetentionListing>
     let logs: JobBoard<ChangeLogPlan.Progress, Int64>
     let liveLogs: LiveLogs
+    let idleTimes: IdleTimes
     let events: EventRecorder
     let wakeups: Wakeups
 
@@ -54,7 +55,7 @@ struct BackupScheduler: Sendable {
             let recording = ChangeLogRecording(
                 cluster: cluster, id: Self.id(cluster.acceptedIncarnation, of: cluster), place: place, known: known,
                 secrets: access.secrets(of: cluster), store: store, renewals: renewals, archives: archives,
-                origins: origins, logs: liveLogs, wakeups: wakeups)
+                origins: origins, logs: liveLogs, idleTimes: idleTimes, wakeups: wakeups)
             await logs.start(recording, for: cluster)
         case .stopRecording: await logs.cancel(ChangeLogRecording.name, for: cluster)
         case .endLog: _ = await logs.forget(cluster)

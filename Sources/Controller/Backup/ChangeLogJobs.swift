@@ -36,6 +36,7 @@ struct ChangeLogRecording: Job {
     let archives: BackupArchives
     let origins: BackupOrigins
     let logs: LiveLogs
+    let idleTimes: IdleTimes
     let wakeups: Wakeups
 
     var name: String { Self.name }
@@ -64,6 +65,9 @@ struct ChangeLogRecording: Job {
         }
     }
 
+    /// The name of the log in `idleTimes`.
+    private var key: String { "\(cluster.metadata.uid)/\(id.incarnation)" }
+
     /// The inputs of a recorder.
     private var settings: JobSource<EtcdCluster> {
         JobSource(record: cluster, keepsSecrets: true) { $0.spec.backup?.encoded ?? .null }
@@ -76,7 +80,7 @@ struct ChangeLogRecording: Job {
         do {
             return try await run(course, handle)
         } catch  where Task.isCancelled && store.standing == nil {
-            // The controller may be stopping, and only the status shows until when an idle cluster had no change. Shared
+            // The controller may be stopping, and its next start shows the status that was written last. Shared
             // records are written often, and their etcd must not delay a stop. After a failure, the last write counts.
             try? await store.writeFresh(RecordID(of: cluster))
             throw error
@@ -169,13 +173,16 @@ struct ChangeLogRecording: Job {
         guard let status, status.message.isEmpty, let shown = status.revision, let time = status.time else { return }
         let segments: [LogSegmentName] = try await log.segments()
         let end: Int64 = LogSegmentName.reach(segments, from: shown)
-        guard end > shown, let last = segments.last(where: { $0.through == end }) else { return }
-        let complete: Timestamp = try await log.times(in: last, listedAs: nil).completeTime ?? time
-        report(ChangeLogPlan.Progress(revision: end, time: max(time, complete), problem: problem), course, handle)
+        var complete: Timestamp = max(time, idleTimes.time(beforeChangesAfter: end, in: key) ?? time)
+        if end > shown, let last = segments.last(where: { $0.through == end }) {
+            complete = max(complete, try await log.times(in: last, listedAs: nil).completeTime ?? time)
+        }
+        guard end > shown || complete > time else { return }
+        report(ChangeLogPlan.Progress(revision: end, time: complete, problem: problem), course, handle)
         // A job that has ended has no progress.
         for _ in 0..<60 {
             let record: EtcdCluster? = try await store.find(EtcdCluster.self, named: id.name, in: id.namespace)
-            guard record?.status.backup?.log?.revision ?? end < end else { return }
+            guard let taken = record?.status.backup?.log, taken.revision == shown, taken.time == time else { return }
             try await handle.clock.sleep(for: .milliseconds(250))
         }
     }
@@ -211,6 +218,9 @@ struct ChangeLogRecording: Job {
         if let status = cluster.status.backup?.log, status.revision ?? .max <= revision {
             options.knownAt = status.time
         }
+        if let idle = idleTimes.time(beforeChangesAfter: revision, in: key) {
+            options.knownAt = max(idle, options.knownAt ?? idle)
+        }
         if options.knownAt == nil, known != nil { options.knownAt = try await lastBackupStart(upTo: revision) }
         return options
     }
@@ -232,6 +242,7 @@ struct ChangeLogRecording: Job {
                 if stored.revision > ends.last ?? 0 { ends = ends.suffix(Self.recentSegments) + [stored.revision] }
                 return ends
             }
+            if stored.isIdle { idleTimes.note(stored.revision, at: stored.time, in: key) }
             progress.untimedThrough = stored.lacksTimes ? stored.revision : course.live.progress?.untimedThrough ?? 0
             report(progress, course, handle)
         }

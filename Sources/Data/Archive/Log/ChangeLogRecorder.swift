@@ -32,6 +32,8 @@ public struct ChangeLogRecorder: Sendable {
         public var problem: String?
         /// Whether a segment was just stored whose changes were caught up too late to know their times.
         public var lacksTimes: Bool = false
+        /// Whether a member has confirmed that there was nothing to store, so that no segment has this time.
+        public var isIdle: Bool = false
 
         public init(revision: Int64, time: Timestamp, problem: String? = nil) {
             self.revision = revision
@@ -177,7 +179,9 @@ public struct ChangeLogRecorder: Sendable {
             guard let segment = ready else {
                 let through: Int64 = pending.through
                 if through == reached {
-                    report(Progress(revision: through, time: time))
+                    var idle: Progress = Progress(revision: through, time: time)
+                    idle.isIdle = true
+                    report(idle)
                 } else if feed.isCatchingUp {
                     report(Progress(revision: through, time: pending.knownAt ?? start, problem: lag(through, reached)))
                 }
