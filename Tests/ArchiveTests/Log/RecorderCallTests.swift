@@ -23,10 +23,11 @@ struct RecorderCallTests {
                 return false
             }
             var leases = LeaseNotes(care: MemberCare())
-            func round(used: Set<Int64> = []) async throws -> String {
+            func round(wasUsed: Bool = false) async throws -> String {
                 // A member answers a write before it counts the entry as applied, but not a read.
                 _ = try await client.latestRevision()
-                let notes = await leases.changes(at: counting, RaftPosition(try await client.status()), used: used)
+                let notes = await leases.changes(
+                    at: counting, RaftPosition(try await client.status()), wasUsed: wasUsed)
                 let calls = answers.withLock { exchange(&$0, with: 0) }
                 return "\(calls) calls" + notes.map { ", \($0.id): \($0.timeToLive ?? 0)" }.joined()
             }
@@ -51,7 +52,7 @@ struct RecorderCallTests {
             #expect(try await round() == "2 calls, 3: 900")
             try await settle()
             try await client.put([1], [1], lease: .id(1))
-            #expect(try await round(used: [1]) == "1 calls")
+            #expect(try await round(wasUsed: true) == "1 calls")
             try await client.leaseRevoke(1)
             #expect(try await round() == "1 calls, 1: 0")
         }

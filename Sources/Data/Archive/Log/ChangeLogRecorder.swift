@@ -169,7 +169,7 @@ public struct ChangeLogRecorder: Sendable {
             // Full segments can follow each other at once.
             if let answer, leasesDue <= .now {
                 leasesDue = .now + options.interval * 0.9
-                pending.add(await leases.changes(at: answer.member, answer.position, used: pending.takeLeases()))
+                pending.add(await leases.changes(at: answer.member, answer.position, wasUsed: pending.takeLeaseUse()))
             }
             let ready: PendingSegment.Ready? =
                 pending.byteCount < Self.largeSegment

@@ -41,12 +41,12 @@ struct LeaseNotes {
 
     /// The changes since the last call, each with the revision of the answer that showed it.
     ///
-    /// `present` is what the member has just reported, and `used` are the leases of the keys written since the last call.
+    /// `present` is what the member has just reported, and `wasUsed` says that a key has got a lease since the last call.
     /// The list is empty if the member does not answer. The next call then finds the missed changes.
-    mutating func changes(at member: EtcdClient, _ present: RaftPosition, used: Set<Int64>) async
+    mutating func changes(at member: EtcdClient, _ present: RaftPosition, wasUsed: Bool) async
         -> [LogSegment.LeaseNote]
     {
-        follow(to: present, used: used)
+        follow(to: present, wasUsed: wasUsed)
         guard dueLists > 0, await care.allows(count.nextList()),
             let list = try? await member.leaseList(timeout: .seconds(5))
         else { return [] }
@@ -82,14 +82,14 @@ struct LeaseNotes {
         return notes
     }
 
-    private mutating func follow(to present: RaftPosition, used: Set<Int64>) {
+    private mutating func follow(to present: RaftPosition, wasUsed: Bool) {
         let former: RaftPosition? = exchange(&position, with: present)
         let entries: Int128? = former.flatMap(present.entriesWithoutRevision)
         possibleGrants = possibleGrants.flatMap { sum in entries.map { sum + max($0, 0) } }
         if entries != 0 {
             // A member does not read its index and its revision at one instant, so this position can hide a later grant.
             (grants, dueLists) = (grants + 1, 2)
-        } else if !used.isEmpty || !known.isEmpty && present != former {
+        } else if wasUsed || !known.isEmpty && present != former {
             // The end of a lease with keys makes a revision.
             dueLists = max(dueLists, 1)
         }

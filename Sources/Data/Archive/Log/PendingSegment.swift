@@ -28,8 +28,8 @@ final class PendingSegment: Sendable {
         var writer: LogSegmentWriter
         var times: (first: Timestamp?, last: Timestamp)?
         var lastWrite: KeyValue?
-        /// The leases of the keys that were written since `takeLeases`.
-        var leases: Set<Int64> = []
+        /// Whether a key with a lease was written since `takeLeaseUse`.
+        var usesLease: Bool = false
         var endsCaughtUp: Bool = false
         var lacksTimes: Bool = false
         /// The last time at which no later change than the received ones had happened; nil if that is unknown.
@@ -63,8 +63,8 @@ final class PendingSegment: Sendable {
     /// Whether there is space for more changes.
     var hasRoom: Bool { byteCount < limit * 2 }
 
-    /// The leases of the keys that were written since the last call.
-    func takeLeases() -> Set<Int64> { state.withLock { exchange(&$0.leases, with: []) } }
+    /// Whether a key with a lease was written since the last call.
+    func takeLeaseUse() -> Bool { state.withLock { exchange(&$0.usesLease, with: false) } }
 
     /// Adds the revisions of a batch.
     func add(_ batch: ChangeBatch) throws(ArchiveError) {
@@ -84,7 +84,7 @@ final class PendingSegment: Sendable {
                 let isCaughtUp: Bool = event.keyValue.modRevision <= batch.caughtUpThrough
                 try state.writer.add(event, at: time, caughtUp: isCaughtUp ? caughtUp : nil)
                 state.endsCaughtUp = isCaughtUp
-                if event.keyValue.lease != 0 { state.leases.insert(event.keyValue.lease) }
+                if event.keyValue.lease != 0 { state.usesLease = true }
                 count += 1
                 // No later change of the batch can concern the same key.
                 let isLast = count == batch.eventCount && event.keyValue.value.count <= Self.largestValue
@@ -134,7 +134,7 @@ final class PendingSegment: Sendable {
             if through >= reached ?? .max { state.knownAt = time }
             guard !state.writer.isEmpty, state.times != nil else { return nil }
             let writer: LogSegmentWriter = LogSegmentWriter(of: cluster, clusterID: clusterID, after: through)
-            let next: State = State(writer: writer, leases: state.leases, knownAt: state.knownAt)
+            let next: State = State(writer: writer, usesLease: state.usesLease, knownAt: state.knownAt)
             return exchange(&state, with: next)
         }
         guard var ended = former, let times = ended.times else { return nil }

@@ -62,7 +62,7 @@ public struct DirectoryStorage: BackupStorage {
             guard access(target, F_OK) != 0 else { throw alreadyThere(key) }
             try FileTree.perform("publishing", target, try File.move(file.path, to: target))
         }
-        file.discard()
+        file.discard(isLinked: true)
         do throws(ArchiveError) {
             try FileTree.synchronize(File.parent(target))
         } catch {
@@ -78,10 +78,9 @@ public struct DirectoryStorage: BackupStorage {
     ///
     /// A mount may be away. A segment in a new directory below the mount point would be hidden when the mount returns.
     private func requirePlace(of key: ObjectKey) throws(ArchiveError) {
-        let place: String = File.parent(File.parent(file(of: key)))
-        guard hasLog.isSet, key.directory.last == ChangeLog.place, access(place, F_OK) != 0, errno == ENOENT else {
-            return
-        }
+        guard hasLog.isSet, key.directory.last == ChangeLog.place else { return }
+        let place: String = ([path] + key.directory.dropLast()).joined(separator: "/")
+        guard access(place, F_OK) != 0, errno == ENOENT else { return }
         throw ArchiveError(
             .storageUnavailable, place, "the directory has disappeared",
             remedy: "mount it again; if it was deleted, the next backup creates it")

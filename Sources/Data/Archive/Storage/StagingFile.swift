@@ -127,14 +127,14 @@ public final class StagingFile: Sendable {
     ///
     /// A second call does nothing.
     ///
-    /// A storage also calls this after it gave the file its final name.
-    public func discard() {
+    /// A storage also calls this after it gave the file its final name; if it `isLinked`, its directory is not empty.
+    public func discard(isLinked: Bool = false) {
         state.withLock { state in
             guard state.descriptor >= 0 else { return }
             unlink(path)
             close(state.descriptor)
             state.descriptor = -1
-            if let root { FileTree.removeEmptyDirectories(from: File.parent(path), upTo: root) }
+            if let root, !isLinked { FileTree.removeEmptyDirectories(from: File.parent(path), upTo: root) }
         }
     }
 }

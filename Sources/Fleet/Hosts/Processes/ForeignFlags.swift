@@ -22,8 +22,7 @@ public enum ForeignFlags {
     }
 
     private static func sources(at urls: Set<String>) -> [[String: String]] {
-        let processes = ProcessTable.processes { $0.first?.split(separator: "/").last == "etcd" }
-        return processes.compactMap { process in
+        ProcessTable.etcdProcesses().compactMap { process in
             let environment = (try? LocalFiles.read("/proc/\(process.pid)/environ")) ?? nil
             let flags = flags(
                 commandLine: process.commandLine,

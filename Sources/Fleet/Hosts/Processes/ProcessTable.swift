@@ -46,6 +46,11 @@ enum ProcessTable {
         return found
     }
 
+    /// All etcd processes.
+    static func etcdProcesses() -> [ProcessIdentity] {
+        candidates().compactMap { ProcessIdentity.current($0) }.filter { isEtcd($0.commandLine) }
+    }
+
     /// All processes whose command line satisfies a condition.
     static func processes(where isWanted: ([String]) -> Bool) -> [ProcessIdentity] {
         let names = (try? LocalFiles.names(in: "/proc")) ?? []  // Without /proc no process is found.
