@@ -20,12 +20,20 @@ struct ChangeLogEndToEndTests {
                 try await fixture.succeed("report").contains("any point in time from")
             }
 
+            let idle = Timestamp.now.wholeSeconds + .seconds(2)
+            try await eventually("the idle time is noted", timeout: .seconds(60)) {
+                let last = readTextFile("\(fixture.data)/idle-times")?.split(whereSeparator: \.isWhitespace).last
+                return last.flatMap { Int64($0) } ?? 0 >= idle.secondsSinceEpoch
+            }
             controller.signal(SIGKILL)
             try await controller.waitForExit()
             try await put(cluster, "without a controller")
             controller = try await fixture.start()
             try await stored(fixture, cluster, atLeast: 12)
             #expect(try await fixture.records(EtcdBackup.self).count == 1)
+            #expect(
+                try await fixture.succeed("value", "logged", "key", "--at-time", "\(idle - .seconds(1))").hasPrefix("9")
+            )
 
             controller.signal(SIGKILL)
             try await controller.waitForExit()

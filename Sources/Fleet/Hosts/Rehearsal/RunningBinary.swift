@@ -9,7 +9,7 @@ package final class RunningBinary: Sendable {
     ///
     /// - Throws: `RehearsalError` if another user can change the program, and so could gain the rights of this one.
     package init?(using files: MemberFiles) throws {
-        let named: [ProcessIdentity] = ProcessTable.processes { $0.first?.split(separator: "/").last == "etcd" }
+        let named: [ProcessIdentity] = ProcessTable.etcdProcesses()
         let found: ProcessIdentity? = named.first { process in
             let folder: String = "/proc/\(process.pid)/fd"
             // The files of other users' processes cannot be listed.
