@@ -1,3 +1,4 @@
+import Glibc
 import TestSupport
 import Testing
 import Transport
@@ -112,6 +113,24 @@ struct SharedConnectionTests {
                 _ = try await channel.call(EtcdWire.range, EtcdWire.rangeRequest("k"), options: Self.options())
             }
             #expect(engine.statistics.connectionsOpened == 30)
+        }
+    }
+
+    @Test("A connection with TLS outlives a deadline that passes while this process is held up")
+    func heldUp() async throws {
+        try await Self.withChannel(tls: true) { etcd, engine, channel in
+            _ = try await channel.call(EtcdWire.range, EtcdWire.rangeRequest("k"), options: Self.options())
+            etcd.pause(0)
+            let stalling = Task(executorPreference: engine.executor) {
+                while (try? await Task.sleep(for: .milliseconds(20))) != nil { usleep(400_000) }
+            }
+            let short = Self.options(.seconds(3))
+            #expect(await channel.attempt(EtcdWire.range, EtcdWire.rangeRequest("k"), options: short).failure != nil)
+            stalling.cancel()
+            await stalling.value
+            etcd.resume(0)
+            _ = try await channel.call(EtcdWire.range, EtcdWire.rangeRequest("k"), options: Self.options())
+            #expect(engine.statistics.connectionsOpened == 1)
         }
     }
 
