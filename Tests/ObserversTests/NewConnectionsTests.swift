@@ -37,6 +37,8 @@ struct NewConnectionsTests {
     func heldUp() {
         let (now, timeout) = (ContinuousClock.now, EvidenceFailure(.timeout, ""))
         var schedule = NewConnections.Schedule(due: now, lastProbe: now)
+        _ = schedule.note(timeout, at: now, wasHeldUp: true)
+        #expect(schedule.due == now + .seconds(45), "an overload causes no handshake with each probe")
         let counted = [true, true, false, true, false, true].map { schedule.note(timeout, at: now, wasHeldUp: $0) }
         #expect(counted == [nil, nil, nil, nil, timeout, timeout])
     }

@@ -155,8 +155,8 @@ public struct ControllerAssembly: Sendable {
         trends = TrendRecorder(in: trendDirectory, logger: logger, others: otherTrends)
         observing = ClusterObserver(
             board: observations, background: observer,
-            // A comparison pauses for a second. A later pass for its result would wait behind all other comparisons.
-            deferrable: BackgroundObserver(wakeups: wakeups, waitLimit: .seconds(2), alwaysWaits: true),
+            // A comparison takes seconds on a full machine. A later pass for its result would wait behind all the others.
+            deferrable: BackgroundObserver(wakeups: wakeups, waitLimit: .seconds(8), alwaysWaits: true),
             engine: engine, health: health, consistency: consistency, witness: witness, checkup: checkup,
             connections: ConnectionCounter(hosts: local.hosts), trends: trends, store: store, wakeups: wakeups,
             noteFreeze: { [migrationBoard] in migrationBoard.noteFreeze($0) })

@@ -44,6 +44,7 @@ public enum ControllerLoops {
             in: parts.backlog)
         parts.backlog.add(rank: 0) { [probes = parts.probes] in probes.line("health probes") }
         parts.backlog.add(rank: 0) { [observer = parts.observer] in observer.line("observations") }
+        parts.backlog.add(rank: 0, isListed: false) { [probes = parts.probes] in probes.stalled }
         var ofBackups: LoopOptions = LoopOptions()
         ofBackups.precedence = Precedence("backups", in: parts.backlog)
         // Backups with the same schedule wait for each other. They must not delay the first probes of new clusters.

@@ -80,7 +80,7 @@ struct ClusterObserver: Sendable {
             .contains { $0.status.answer != nil || $0.isServing } ?? false
     }
 
-    /// Probes up to three times if a member seems not to serve while the controller itself was held up.
+    /// Probes up to three times if a member or its list seems to be missing while the controller itself was held up.
     private func undisturbedHealth(_ target: ClusterTarget, named key: String, timeout: Duration) async
         -> HealthObservation
     {
@@ -89,7 +89,8 @@ struct ClusterObserver: Sendable {
             let stalls: Int = engine.stalls
             let seen: HealthObservation = await health.observe(target, named: key, timeout: timeout, withLearners: true)
             attempts += 1
-            if engine.stalls == stalls || attempts == 3 || seen.members.allSatisfy(\.isServing) { return seen }
+            let isSound: Bool = seen.members.allSatisfy(\.isServing) && seen.membershipProblem == nil
+            if engine.stalls == stalls || attempts == 3 || isSound { return seen }
         }
     }
 

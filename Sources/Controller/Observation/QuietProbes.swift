@@ -57,6 +57,7 @@ final class QuietProbes: Component {
     private let queue: WorkQueue<RecordID, ContinuousClock> = WorkQueue(clock: ContinuousClock())
     /// By the ID of the cluster.
     private let probed: Mutex<[RecordID: Probed]> = Mutex([:])
+    private let stalls: Mutex<RecentStalls> = Mutex(RecentStalls())
 
     init(_ observer: ClusterObserver, ages: RoutineAges) {
         self.observer = observer
@@ -77,6 +78,9 @@ final class QuietProbes: Component {
         let (count, age): (Int, Duration) = observer.engine.waitingForTurn
         return Backlog.Line(work, count: due.count + count, age: max(due.age, age))
     }
+
+    /// Has an age while the thread of the probes is being held up.
+    var stalled: Backlog.Line { stalls.withLock { $0.line(stalls: observer.engine.stalls, at: .now) } }
 
     /// Takes over after a pass of an inspection whose next run is due after a time; returns false if it cannot.
     func begin(after inspection: EtcdInspection, in wait: Duration, access: ClusterAccess) async -> Bool {

@@ -10,6 +10,18 @@ import Testing
 
 @Suite("Work that goes first", .timeLimit(.minutes(10)))
 struct PrecedenceTests {
+    @Test("Other work gives way for two seconds after a stall of the connections")
+    func stalls() {
+        var recent = RecentStalls()
+        let start = ContinuousClock.now
+        let precedes = [(0, 0), (1, 5), (1, 6), (1, 7), (3, 8)].map { stalls, seconds in
+            let (backlog, line) = (Backlog(), recent.line(stalls: stalls, at: start + .seconds(seconds)))
+            backlog.add(rank: 0) { line }
+            return backlog.precedes(1)
+        }
+        #expect(precedes == [false, true, true, false, true])
+    }
+
     @Test("Health and backups precede comparisons and checkups, also while backups wait for their turn")
     func order() async throws {
         try await ControllerParts.run { parts in

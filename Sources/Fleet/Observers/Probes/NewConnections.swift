@@ -23,11 +23,15 @@ final class NewConnections: Sendable {
         /// Notes an attempt, and returns its failure if that counts.
         ///
         /// A member that is stopping or busy fails one attempt too. So only a rejected certificate counts at once.
-        /// A timeout while this process `wasHeldUp` begins no finding, and the attempt stays due.
+        /// A timeout while this process `wasHeldUp` begins no finding. Repeating it with each probe would give an
+        /// overloaded controller nine times the handshakes, so that the overload would never end.
         mutating func note(_ failure: EvidenceFailure?, at now: ContinuousClock.Instant, wasHeldUp: Bool = false)
             -> EvidenceFailure?
         {
-            if wasHeldUp, failure?.failureClass == .timeout, failures < 2 { return nil }
+            if wasHeldUp, failure?.failureClass == .timeout, failures < 2 {
+                due = now + NewConnections.interval / 2
+                return nil
+            }
             (failures, due) = failure == nil ? (0, now + NewConnections.interval) : (failures + 1, now)
             return failures > 1 || failure?.failureClass == .refused ? failure : nil
         }

@@ -4,6 +4,9 @@ import Store
 struct LoopQueues<Time: Clock>: Sendable where Time.Duration == Duration {
     typealias Queue = WorkQueue<RecordID, Time>
 
+    /// The pause of a worker that gives way; without it, one worker takes as much CPU as all backups together.
+    private static var rest: Duration { .seconds(2) }
+
     private let main: Queue
     private let deferred: [(records: Precedence.Deferrable, queue: Queue)]
     private let workers: Int
@@ -34,14 +37,23 @@ struct LoopQueues<Time: Clock>: Sendable where Time.Duration == Duration {
         await withDiscardingTaskGroup { group in
             for (records, queue) in deferred {
                 group.addTask {
-                    await queue.run(workers: limit(records.workers, of: records.rank), late: late, work: work)
+                    var ramp: WorkerRamp = WorkerRamp()
+                    let usual: Int = min(workers, records.workers.usual)
+                    await queue.run(
+                        workers: ramp.workers(of: usual, givesWay: givesWay(records.rank), at: .now), late: late
+                    ) { id in
+                        let result: Queue.Result = await work(id)
+                        // The sleep fails only if the loop stops.
+                        if queue.counts.waiting > 0, givesWay(records.rank) { try? await Task.sleep(for: Self.rest) }
+                        return result
+                    }
                 }
             }
-            await main.run(workers: workers, forNew: limit(.few, of: Precedence.rankOfNew), late: late, work: work)
+            let forNew: Int = precedence == nil ? workers : Precedence.Workers.few.usual
+            await main.run(
+                workers: workers, forNew: givesWay(Precedence.rankOfNew) ? 1 : forNew, late: late, work: work)
         }
     }
 
-    private func limit(_ wanted: Precedence.Workers, of rank: Int) -> Int {
-        min(workers, precedence?.limit(wanted, of: rank) ?? workers)
-    }
+    private func givesWay(_ rank: Int) -> Bool { precedence?.backlog.precedes(rank) ?? false }
 }

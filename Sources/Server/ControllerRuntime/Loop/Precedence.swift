@@ -45,7 +45,4 @@ public struct Precedence: Sendable {
     public init(_ work: String, new: String? = nil, deferrable: [Deferrable] = [], in backlog: Backlog) {
         (self.work, self.new, self.deferrable, self.backlog) = (work, new, deferrable, backlog)
     }
-
-    /// How many passes of a rank may run now; never none, so that no work waits for ever.
-    func limit(_ workers: Workers, of rank: Int) -> Int { backlog.precedes(rank) ? 1 : workers.usual }
 }
