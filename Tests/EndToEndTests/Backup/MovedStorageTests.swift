@@ -25,6 +25,11 @@ struct MovedStorageTests {
             let undo = try await fixture.succeed("restore", "keys", "orders", "--undo", "latest", "--dry-run")
             #expect(undo.contains("1 to delete"))
 
+            // Otherwise the controller replaces a lost backup within a second, and the old one may go.
+            try await fixture.succeed("patch", "ec", "orders", "-p", #"{"spec":{"backup":{"suspend":true}}}"#)
+            try await eventually("the backups are suspended") {
+                try await fixture.records(EtcdCluster.self).allSatisfy { $0.status.conditions[.logged] == nil }
+            }
             let prune = ["backup", "prune", "orders", "--keep-last", "1", "-o", "name"]
             let old = backups[0].metadata.name
             #expect(try await fixture.succeed(all: prune + ["--dry-run"]) == "etcdbackup/\(old)\n")
