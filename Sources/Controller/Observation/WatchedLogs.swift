@@ -14,7 +14,7 @@ struct WatchedLogs: Component {
 
     func run() async {
         while (try? await Task.sleep(for: Self.interval)) != nil {
-            let watches: ClientWatches = store.clientWatches(of: EtcdCluster.kind)
+            let watches: ClientWatches = ClientWatches(of: EtcdCluster.kind, in: store)
             guard !watches.isEmpty else { continue }
             var unwritten: [Record] = []
             for log in logs.all {

@@ -12,7 +12,7 @@ public final class RecordStore: Sendable {
     private let writer: RecordWriter
     private let reader: RecordReader
     private let cache: RecordCache
-    private let hub: ChangeHub
+    let hub: ChangeHub
     /// The records that were encrypted again when the store was opened.
     public let sealing: SealingReport
     private let progress: ViewProgress
@@ -196,11 +196,6 @@ public final class RecordStore: Sendable {
     /// - Returns: the changes; iterate over them only once.
     public func watch(_ query: StoreQuery, from start: WatchStart) -> RecordWatch {
         RecordWatch(query, from: start, reader: reader, cache: cache, hub: hub, path: options.path)
-    }
-
-    /// The watches of a kind that have a receiver, which those of the API have while they are up to date.
-    package func clientWatches(of kind: Kind) -> ClientWatches {
-        ClientWatches(queries: hub.queries(of: kind.tableName))
     }
 
     /// Waits for a revision that another controller has shown to the caller.

@@ -1,6 +1,11 @@
+package import Model
+
 /// The watches that clients of the API have open for one kind.
 package struct ClientWatches: Sendable {
-    let queries: [StoreQuery]
+    private let queries: [StoreQuery]
+
+    /// Takes the watches with a receiver, which those of the API have while they are up to date.
+    package init(of kind: Kind, in store: RecordStore) { queries = store.hub.queries(of: kind.tableName) }
 
     package var isEmpty: Bool { queries.isEmpty }
 
