@@ -6,8 +6,6 @@ struct LoopQueues<Time: Clock>: Sendable where Time.Duration == Duration {
 
     /// The pause of a worker that gives way; without it, one worker takes as much CPU as all backups together.
     private static var rest: Duration { .seconds(2) }
-    /// It pauses only for work that has waited so long; a short wait, which its own passes can cause, leaves CPU idle.
-    private static var longWait: Duration { .seconds(5) }
 
     private let main: Queue
     private let deferred: [(records: Precedence.Deferrable, queue: Queue)]
@@ -45,9 +43,8 @@ struct LoopQueues<Time: Clock>: Sendable where Time.Duration == Duration {
                         workers: ramp.workers(of: usual, givesWay: givesWay(records.rank), at: .now), late: late
                     ) { id in
                         let result: Queue.Result = await work(id)
-                        let rests: Bool = precedence?.backlog.precedes(records.rank, for: Self.longWait) ?? false
                         // The sleep fails only if the loop stops.
-                        if rests, queue.counts.waiting > 0 { try? await Task.sleep(for: Self.rest) }
+                        if queue.counts.waiting > 0, givesWay(records.rank) { try? await Task.sleep(for: Self.rest) }
                         return result
                     }
                 }

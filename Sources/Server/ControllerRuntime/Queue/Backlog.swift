@@ -29,9 +29,9 @@ public final class Backlog: Sendable {
         queues.withLock { $0.append((rank, isListed, line)) }
     }
 
-    /// Whether work that goes before a rank has waited for longer than a time.
-    func precedes(_ rank: Int, for time: Duration = grace) -> Bool {
-        queues.withLock { $0 }.contains { $0.rank < rank && $0.line().age > time }
+    /// Whether work waits that goes before a rank.
+    func precedes(_ rank: Int) -> Bool {
+        queues.withLock { $0 }.contains { $0.rank < rank && $0.line().age > Self.grace }
     }
 
     /// The queues in which work waits, the most important one first.
