@@ -19,6 +19,8 @@ package enum FixedPhrase: Sendable, CustomStringConvertible {
     case missingRole(String)
     /// The causes of `CertificatesMissing` that have their own remedies.
     case secretNameTaken, lowerSize
+    /// The message of an inspection that gives the members of a new cluster time.
+    case membersStarting
 
     package var description: String {
         switch self {
@@ -35,6 +37,7 @@ package enum FixedPhrase: Sendable, CustomStringConvertible {
         case .missingRole(let name): "role \"\(name)\","
         case .secretNameTaken: "Lodestone needs the name"
         case .lowerSize: "lower spec.size"
+        case .membersStarting: "the members are starting"
         }
     }
 

@@ -8,7 +8,7 @@ struct FixedPhraseTests {
         (.plan, "plan:"), (.presentState, "now:"), (.cordoned, "is cordoned"), (.drained, "is drained"),
         (.lacksLabel, "does not have the label"), (.awaitedHost("b"), "waits for machine b,"),
         (.missingRole("web"), "role \"web\","), (.secretNameTaken, "Lodestone needs the name"),
-        (.lowerSize, "lower spec.size"),
+        (.lowerSize, "lower spec.size"), (.membersStarting, "the members are starting"),
     ]
 
     @Test(arguments: released)
