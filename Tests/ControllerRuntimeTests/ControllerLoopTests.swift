@@ -57,15 +57,6 @@ struct ControllerLoopTests {
         }
     }
 
-    @Test("Workers return slowly after each time that their queue has given way")
-    func ramp() {
-        var ramp = WorkerRamp()
-        let start = ContinuousClock.now
-        let steps = [(0, false), (2, false), (100, false), (101, true), (200, false), (201, false)]
-        let counts = steps.map { ramp.workers(of: 160, givesWay: $1, at: start + .seconds($0)) }
-        #expect(counts == [4, 12, 160, 1, 4, 8])
-    }
-
     @Test("A pass that changes nothing writes nothing")
     func noWrite() async throws {
         let shop = try await Workshop()

@@ -8,7 +8,7 @@ import Transport
 
 @Suite(.timeLimit(.minutes(10)))
 struct MemberFinderTests {
-    @Test("A replaced password or a deleted cluster leaves no open connections")
+    @Test("Replaced TLS settings or a deleted cluster leave no open connections")
     func rotation() async throws {
         try await withRealEtcd(members: 3) { etcd in
             let engine = HTTPEngine(name: "test")

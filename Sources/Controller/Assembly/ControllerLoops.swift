@@ -38,8 +38,8 @@ public enum ControllerLoops {
         inspections.precedence = Precedence(
             "health inspections",
             deferrable: [
-                deferrable(.consistency, "comparisons", after: 1, .many),
-                deferrable(.checkup, "checkups", after: 2, .few),
+                deferrable(.consistency, "comparisons", after: 1, Precedence.manyWorkers),
+                deferrable(.checkup, "checkups", after: 2, Precedence.fewWorkers),
             ],
             in: parts.backlog)
         parts.backlog.add(rank: 0) { [probes = parts.probes] in probes.line("health probes") }
@@ -121,7 +121,7 @@ public enum ControllerLoops {
 
     /// The inspections of a type that clusters own, some ranks after new clusters.
     private static func deferrable(
-        _ type: InspectionType, _ work: String, after ranks: Int, _ workers: Precedence.Workers
+        _ type: InspectionType, _ work: String, after ranks: Int, _ workers: Int
     ) -> Precedence.Deferrable {
         let ending: String = EtcdCluster.inspectionName(type, of: "")
         return Precedence.Deferrable(work, rank: Precedence.rankOfNew + ranks, workers: workers) {

@@ -86,11 +86,11 @@ struct ClusterObserver: Sendable {
     {
         var attempts: Int = 0
         while true {
-            let stalls: Int = engine.stalls
+            let begin: ContinuousClock.Instant = .now
             let seen: HealthObservation = await health.observe(target, named: key, timeout: timeout, withLearners: true)
             attempts += 1
             let isSound: Bool = seen.members.allSatisfy(\.isServing) && seen.membershipProblem == nil
-            if engine.stalls == stalls || attempts == 3 || isSound { return seen }
+            if !engine.hasStalled(since: begin) || attempts == 3 || isSound { return seen }
         }
     }
 

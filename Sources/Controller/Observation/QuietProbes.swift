@@ -47,6 +47,8 @@ final class QuietProbes: Component {
 
     /// How many probes run at once; a silent member occupies one for its timeout, and is not probed here again.
     private static let workers: Int = 1024
+    /// How long other work gives way after a stall.
+    private static let recovery: Duration = .seconds(1)
     private static let jitter: Jitter = LoopOptions().jitter
 
     let name: String = "quiet probes"
@@ -57,7 +59,6 @@ final class QuietProbes: Component {
     private let queue: WorkQueue<RecordID, ContinuousClock> = WorkQueue(clock: ContinuousClock())
     /// By the ID of the cluster.
     private let probed: Mutex<[RecordID: Probed]> = Mutex([:])
-    private let stalls: Mutex<RecentStalls> = Mutex(RecentStalls())
 
     init(_ observer: ClusterObserver, ages: RoutineAges) {
         self.observer = observer
@@ -80,7 +81,12 @@ final class QuietProbes: Component {
     }
 
     /// Has an age while the thread of the probes is being held up.
-    var stalled: Backlog.Line { stalls.withLock { $0.line(stalls: observer.engine.stalls, at: .now) } }
+    ///
+    /// Waiting TLS handshakes stall that thread long before probes wait, and other work must then begin no further ones.
+    var stalled: Backlog.Line {
+        let isRecent: Bool = observer.engine.hasStalled(since: .now - Self.recovery)
+        return Backlog.Line("connections", count: isRecent ? 1 : 0, age: isRecent ? Self.recovery : .zero)
+    }
 
     /// Takes over after a pass of an inspection whose next run is due after a time; returns false if it cannot.
     func begin(after inspection: EtcdInspection, in wait: Duration, access: ClusterAccess) async -> Bool {

@@ -1,25 +1,28 @@
+import Glibc
 import Model
 import Plans
 import Store
 import Telemetry
 import TestSupport
 import Testing
+import Transport
 
 @testable import Controller
 @testable import ControllerRuntime
 
 @Suite("Work that goes first", .timeLimit(.minutes(10)))
 struct PrecedenceTests {
-    @Test("Other work gives way for two seconds after a stall of the connections")
-    func stalls() {
-        var recent = RecentStalls()
-        let start = ContinuousClock.now
-        let precedes = [(0, 0), (1, 5), (1, 6), (1, 7), (3, 8)].map { stalls, seconds in
-            let (backlog, line) = (Backlog(), recent.line(stalls: stalls, at: start + .seconds(seconds)))
-            backlog.add(rank: 0) { line }
-            return backlog.precedes(1)
+    @Test("Other work gives way for a moment after a stall of the connections")
+    func stalls() async throws {
+        try await ControllerParts.run { parts in
+            let services = parts.services
+            _ = ControllerLoops.components(services, logger: .silent, metrics: MetricsRegistry())
+            try await eventually("work gives way") {
+                await Task(executorPreference: services.observing.engine.executor) { _ = usleep(400_000) }.value
+                return services.backlog.precedes(1)
+            }
+            try await eventually("work goes on") { !services.backlog.precedes(1) }
         }
-        #expect(precedes == [false, true, true, false, true])
     }
 
     @Test("Health and backups precede comparisons and checkups, also while backups wait for their turn")

@@ -44,8 +44,9 @@ struct EngineTurnTests {
     func stall() async throws {
         let engine = HTTPEngine(name: "turn-tests")
         defer { engine.shutdown() }
-        let before = engine.stalls
+        let before = ContinuousClock.now
         await Task(executorPreference: engine.executor) { _ = usleep(400_000) }.value
-        try await eventually("the stall is counted") { engine.stalls > before }
+        try await eventually("the stall is counted") { engine.hasStalled(since: before) }
+        #expect(!engine.hasStalled(since: .now + .seconds(3600)))
     }
 }

@@ -73,16 +73,15 @@ final class NewConnections: Sendable {
         -> EvidenceFailure?
     {
         guard isDue(member, in: cluster, lostConnections: client.lostConnections) else { return nil }
-        let deadline: ContinuousClock.Instant = .now + timeout
-        let stalls: Int = engine.stalls
+        let start: ContinuousClock.Instant = .now
         var failure: EvidenceFailure? = await Self.attempt(client, timeout: timeout)
         // A member that stops during the handshake seems to reject the certificate.
         if failure?.failureClass == .refused {
-            failure = await Self.attempt(client, timeout: max(.milliseconds(50), deadline - .now))
+            failure = await Self.attempt(client, timeout: max(.milliseconds(50), start + timeout - .now))
         }
         guard !Task.isCancelled else { return nil }
         return state.withLock { [failure] in
-            $0.clusters[cluster]?[member]?.schedule.note(failure, at: .now, wasHeldUp: engine.stalls != stalls)
+            $0.clusters[cluster]?[member]?.schedule.note(failure, at: .now, wasHeldUp: engine.hasStalled(since: start))
         }
     }
 

@@ -1,10 +1,11 @@
 import Store
+import Synchronization
 
 /// The queues of one loop; a record always belongs to the same one.
 struct LoopQueues<Time: Clock>: Sendable where Time.Duration == Duration {
     typealias Queue = WorkQueue<RecordID, Time>
 
-    /// The pause of a worker that gives way; without it, one worker takes as much CPU as all backups together.
+    /// The pause of a worker that has given way for seconds; without it, one worker takes as much CPU as all backups together.
     private static var rest: Duration { .seconds(2) }
 
     private let main: Queue
@@ -36,22 +37,31 @@ struct LoopQueues<Time: Clock>: Sendable where Time.Duration == Duration {
     {
         await withDiscardingTaskGroup { group in
             for (records, queue) in deferred {
-                group.addTask {
-                    var ramp: WorkerRamp = WorkerRamp()
-                    let usual: Int = min(workers, records.workers.usual)
-                    await queue.run(
-                        workers: ramp.workers(of: usual, givesWay: givesWay(records.rank), at: .now), late: late
-                    ) { id in
-                        let result: Queue.Result = await work(id)
-                        // The sleep fails only if the loop stops.
-                        if queue.counts.waiting > 0, givesWay(records.rank) { try? await Task.sleep(for: Self.rest) }
-                        return result
-                    }
-                }
+                group.addTask { await run(queue, of: records, late: late, work: work) }
             }
-            let forNew: Int = precedence == nil ? workers : Precedence.Workers.few.usual
+            let forNew: Int = precedence == nil ? workers : Precedence.fewWorkers
             await main.run(
                 workers: workers, forNew: givesWay(Precedence.rankOfNew) ? 1 : forNew, late: late, work: work)
+        }
+    }
+
+    private func run(
+        _ queue: Queue, of records: Precedence.Deferrable, late: (Duration) -> Void,
+        work: @escaping @Sendable (RecordID) async -> Queue.Result
+    ) async {
+        let ramp: Mutex<WorkerRamp> = Mutex(WorkerRamp(most: min(workers, records.workers)))
+        let current: @Sendable () -> WorkerRamp = {
+            let (givesWay, hasWaiting): (Bool, Bool) = (self.givesWay(records.rank), queue.counts.waiting > 0)
+            return ramp.withLock { ramp in
+                ramp.note(givesWay: givesWay, hasWaiting: hasWaiting, at: .now)
+                return ramp
+            }
+        }
+        await queue.run(workers: current().workers, late: late) { id in
+            let result: Queue.Result = await work(id)
+            // The sleep fails only if the loop stops.
+            if queue.counts.waiting > 0, current().rests { try? await Task.sleep(for: Self.rest) }
+            return result
         }
     }
 

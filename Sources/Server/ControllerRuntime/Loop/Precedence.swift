@@ -2,26 +2,16 @@ public import Store
 
 /// Which passes of a loop give way while the controller has more work than it can do.
 public struct Precedence: Sendable {
-    /// How many passes may run at once.
-    public struct Workers: Sendable {
-        /// For passes that mostly compute.
-        public static let few: Workers = Workers(usual: 16)
-        /// For passes that mostly wait.
-        public static let many: Workers = Workers(usual: 160)
-
-        let usual: Int
-    }
-
     /// Records with a queue of their own, which has one worker while work of a lower rank waits.
     public struct Deferrable: Sendable {
         let work: String
         let rank: Int
-        let workers: Workers
+        let workers: Int
         let contains: @Sendable (RecordID) -> Bool
 
         /// Creates a queue with a rank above that of new records; `work` names it in the backlog.
         public init(
-            _ work: String, rank: Int, workers: Workers = .few, contains: @escaping @Sendable (RecordID) -> Bool
+            _ work: String, rank: Int, workers: Int = fewWorkers, contains: @escaping @Sendable (RecordID) -> Bool
         ) {
             (self.work, self.rank, self.workers, self.contains) = (work, rank, workers, contains)
         }
@@ -29,6 +19,11 @@ public struct Precedence: Sendable {
 
     /// The rank of the first passes over new records; all other passes that are not deferrable have the rank 0.
     public static let rankOfNew: Int = 1
+
+    /// The most workers for passes that mostly compute.
+    public static let fewWorkers: Int = 16
+    /// The most workers for passes that mostly wait.
+    public static let manyWorkers: Int = 160
 
     let backlog: Backlog
     let work: String

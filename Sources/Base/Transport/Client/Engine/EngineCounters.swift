@@ -9,7 +9,7 @@ final class EngineCounters: Sendable {
     let connectionsClosed = Atomic<Int>(0)
     let ridersWithoutConnection = Atomic<Int>(0)
     let repeats = Atomic<Int>(0)
-    let stalls: Atomic<Int> = Atomic(0)
+    let lastStall: Mutex<ContinuousClock.Instant?> = Mutex(nil)
 }
 
 /// The statistics of an engine since its creation.

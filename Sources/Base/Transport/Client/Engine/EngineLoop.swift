@@ -77,7 +77,6 @@ final class EngineLoop: TaskExecutor, @unchecked Sendable {
     /// Since when each turn has left work on new connections to the next one.
     private var openingsWaitSince: ContinuousClock.Instant?
     private var lastAdmission: ContinuousClock.Instant = .now
-    private var lastStall: ContinuousClock.Instant?
     private var isStopping = false
 
     /// A socket and its pool, as long as the pool is used.
@@ -206,12 +205,13 @@ final class EngineLoop: TaskExecutor, @unchecked Sendable {
     }
 
     /// Whether the thread was held up after a moment.
-    func hasStalled(since moment: ContinuousClock.Instant) -> Bool { lastStall.map { $0 > moment } ?? false }
+    func hasStalled(since moment: ContinuousClock.Instant) -> Bool {
+        counters.lastStall.withLock { $0.map { $0 > moment } ?? false }
+    }
 
     private func noteDelay(_ delay: Duration) {
         guard delay > Self.stall else { return }
-        counters.stalls.add(1, ordering: .relaxed)
-        lastStall = .now
+        counters.lastStall.withLock { $0 = .now }
     }
 
     /// Returns whether there was a command.

@@ -93,8 +93,8 @@ public final class HTTPEngine: Sendable {
         return (calls.count + handshakes.count, max(calls.age, handshakes.age))
     }
 
-    /// How often the thread was held up for so long that calls may have reached their time limits because of it.
-    public var stalls: Int { loop.counters.stalls.load(ordering: .relaxed) }
+    /// Whether the thread was held up after a moment, for so long that calls may have reached their time limits.
+    public func hasStalled(since moment: ContinuousClock.Instant) -> Bool { loop.hasStalled(since: moment) }
 
     /// The pool that all channels to this endpoint share.
     func pool(for endpoint: Endpoint, _ family: EndpointPool.Family) -> EndpointPool {
