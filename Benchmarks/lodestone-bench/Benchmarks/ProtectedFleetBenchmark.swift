@@ -93,7 +93,7 @@ struct ProtectedFleetBenchmark {
         let start: ContinuousClock.Instant = .now
         let storedBefore: [StoredFigures] = (0..<options.clusters).map(stored)
         let (before, serversBefore): (ProcessFigures, Double) = (try controller.figures(), try servers())
-        try await Task.sleep(for: .seconds(options.window))
+        let behind: Row = try await watchBacklog(controller)
         let (after, serversAfter): (ProcessFigures, Double) = (try controller.figures(), try servers())
         let minutes: Double = Double(options.window) / 60
         let own: Double = (after.processor - before.processor).seconds / minutes
@@ -103,12 +103,25 @@ struct ProtectedFleetBenchmark {
             rows.append(("ratio to etcdctl \(version.rawValue)", Text.ratio(own / seconds)))
         }
         rows += [
+            behind,
             ("CPU of etcd in a minute", Text.seconds((serversAfter - serversBefore) / minutes)),
             ("memory (peak)", "\(Text.mebibytes(Double(after.memory))) (\(Text.mebibytes(Double(after.peakMemory))))"),
             ("open files", Text.grouped(directoryEntries("/proc/\(controller.process.pid)/fd").count)),
             ("written to the disk in a minute", Text.mebibytes(Double(after.written - before.written) / minutes)),
         ]
         return rows + storage(since: storedBefore, minutes: (ContinuousClock.now - start).seconds / 60)
+    }
+
+    /// Waits for the length of the window, and asks about every 5 seconds whether the controller is behind.
+    private func watchBacklog(_ controller: Controller) async throws -> Row {
+        let start: ContinuousClock.Instant = .now
+        let looks: Int = max(1, options.window / 5)
+        var behind: Int = 0
+        for look in 1...looks {
+            try await Task.sleep(until: start + Duration.seconds(options.window) * look / looks)
+            if try await isBehind(controller) { behind += 1 }
+        }
+        return ("the controller reports that it is behind", "\(behind) of \(looks) times")
     }
 
     private func storage(since before: [StoredFigures], minutes: Double) -> [Row] {
@@ -134,14 +147,12 @@ struct ProtectedFleetBenchmark {
         let after: [ProbeCount] = try await probeCounts(controller)
         let made: Int64 = zip(before, after).map { $1.runs - $0.runs }.reduce(0, +)
         let due: Double = zip(before, after).map { ($1.time - $0.time).seconds }.reduce(0, +) / Self.interval
-        let isBehind: Bool = try await isBehind(controller)
         let file: String = "\(options.directory)/report.txt"
         defer { unlink(file) }
         try await controller.client(["report"], output: file, interval: .milliseconds(50))
         let summary: Substring? = (readTextFile(file) ?? "").prefix(1000).split(separator: "\n").dropFirst().first
         return [
             ("probes of \(after.count) clusters: made, due", "\(made), \(Text.fixed(due, 0))"),
-            ("the controller reports that it is behind", isBehind ? "yes" : "no"),
             ("the summary of `lodestone report`", String(summary ?? "")),
         ]
     }
