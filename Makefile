@@ -1,6 +1,6 @@
 # `make quickstart` and `make test` also install and build what they need.
 .PHONY: setup build release quick-build test check soak reference lint format quickstart quickstart-stop bench clean install \
-	uninstall dist package test-package test-release monkey image
+	uninstall dist package test-package test-release monkey image build-tests
 SHELL := /bin/bash
 SWIFT := swift
 PREFIX ?= /usr/local
@@ -27,6 +27,9 @@ setup:
 
 build: setup
 	$(SWIFT) build $(STRICT)
+
+build-tests:
+	@$(SWIFT) build --build-tests -q $(STRICT)
 
 # Both write .build/release/lodestone. The quick build optimises only what touches every byte of a backup.
 release quick-build:

@@ -1,6 +1,11 @@
 // swift-tools-version: 6.2
 import PackageDescription
 
+/// A debug build from nothing needs less CPU if it compiles each module as a whole; one after a small change needs more.
+let wholeModules: [String] =
+    Context.environment["CI"] == nil
+    ? [] : ["-whole-module-optimization", "-num-threads", "2", "-no-emit-module-separately-wmo"]
+
 /// The layers of docs/architecture.md.
 ///
 /// A target may import only what is listed for it here, and the build
@@ -14,6 +19,7 @@ let strict: [SwiftSetting] = [
     .enableUpcomingFeature("InferIsolatedConformances"),
     // Users make release builds, which a new warning of another compiler must not end.
     .treatAllWarnings(as: .error, .when(configuration: .debug)),
+    .unsafeFlags(wholeModules, .when(configuration: .debug)),
 ]
 
 /// `make quickstart` sets this variable: its build optimises only the modules that touch every byte of a backup.
