@@ -103,9 +103,10 @@ struct InspectionObserver: Sendable {
     }
 
     private static func order(for inspection: EtcdInspection, of cluster: EtcdCluster) -> ComparisonOrder {
+        let pace: InspectionPace = InspectionPace(inspection: inspection, doubt: nil)
         var order: ComparisonOrder = ComparisonOrder(
-            isRequested: inspection.metadata.annotations[EtcdInspection.requestKey] != nil,
-            interval: InspectionPace(inspection: inspection, doubt: nil).interval)
+            isRequested: inspection.metadata.annotations[EtcdInspection.requestKey] != nil, interval: pace.interval)
+        order.isEarly = pace.isAtSlot
         order.recorded = inspection.status.evidence
         let last: Timestamp? = cluster.status.backup?.lastSuccessTime
         order.hasBackups = last.map { Timestamp.now - $0 < .seconds(7200) } ?? false

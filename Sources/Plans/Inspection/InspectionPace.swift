@@ -17,6 +17,8 @@ package struct InspectionPace {
     /// The longest wait for a run that should come soon: most checks could not judge, as while members are changed, or
     /// the members are not known to agree.
     static let soon = Duration.seconds(60)
+    /// A first run that begins so long after the creation of its inspection has waited in a queue.
+    private static let firstWait: Duration = .seconds(20)
     /// The default interval of comparisons.
     private static let standard: Duration = InspectionSwitches()[.consistency].interval ?? .zero
 
@@ -73,7 +75,29 @@ package struct InspectionPace {
     /// - Returns: The time, which may have passed.
     package func run(after began: Timestamp, resumeAt: Timestamp?, isPaused: Bool) -> Timestamp {
         let earliest = began + min(period, Self.soon)
-        return isPaused ? earliest : max(min(began + period, resumeAt ?? began + period), earliest)
+        let early: Timestamp? = resumeAt ?? (isLate(began) ? slot(from: earliest) : nil)
+        return isPaused ? earliest : max(min(began + period, early ?? began + period), earliest)
+    }
+
+    /// Whether the planned run was brought forward to the slot of the inspection.
+    package var isAtSlot: Bool { inspection.status.nextRunTime.map { slot(from: $0) == $0 } ?? false }
+
+    /// Whether a run began later than the jitter of the loop explains.
+    private func isLate(_ began: Timestamp) -> Bool {
+        if let planned = inspection.status.nextRunTime { return began - planned > period / 8 }
+        return inspection.metadata.creationTimestamp.map { began - $0 > Self.firstWait } ?? false
+    }
+
+    /// The inspection's own moment of each period, which the run after a late one takes; nil if it has none.
+    ///
+    /// Runs that have waited together would be due together, and wait, in every period. The moment is fixed, so that a
+    /// controller that is always late gets no additional runs.
+    private func slot(from earliest: Timestamp) -> Timestamp? {
+        guard inspection.spec.type != .health, period > Self.soon, period <= Self.standard else { return nil }
+        let length: Int64 = period.components.seconds
+        let offset: Int64 = Int64(BackupSchedulePlan.share(of: inspection.metadata.uid) * Double(length))
+        let slot: Timestamp = Timestamp(secondsSinceEpoch: earliest.secondsSinceEpoch / length * length + offset)
+        return slot < earliest ? slot + .seconds(length) : slot
     }
 
     /// Whether members are asked for more after this health probe.

@@ -21,7 +21,7 @@ struct PrecedenceTests {
                 await Task(executorPreference: services.observing.engine.executor) { _ = usleep(400_000) }.value
                 return services.backlog.precedes(1)
             }
-            try await eventually("work goes on") { !services.backlog.precedes(1) }
+            try await eventually("work continues") { !services.backlog.precedes(1) }
         }
     }
 

@@ -56,6 +56,14 @@ struct ComparisonPlanTests {
                 ?? .keep)
     }
 
+    @Test(
+        "A run that was brought forward renews what would be too old at the next one, and nothing else",
+        arguments: [(5, 60, .hashes), (640, 5000, nil), (640, 5400, .snapshots)] as [(Int64, Int, ComparisonSource?)])
+    func early(size: Int64, age: Int, source: ComparisonSource?) {
+        #expect(
+            step(Self.seen(mebibytes: size, age: age)) { $0.isEarly = true } == source.map { .compare($0) } ?? .keep)
+    }
+
     @Test("A request gets snapshots, hashes with a higher limit, and nothing from a cluster in trouble")
     func requested() {
         var seen = Self.seen()

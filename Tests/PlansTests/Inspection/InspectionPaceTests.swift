@@ -44,6 +44,35 @@ struct InspectionPaceTests {
         #expect(pace.nextRunTime == Self.start + .seconds(expected))
     }
 
+    @Test(
+        "Runs that have waited together are spread over the next interval, and none becomes rarer",
+        arguments: [
+            (.consistency, 600, true, 21, true), (.consistency, 600, true, 5, false),
+            (.consistency, 600, false, 76, true), (.consistency, 600, false, 60, false),
+            (.checkup, 300, true, 200, true), (.consistency, 3600, true, 200, false), (.health, 300, true, 200, false),
+        ] as [(InspectionType, Int, Bool, Int, Bool)])
+    func spread(type: InspectionType, interval: Int, isFirst: Bool, wait: Int, isSpread: Bool) {
+        let began = Self.start + .seconds(wait) + .milliseconds(1)
+        var minutes: [Int: Int] = [:]
+        for number in 0..<300 {
+            var inspection = Self.pace(type, interval: interval).inspection
+            (inspection.metadata.uid, inspection.metadata.creationTimestamp) = ("\(number)", Self.start)
+            inspection.status.nextRunTime = isFirst ? nil : Self.start
+            let next = InspectionPace(inspection: inspection, doubt: nil).run(
+                after: began, resumeAt: nil, isPaused: false)
+            #expect((Duration.seconds(60) ... .seconds(interval)).contains(next - began))
+            minutes[Int((next - began) / .seconds(60)), default: 0] += 1
+
+            inspection.status.nextRunTime = next
+            let pace = InspectionPace(inspection: inspection, doubt: nil)
+            #expect(pace.isAtSlot == (next - began < .seconds(interval)))
+            guard pace.isAtSlot else { continue }
+            #expect(pace.run(after: next + .seconds(100), resumeAt: nil, isPaused: false) == next + .seconds(interval))
+        }
+        let fullest = minutes.values.max() ?? 0
+        #expect(isSpread ? fullest < 2 * 300 * 60 / interval : minutes == [interval / 60: 300])
+    }
+
     @Test("A doubt about the data does not change the pace of a checkup")
     func checkup() {
         let pace = Self.pace(.checkup, .unknown, interval: 300, isDoubted: true)

@@ -6,6 +6,8 @@ public struct ComparisonOrder: Sendable {
     public var isRequested: Bool
     /// The interval of the inspection.
     public var interval: Duration
+    /// Whether the run was brought forward to spread the runs of a fleet; the next one follows a whole interval later.
+    public var isEarly: Bool = false
     /// The last observation of this process.
     public var earlier: ConsistencyObservation?
     /// The evidence in the inspection's record, which stands in for `earlier` after a start of the controller.
@@ -26,6 +28,9 @@ public struct ComparisonOrder: Sendable {
     public init(isRequested: Bool, interval: Duration = .seconds(600)) {
         (self.isRequested, self.interval) = (isRequested, interval)
     }
+
+    /// How long before its time evidence is renewed; any run may begin a little early.
+    var lead: Duration { isEarly ? interval : interval / 4 }
 }
 
 /// What the backups of a cluster, each compared with the one before, show about its members.

@@ -43,8 +43,7 @@ struct ComparisonPlan: Equatable {
             order.isDoubted
             && (seen.brackets.count > 1 || seen.voters.contains { seen.members[$0].gauges?.start == nil })
         let isNeeded: Bool = order.isRequested || isUrgent || isDoubted || !seen.isConclusive
-        // A run may begin a little early.
-        let isOld: Bool = seen.comparedAt.map { now - $0 >= period - order.interval / 4 || $0 > now } ?? true
+        let isOld: Bool = seen.comparedAt.map { now - $0 >= period - order.lead || $0 > now } ?? true
         guard isNeeded || isOld else { return }
         if let objection = rule.objection(to: isSmall ? .hash(bytesInUse: size) : .snapshot) {
             step = .wait(objection)

@@ -87,7 +87,7 @@ public struct ConsistencyObserver: Sendable {
         var plan: ComparisonPlan = ComparisonPlan(observation, order, limit: sparing.rule.limit, budget)
         let isCountDue: Bool =
             order.isRequested || observation.didCountsDiffer
-            || observation.countedAt.map { observation.takenAt - $0 >= order.interval * 3 / 4 } ?? true
+            || observation.countedAt.map { observation.takenAt - $0 >= order.interval - order.lead } ?? true
         // Members that hash also count.
         if isCountDue, plan.step != .compare(.hashes), !observation.isHalted {
             let isWaiting: Bool = !order.isRequested && order.turn.map { observation.takenAt < $0 } ?? false
