@@ -236,6 +236,7 @@ struct ChangeLogRecording: Job {
         _ feed: ChangeFeed, after: Int64, with recorder: ChangeLogRecorder, _ course: Course, _ handle: Handle
     ) async throws {
         let segmentEnds: Mutex<[Int64]> = Mutex([after])
+        let unreported: Int64 = Self.unreported(upTo: after, since: course.live.progress)
         try await recorder.run(feed, after: after) { stored in
             var progress = ChangeLogPlan.Progress(revision: stored.revision, time: stored.time, problem: stored.problem)
             progress.segmentEnds = segmentEnds.withLock { ends in
@@ -243,9 +244,18 @@ struct ChangeLogRecording: Job {
                 return ends
             }
             if stored.isIdle { idleTimes.note(stored.revision, at: stored.time, in: key) }
-            progress.untimedThrough = stored.lacksTimes ? stored.revision : course.live.progress?.untimedThrough ?? 0
+            progress.untimedThrough =
+                stored.lacksTimes ? stored.revision : max(unreported, course.live.progress?.untimedThrough ?? 0)
             report(progress, course, handle)
         }
+    }
+
+    /// The last revision that a replaced recorder has left without a progress; 0 if there is none.
+    ///
+    /// It may have caught these changes up, so their times are promised only after a check of the storage.
+    static func unreported(upTo start: Int64, since last: ChangeLogPlan.Progress?) -> Int64 {
+        guard let last, start > last.segmentEnds.last ?? 0 else { return 0 }
+        return start
     }
 
     private func report(_ progress: ChangeLogPlan.Progress, _ course: Course, _ handle: Handle) {
