@@ -254,7 +254,7 @@ package enum InspectionStep: TimedStage {
 }
 
 extension EtcdInspectionStatus {
-    fileprivate var isStarting: Bool { verdict == .unknown && FixedPhrase.membersStarting.occurs(in: message) }
+    fileprivate var isStarting: Bool { verdict == .unknown && message == Judgement.startingMessage }
 
     /// When the last run began, or up to a second earlier.
     fileprivate var lastStart: Timestamp? { lastRunTime.map { $0 - (lastDuration ?? .zero) } }
