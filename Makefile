@@ -1,6 +1,6 @@
 # `make quickstart` and `make test` also install and build what they need.
 .PHONY: setup build release quick-build test check soak reference lint format quickstart quickstart-stop bench clean install \
-	uninstall dist package test-package test-release monkey image build-tests
+	uninstall dist package test-package test-release monkey image build-tests typecheck
 SHELL := /bin/bash
 SWIFT := swift
 PREFIX ?= /usr/local
@@ -31,11 +31,21 @@ build: setup
 build-tests:
 	@$(SWIFT) build --build-tests -q $(STRICT)
 
-# Both write .build/release/lodestone. The quick build optimises only what touches every byte of a backup.
-release quick-build:
+typecheck:
+	@scripts/typecheck
+
+# Both write .build/release/lodestone. The quick build optimises only what touches every byte of a backup, and keeps its
+# objects in a directory of its own.
+RELEASE = LODESTONE_COMMIT=$$(scripts/source-commit) $(SWIFT) build $(STRICT) -c release --static-swift-stdlib
+release:
 	@scripts/setup --run
-	LODESTONE_BUILD=$(if $(filter release,$@),full,quick) LODESTONE_COMMIT=$$(scripts/source-commit) \
-		$(SWIFT) build $(STRICT) -c release --static-swift-stdlib --product lodestone
+	LODESTONE_BUILD=full $(RELEASE) --product lodestone
+
+quick-build:
+	@scripts/setup --run
+	LODESTONE_BUILD=quick $(RELEASE) --product lodestone --scratch-path .build/quick
+	@place=$$(readlink .build/quick/release); install -D .build/quick/release/lodestone .build/$$place/lodestone && \
+		ln -sfn $$place .build/release
 
 test: setup
 	@scripts/test

@@ -1,10 +1,8 @@
 // swift-tools-version: 6.2
 import PackageDescription
 
-/// A debug build from nothing needs less CPU if it compiles each module as a whole; one after a small change needs more.
-let wholeModules: [String] =
-    Context.environment["CI"] == nil
-    ? [] : ["-whole-module-optimization", "-num-threads", "2", "-no-emit-module-separately-wmo"]
+/// A debug build needs less CPU if it compiles each module as a whole.
+let wholeModules: [String] = ["-whole-module-optimization", "-num-threads", "2", "-no-emit-module-separately-wmo"]
 
 /// The layers of docs/architecture.md.
 ///
@@ -261,7 +259,8 @@ let package = Package(
     ]
 )
 
-// SwiftPM builds all tests together. `scripts/sanitize` needs only a few, with the modules that they import.
+// SwiftPM builds all tests together. `scripts/test` and `scripts/sanitize` name those they need, which stay with
+// the modules that they import.
 if let kept = Context.environment["LODESTONE_ONLY"] {
     var needed: Set<String> = Set(kept.split(separator: " ").map(String.init))
     for target in package.targets.reversed() where needed.contains(target.name) {
