@@ -247,7 +247,7 @@ public struct HealthInspector: Inspector {
                 + (names.isEmpty
                     ? "etcd does not know which member is wrong"
                     : "etcd names \(names.listed), but another member may be wrong"),
-            remedy: "\(remedies.compareData(of: examples.map(\.name))) \(remedies.endCorruptionAlarm)")
+            remedy: "\(remedies.compareData(of: examples.prefix(2).map(\.name))) \(remedies.endCorruptionAlarm)")
     }
 
     private func alarmFindings(_ observation: HealthObservation, _ remedies: Remedies) -> [Finding] {

@@ -30,19 +30,19 @@ extension HealthObservation {
         }
     }
 
-    /// Whether a member is ahead of another one that applied the same raft entries, by as many revisions as before.
+    /// Whether a member is ahead of another one by at least as many revisions as before; guarded writes widen the gap.
     ///
     /// One observation does not show that, because etcd does not read the fields of a Status at one instant.
     private func differs(_ index: Int, as earlier: HealthObservation) -> Bool {
         members.indices.contains { other in
-            lead(of: index, over: other).map { $0 > 0 && $0 == earlier.lead(of: index, over: other) } ?? false
+            earlier.lead(of: index, over: other).map { $0 > 0 && lead(of: index, over: other) ?? 0 >= $0 } ?? false
         }
     }
 
+    /// The revisions that further applied entries do not explain; an entry adds at most one.
     private func lead(of index: Int, over other: Int) -> Int64? {
-        guard let own = sample(index), let other = sample(other), own.raftAppliedIndex == other.raftAppliedIndex else {
-            return nil
-        }
-        return own.revision &- other.revision
+        guard let own = sample(index), let other = sample(other) else { return nil }
+        let entries: UInt64 = own.raftAppliedIndex - min(own.raftAppliedIndex, other.raftAppliedIndex)
+        return own.revision &- other.revision &- Int64(clamping: entries)
     }
 }

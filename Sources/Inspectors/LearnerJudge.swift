@@ -129,7 +129,7 @@ extension Comparison {
         return round.learnerKeys.filter { $0.value != keys }.sorted { $0.key < $1.key }.map { name, own in
             Finding(
                 .learnerDiffers, .warning, members: [name],
-                "\(Majority.headline([name])): it has \(own) keys at revision \(round.revision), but the voting members have \(keys)",
+                "\(name) holds different data: it has \(own) keys at revision \(round.revision), but the voting members have \(keys)",
                 remedy: "The controller replaces its data, unless spec.repair is Manual. To do so now, run "
                     + "\(metadata.command("remove-member \(metadata.name) \(name)")).")
         }

@@ -268,19 +268,27 @@ struct Remedies {
             : "When all members hold the same data again, run \(commands)."
     }
 
+    /// For members that differ while the others are not known to agree.
+    static let awaitMajority: Remedy =
+        "Do not remove, add or stop a member. Start all members, so that a comparison can show a majority that agrees."
+
     /// For members that hold other data than the majority, or whose database is damaged.
-    func replace(_ names: [String]) -> Remedy {
+    ///
+    /// `trusted` are the members that are known to agree; without them, all others count.
+    func replace(_ names: [String], from trusted: [String]? = nil) -> Remedy {
+        let others: [Member] = members.filter { trusted?.contains($0.name) ?? !names.contains($0.name) }
         guard isLocal || members.count > 1 else {
             return
                 "No other member has the data. Stop \(names.listed), keep its data directory, and restore it from a backup."
         }
         guard let cluster else {
-            let healthy = members.first { !names.contains($0.name) }?.endpoint ?? "URL"
-            return "Save the data of another member: \(save("backup.db", of: healthy)). \(rejoin(names))"
+            let healthy = others.first?.endpoint ?? "URL"
+            return
+                "Save the data of another member: \(save("backup.db", of: healthy)). \(rejoin(names, through: others))"
         }
         let name = cluster.metadata.name
         let backup = cluster.metadata.command("backup \(name)")
-        guard isLocal else { return "Run \(backup) to back up a healthy member. \(rejoin(names))" }
+        guard isLocal else { return "Run \(backup) to back up a healthy member. \(rejoin(names, through: others))" }
         guard members.count > 1 else {
             let restore = cluster.metadata.command("restore \(name)-restored --source-cluster \(name) --latest")
             return "Run \(restore). Connect the clients to the new cluster \(name)-restored."
@@ -292,9 +300,9 @@ struct Remedies {
     }
 
     /// The steps that replace members which Lodestone does not run, as in "Replace a failed machine" of etcd's manual.
-    private func rejoin(_ names: [String]) -> Remedy {
+    private func rejoin(_ names: [String], through healthy: [Member]) -> Remedy {
         // A member with wrong data may not serve, and one that is removed cannot answer.
-        let urls = members.filter { !names.contains($0.name) }.map(\.endpoint).filter { !$0.isEmpty }
+        let urls = healthy.map(\.endpoint).filter { !$0.isEmpty }
         guard let member = members.first(where: { names.contains($0.name) }), let id = member.id, !urls.isEmpty,
             !member.peerURLs.isEmpty
         else { return "Then replace \(names.listed) with an empty member and keep the old data directory." }
@@ -302,7 +310,13 @@ struct Remedies {
         let removal = etcdctl("member remove \(id)", at: urls)
         let addition = etcdctl("member add \(name) --peer-urls=\(peers)", at: urls)
         var steps: Remedy = "Then replace \(name). 1. Stop etcd on \(name), and rename its data directory. "
-        steps += "2. Run \(removal). 3. Run \(addition); while etcd answers \"unhealthy cluster\", retry. "
+        steps += "2. Run \(removal). "
+        if names.count > 1, let leader = healthy.first?.id {
+            let running: [String] = members.filter { $0.name != name && names.contains($0.name) }.map(\.endpoint) + urls
+            steps +=
+                "A new member gets the data of the leader, so run \(etcdctl("move-leader \(leader)", at: running)). "
+        }
+        steps += "3. Run \(addition); while etcd answers \"unhealthy cluster\", retry. "
         steps +=
             "4. Start etcd on \(name) with --initial-cluster-state=existing and the --initial-cluster that step 3 prints."
         let others = names.filter { $0 != name }
@@ -311,10 +325,11 @@ struct Remedies {
 
     /// For members that differ while no majority shows which of them is right; `examples` hold different data.
     func compareData(of examples: [String]) -> Remedy {
-        let urls = examples.prefix(2).compactMap { name in members.first { $0.name == name }?.endpoint }
-        let warning: Remedy = "Do not remove a member or its data."
-        guard urls.count == 2 else { return warning }
-        let (first, second) = (save("1.db", of: urls[0]), save("2.db", of: urls[1]))
-        return "\(warning) List the keys that differ: \(first), \(second), then `lodestone snapshot diff 1.db 2.db`."
+        let urls = examples.compactMap { name in members.first { $0.name == name }?.endpoint }
+        let warning: Remedy = "Do not remove a member or its data. Start the members that do not run."
+        guard urls.count > 1 else { return warning }
+        var steps: Remedy = "\(warning) List the keys that differ: "
+        for (number, url) in zip(1..., urls) { steps += "\(save("\(number).db", of: url)), " }
+        return "\(steps)then `lodestone snapshot diff 1.db 2.db`."
     }
 }

@@ -28,7 +28,9 @@ struct ConsistencyInspectorTests {
     }
 
     static func bracket(_ before: Int64, _ members: [Int64], _ after: Int64) -> RevisionBracket {
-        RevisionBracket(before: .answered(before), members: members.map { .answered($0) }, after: .answered(after))
+        RevisionBracket(
+            before: members.map { _ in .answered(before) }, members: members.map { .answered($0) },
+            after: members.map { _ in .answered(after) })
     }
 
     /// A consistent cluster with this number of members, which tests then change.

@@ -7,7 +7,7 @@ import Testing
 struct InventoryComparisonTests {
     typealias Held = [[InventoryItem]?]
 
-    private static func compare(_ rounds: [Held]) -> InventoryComparison {
+    private static func compare(_ rounds: [Held]) -> ConsistencyObservation {
         let members = (0..<3).map {
             ConsistencyMember(name: "m\($0)", endpoint: "http://m\($0):2379", isLearner: false)
         }
@@ -15,11 +15,11 @@ struct InventoryComparisonTests {
         observation.inventories = rounds.map { round in
             InventoryRound(round.map { $0.map { .answered(Set($0)) } ?? .failed(EvidenceFailure(.timeout, "late")) })
         }
-        return InventoryComparison(of: observation, Remedies(cluster: nil, members: []))
+        return observation
     }
 
     private static func found(_ rounds: [Held]) -> [String] {
-        compare(rounds).findings.map {
+        MajorityVerdict(of: compare(rounds)).findings(Remedies(cluster: nil, members: [])).map {
             "\($0.code.rawValue) \($0.severity.rawValue) \($0.members.joined(separator: ","))"
         }
     }
@@ -54,7 +54,7 @@ struct InventoryComparisonTests {
     func incomplete() {
         let held: Held = [[.lease(1)], [], [.lease(1)]]
         #expect(Self.found([held, held]) == ["LeasesDiffer Warning m1"])
-        let failed = Self.compare([held, [[.lease(1)], nil, [.lease(1)]]])
-        #expect(failed.findings.isEmpty && failed.uncompared.map(\.name) == ["m1"])
+        let failed = InventoryComparison(of: Self.compare([held, [[.lease(1)], nil, [.lease(1)]]]))
+        #expect(failed.disagreements.isEmpty && failed.uncompared.map(\.name) == ["m1"])
     }
 }

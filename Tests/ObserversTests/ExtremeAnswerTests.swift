@@ -173,9 +173,8 @@ struct ExtremeAnswerTests {
         mutating func observation(of count: Int, at time: Timestamp) -> ConsistencyObservation {
             var seen = ConsistencyObservation(takenAt: time, members: (1...UInt64(count)).map { member($0) })
             for _ in 0..<2 {
-                seen.brackets.append(
-                    RevisionBracket(before: revision(), members: (0..<count).map { _ in revision() }, after: revision())
-                )
+                let reads = (0..<3).map { _ in (0..<count).map { _ in revision() } }
+                seen.brackets.append(RevisionBracket(before: reads[0], members: reads[1], after: reads[2]))
                 seen.inventories.append(
                     InventoryRound(
                         (0..<count).map { _ in

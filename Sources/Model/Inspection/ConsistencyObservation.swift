@@ -51,6 +51,11 @@ public struct ConsistencyObservation: Sendable, Equatable {
         self.rounds = rounds
         self.comparedAt = comparedAt
     }
+
+    /// The size of a majority of the voters.
+    package var quorum: Int { members.count { !$0.isLearner } / 2 + 1 }
+
+    package func names(of indices: some Sequence<Int>) -> [String] { indices.map { members[$0].name }.sorted() }
 }
 
 /// The answers of one member in a consistency inspection.
@@ -85,19 +90,29 @@ public struct ConsistencyMember: Sendable, Equatable {
     }
 }
 
-/// One comparison of linearizable revisions: that of a healthy member lies between the revisions before and after it.
+/// Three linearizable reads of the revision at every voter, in the order of `ConsistencyObservation.members`.
+///
+/// All members have answered one read before any gets the next, so a later read must not return less than an earlier one.
 public struct RevisionBracket: Sendable, Equatable {
-    /// The linearizable revision before the reads of the members, read from the leader if there is one.
-    public var before: Evidence<Int64>
-    /// The revisions of the members' linearizable reads, in the order of `ConsistencyObservation.members`.
+    public var before: [Evidence<Int64>]
     public var members: [Evidence<Int64>]
-    /// The linearizable revision after the reads of the members, from the same member as `before`.
-    public var after: Evidence<Int64>
+    public var after: [Evidence<Int64>]
 
-    public init(before: Evidence<Int64>, members: [Evidence<Int64>], after: Evidence<Int64>) {
+    public init(before: [Evidence<Int64>], members: [Evidence<Int64>], after: [Evidence<Int64>]) {
         self.before = before
         self.members = members
         self.after = after
+    }
+
+    /// The members that returned less than another one had returned before.
+    package var violations: [(behind: Int, ahead: Int)] {
+        [(before, members), (members, after)].flatMap { earlier, later in
+            later.indices.flatMap { own in
+                earlier.indices.filter { $0 != own && later[own].answer ?? .max < earlier[$0].answer ?? .min }.map {
+                    (own, $0)
+                }
+            }
+        }
     }
 }
 

@@ -123,7 +123,7 @@ struct ChangeStep {
             installed: facts.installed, now: now)
         (situation.processes, situation.accused) = (observed.processes, Set(accused.map(\.name)))
         situation.learnerProcesses = observed.learnerProcesses
-        situation.isUndecided = situation.voters.count > 1 && situation.voters.allSatisfy(suspicion.accuses)
+        situation.isUndecided = situation.voters.count > 1 && situation.voters.contains(where: suspicion.isUndecided)
         situation.isAlarmRefuted = AgreementProof.exists(
             among: observed.inspections, for: situation.voters, of: cluster)
         (situation.upgrade, situation.oldClients) = (facts.upgrade, facts.oldClients)

@@ -15,7 +15,7 @@ package struct ClusterSituation {
     package var learnerProcesses: [String: ProcessView] = [:]
     /// The names of the members whose data differs from the majority.
     package var accused: Set<String> = []
-    /// Whether all voting members are accused, so that nothing shows which data is right.
+    /// Whether voting members differ without a majority, so that nothing shows which data is right.
     package var isUndecided = false
     /// Whether all voting members were proven to hold the same data since etcd raised the alarm CORRUPT.
     package var isAlarmRefuted: Bool = false

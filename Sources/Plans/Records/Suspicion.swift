@@ -6,6 +6,8 @@ package import Model
 package struct Suspicion {
     /// The evidence against single members.
     package var culprits: [MemberEvidence] = []
+    /// The part of it that no majority supports.
+    package var undecided: [MemberEvidence] = []
     /// Why the members' data may be wrong, if they differ without a majority.
     package var doubt: String?
     /// The names of the members of `spec.learners` whose data differs from that of the voting members.
@@ -20,15 +22,20 @@ package struct Suspicion {
         let refuted = inspections.filter { $0.status.verdict == .consistent }.compactMap(\.status.lastRunTime).max()
         for inspection in inspections where inspection.status.verdict == .diverged {
             if let refuted, let run = inspection.status.lastRunTime, run < refuted { continue }
-            culprits += inspection.status.evidence.filter { $0.verdict == .diverged }
+            let differing: [MemberEvidence] = inspection.status.evidence.filter { $0.verdict == .diverged }
+            culprits += differing
+            undecided += differing.filter { !inspection.status.evidence.outvoted.contains($0) }
             // A majority that agrees clears its members; without a majority no member is cleared.
-            let isDecided = inspection.status.evidence.contains { $0.verdict == .consistent }
-            if !isDecided { doubt = doubt ?? inspection.status.message }
+            if !inspection.status.evidence.hasMajority { doubt = doubt ?? inspection.status.message }
         }
     }
 
-    package func accuses(_ member: MemberHealth) -> Bool {
-        let id = member.id?.text ?? ""
-        return culprits.contains { $0.isAbout(id: id, name: member.name, endpoint: member.endpoint) }
+    package func accuses(_ member: MemberHealth) -> Bool { Self.names(member, in: culprits) }
+
+    /// Whether a member differs from others, and nothing shows who is right.
+    func isUndecided(_ member: MemberHealth) -> Bool { Self.names(member, in: undecided) }
+
+    private static func names(_ member: MemberHealth, in evidence: [MemberEvidence]) -> Bool {
+        evidence.contains { $0.isAbout(id: member.id?.text ?? "", name: member.name, endpoint: member.endpoint) }
     }
 }

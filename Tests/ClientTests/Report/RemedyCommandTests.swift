@@ -232,9 +232,9 @@ struct RemedyCommandTests {
         }
         func bracket() -> RevisionBracket {
             RevisionBracket(
-                before: .answered(5),
+                before: members.map { _ in .answered(5) },
                 members: members.map { _ in maybe(Int64.random(in: 4...6, using: &random), &random) },
-                after: .answered(5))
+                after: members.map { _ in .answered(5) })
         }
         func round() -> ComparisonRound {
             ComparisonRound(

@@ -22,8 +22,8 @@ struct EarlierComparisonTests {
             },
             brackets: [
                 RevisionBracket(
-                    before: .answered(5), members: answering.map { $0 ? .answered(5) : .failed(gone) },
-                    after: .answered(5))
+                    before: [], members: answering.map { $0 ? .answered(5) : .failed(gone) },
+                    after: [])
             ])
     }
 

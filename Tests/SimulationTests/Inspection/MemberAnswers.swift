@@ -22,12 +22,8 @@ extension ConsistencyObservation {
         self.init(takenAt: health.takenAt, members: members, membershipProblem: health.membershipProblem)
         let revisions = ask(\.state.keys.revision)
         let anchor = zip(health.members, revisions).first { !$0.isLearner && $1.answer != nil }?.1 ?? revisions.first
-        brackets = [
-            RevisionBracket(
-                before: anchor ?? .notAsked,
-                members: zip(health.members, revisions).map { $0.isLearner ? .notAsked : $1 },
-                after: anchor ?? .notAsked)
-        ]
+        let reads = zip(health.members, revisions).map { $0.isLearner ? .notAsked : $1 }
+        brackets = [RevisionBracket(before: reads, members: reads, after: reads)]
         guard let revision = anchor?.answer else { return }
         let hashes = ask { data in
             HashAnswer(

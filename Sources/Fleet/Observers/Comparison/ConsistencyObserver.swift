@@ -168,25 +168,18 @@ public struct ConsistencyObserver: Sendable {
             let bracket = await bracket(observation, probe)
             observation.brackets.append(bracket)
             // A second bracket only confirms a difference in the first one.
-            guard let before = bracket.before.answer, let after = bracket.after.answer,
-                bracket.members.contains(where: { $0.answer.map { $0 < before || $0 > after } ?? false })
-            else { return }
+            if bracket.violations.isEmpty { return }
         }
     }
 
     private func bracket(_ observation: ConsistencyObservation, _ probe: Probe) async -> RevisionBracket {
         let asked = observation.answering
-        let order = observation.leaderLast.filter { asked.contains($0) && !observation.members[$0].isLearner }
-        guard let anchor = order.last else {
-            return RevisionBracket(before: .notAsked, members: [], after: .notAsked)
+        var reads: [[Evidence<Int64>]] = []
+        for _ in 0..<3 {
+            reads.append(
+                await probe.everyone(
+                    where: { asked.contains($0) && !observation.members[$0].isLearner }, Probe.linearizableRevision))
         }
-        let before = await probe.one(anchor, Probe.linearizableRevision)
-        let learners = observation.members.map(\.isLearner)
-        var members = await probe.everyone(where: { asked.contains($0) && !learners[$0] }, Probe.linearizableRevision)
-        for index in members.indices where !asked.contains(index) {
-            if let failure = observation.members[index].samples.last?.failure { members[index] = .failed(failure) }
-        }
-        let after = await probe.one(anchor, Probe.linearizableRevision)
-        return RevisionBracket(before: before, members: members, after: after)
+        return RevisionBracket(before: reads[0], members: reads[1], after: reads[2])
     }
 }

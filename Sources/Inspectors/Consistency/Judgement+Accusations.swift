@@ -19,19 +19,27 @@ extension Judgement {
         guard !accused.isEmpty else { return self }
         var result = self
         if self.evidence.isEmpty { result.evidence = evidence.map { $0.asUnknown(message) } }
-        let excused = excused(by: accused)
-        for index in result.evidence.indices where excused.contains(result.evidence[index].member) {
-            result.evidence[index].verdict = .unknown
+        let outvoted: [MemberEvidence] = evidence.outvoted
+        let excused: Set<String> = excused(by: outvoted)
+        for (index, new) in result.evidence.enumerated() where new.group != nil && !excused.isEmpty {
+            if excused.contains(new.member) { result.evidence[index].verdict = .unknown }
+            if excused.contains(new.member) || outvoted.contains(where: new.isOf) {
+                result.evidence[index].figures[MemberEvidence.groupFigure] = nil
+            }
         }
+        // A majority that agrees ends the groups, also for their members that are away.
+        let isDecided: Bool = result.evidence.hasMajority
         var open: [MemberEvidence] = []
         for index in result.evidence.indices {
             let new = result.evidence[index]
             guard new.verdict == .unknown || new.verdict == .lagging,
-                let old = accused.first(where: { $0.isOf(new) })
+                let old = (isDecided ? outvoted : accused).first(where: { $0.isOf(new) })
             else { continue }
             open.append(old)
             if !old.id.isEmpty { result.evidence[index].id = old.id }
             result.evidence[index].verdict = .diverged
+            result.evidence[index].figures[MemberEvidence.groupFigure] =
+                outvoted.contains(old) ? nil : String(old.group ?? 1)
             result.evidence[index].message = "held different data; \(Self.unsettled): \(new.message)"
         }
         guard !open.isEmpty else { return result }
@@ -46,6 +54,7 @@ extension Judgement {
             && !findings.contains(where: { $0.code == finding.code && $0.members == finding.members })
         {
             if !finding.message.hasSuffix(Self.unsettled) { finding.message += "; \(Self.unsettled)" }
+            if !evidence.hasMajority { finding.remedySteps = Remedies.awaitMajority }
             findings.append(finding)
         }
         findings.sort { $1.severity < $0.severity }
@@ -57,11 +66,11 @@ extension Judgement {
     /// The members whose only finding is that they differ from accused ones.
     private func excused(by accused: [MemberEvidence]) -> Set<String> {
         guard !evidence.contains(where: { $0.verdict == .consistent }) else { return [] }
-        let guilty = Set(evidence.filter { new in accused.contains { $0.isOf(new) } }.map(\.member))
-        let differences = findings.filter { $0.severity == .critical }
-        let explained = differences.filter { !guilty.isDisjoint(with: $0.members) }.flatMap(\.members)
-        let others = differences.filter { guilty.isDisjoint(with: $0.members) }.flatMap(\.members)
-        return Set(explained).subtracting(guilty).subtracting(others)
+        let guilty: [MemberEvidence] = evidence.filter { new in accused.contains { $0.isOf(new) } }
+        let others: [MemberEvidence] = evidence.filter { $0.group != nil && !guilty.contains($0) }
+        // Members that also differ from each other have lost their majority.
+        let isExplained: Bool = Set(others.map(\.group)).count == 1 && guilty.contains { $0.group != nil }
+        return isExplained ? Set(others.map(\.member)) : []
     }
 }
 

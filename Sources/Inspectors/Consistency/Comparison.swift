@@ -3,12 +3,8 @@ import Model
 /// Judges the rounds in which key counts and hashes of the members were compared.
 struct Comparison {
     private let observation: ConsistencyObservation
-    private let remedies: Remedies
 
-    init(of observation: ConsistencyObservation, _ remedies: Remedies) {
-        self.observation = observation
-        self.remedies = remedies
-    }
+    init(of observation: ConsistencyObservation) { self.observation = observation }
 
     /// The last comparison; nil if there is none, or if it is too old.
     private var lastRound: ComparisonRound? { isTooOld ? nil : observation.rounds.last }
@@ -51,17 +47,13 @@ struct Comparison {
 
     private var isSingle: Bool { lastRound?.source == ComparisonSource.none }
 
-    /// The members that hold the same data as all others, or as the majority.
-    var agreeing: Set<String> {
+    /// The groups of voters whose values were found equal.
+    var equalVoters: [Set<Int>] {
         guard let round = lastRound else { return [] }
-        if isSingle { return Set(observation.members.filter { !$0.isLearner }.map(\.name)) }
-        let voters = observation.members.count { !$0.isLearner }
-        // A member that was compared with no other member does not count as agreeing.
-        guard compared > 1 || voters == 1 else { return [] }
-        let groups = hashGroups(in: round)
-        let all = Set(groups.values.joined())
-        if groups.count == 1 { return all }
-        return Majority(of: groups).minority.map { all.subtracting($0) } ?? []
+        let voters: [Int] = observation.members.indices.filter { !observation.members[$0].isLearner }
+        if isSingle { return [Set(voters)] }
+        let hashes: [Int: Int64] = hashes(in: round)
+        return Dictionary(grouping: voters.filter { hashes[$0] != nil }) { hashes[$0] }.values.map(Set.init)
     }
 
     /// The members that were not compared, with the reason; learners answer no HashKV and are judged by their key
@@ -101,11 +93,13 @@ struct Comparison {
         }
     }
 
-    var findings: [Finding] {
+    var disagreements: [Disagreement] {
         let rounds: [ComparisonRound] = isTooOld ? [] : observation.rounds
-        let counted: [Finding] = differences(in: observation.counts, keyGroups, .keyCountsDiffer, "number of keys")
-        return differences(in: rounds, hashGroups, .hashesDiffer, "hash")
-            + (counted.isEmpty ? differences(in: rounds, keyGroups, .keyCountsDiffer, "number of keys") : counted)
+        return [
+            disagreement(in: rounds, hashes, .hashesDiffer, "hash"),
+            disagreement(in: observation.counts, keyCounts, .keyCountsDiffer, "number of keys")
+                ?? disagreement(in: rounds, keyCounts, .keyCountsDiffer, "number of keys"),
+        ].compactMap(\.self)
     }
 
     /// The finding for a sign of a difference that no comparison of the values has judged yet.
@@ -113,7 +107,7 @@ struct Comparison {
         observation.hint.map { sign in
             Finding(
                 .hashesDiffer, .warning, members: observation.members.filter { !$0.isLearner }.map(\.name),
-                "\(Majority.headline(nil, isConfirmed: false)): \(sign); not confirmed yet"
+                "the members may hold different data: \(sign); not confirmed yet"
                     + (waiting.map { ", and \($0)" } ?? ""),
                 remedy: "Wait for the next inspection. It compares all values as soon as every member serves.")
         }
@@ -123,7 +117,8 @@ struct Comparison {
     var waiting: String? { observation.deferral.map { "a comparison of the values waits because \($0)" } }
 
     private var bracketFailure: String? {
-        observation.brackets.last?.before.failure?.message ?? observation.membershipProblem?.message
+        observation.brackets.last?.members.compactMap(\.failure).first?.message
+            ?? observation.membershipProblem?.message
     }
 
     private func reason<Answer>(_ evidence: Evidence<Answer>) -> String {
@@ -140,63 +135,41 @@ struct Comparison {
         return counts.max { ($0.value.count, $0.key) < ($1.value.count, $1.key) }?.key
     }
 
-    private func comparableHashes(in round: ComparisonRound?) -> [(name: String, hash: UInt32)] {
+    private func comparableHashes(in round: ComparisonRound?) -> [(index: Int, hash: UInt32)] {
         guard let round, let compact = comparableCompactRevision(in: round) else { return [] }
-        return zip(observation.members, round.hashes).compactMap { member, evidence in
+        return round.hashes.enumerated().compactMap { index, evidence in
             guard let answer = evidence.answer, answer.compactRevision == compact else { return nil }
-            return (member.name, answer.hash)
+            return (index, answer.hash)
         }
     }
 
-    /// The members by their hash; a member with a damaged database has a negative number of its own.
-    private func hashGroups(in round: ComparisonRound) -> [Int64: [String]] {
-        let hashes: [(name: String, hash: UInt32)] = comparableHashes(in: round)
-        var groups: [Int64: [String]] = Dictionary(grouping: hashes) { Int64($0.hash) }.mapValues { $0.map(\.name) }
+    /// The hashes by member; a member with a damaged database has a negative number of its own.
+    private func hashes(in round: ComparisonRound) -> [Int: Int64] {
+        var hashes: [Int: Int64] = Dictionary(uniqueKeysWithValues: comparableHashes(in: round).map { ($0, Int64($1)) })
         // If most snapshots cannot be read, the reader may be at fault.
         let damaged: [Int] = round.hashes.indices.filter { round.isDamage(round.hashes[$0]) }
-        guard damaged.count < hashes.count else { return groups }
-        for index in damaged { groups[Int64(-1 - index)] = [observation.members[index].name] }
-        return groups
+        guard damaged.count < hashes.count else { return hashes }
+        for index in damaged { hashes[index] = Int64(-1 - index) }
+        return hashes
     }
 
-    private func keyGroups(in round: ComparisonRound) -> [Int64: [String]] {
-        let counted = zip(observation.members, round.keys).compactMap { member, evidence in
-            evidence.answer.map { (name: member.name, count: $0) }
-        }
-        return Dictionary(grouping: counted, by: \.count).mapValues { $0.map(\.name) }
+    private func keyCounts(in round: ComparisonRound) -> [Int: Int64] {
+        Dictionary(uniqueKeysWithValues: zip(round.keys.indices, round.keys)).compactMapValues(\.answer)
     }
 
-    /// The finding for a difference in the last round; it is critical if the same members differed in the round before.
-    private func differences(
-        in all: [ComparisonRound], _ groups: (ComparisonRound) -> [Int64: [String]], _ code: FindingCode,
-        _ figure: String
-    ) -> [Finding] {
-        let rounds = all.suffix(2).map(groups)
-        guard let last = rounds.last, last.count > 1, let round = all.last else { return [] }
-        let majority = Majority(of: last)
-        let minority = majority.minority
-        let shown = last.sorted { $0.key < $1.key }.map { value, names in
-            "\(names.listed): \(value < 0 ? "damaged database" : String(value))"
+    /// The difference in the last round; it is confirmed if the same members differed in the round before.
+    private func disagreement(
+        in all: [ComparisonRound], _ values: (ComparisonRound) -> [Int: Int64], _ code: FindingCode, _ figure: String
+    ) -> Disagreement? {
+        let seen: [Set<Disagreement.Pair>] = all.suffix(2).map { Disagreement.pairs(of: values($0)) }
+        guard let pairs = seen.last, !pairs.isEmpty, let round = all.last else { return nil }
+        let shown: [String] = Dictionary(grouping: values(round), by: \.value).sorted { $0.key < $1.key }.map {
+            "\(observation.names(of: $1.map(\.key)).listed): \($0 < 0 ? "damaged database" : String($0))"
         }
-        .joined(separator: "; ")
-        let everyone = last.values.flatMap { $0 }.sorted()
-        let difference = "the \(figure) differs at revision \(round.revision) (\(shown))"
-        let isConfirmed =
-            rounds.count == 2 && rounds[0].count > 1 && Majority(of: rounds[0]).minority == minority
-        guard isConfirmed else {
-            return [
-                Finding(
-                    code, .warning, members: minority ?? everyone,
-                    "\(Majority.headline(minority, isConfirmed: false)): \(difference); seen once, not confirmed yet",
-                    remedy: "Wait for the next inspection, which compares again at another revision.")
-            ]
-        }
-        let doubt = minority == nil ? "; no majority shows which is right" : ""
-        return [
-            Finding(
-                code, .critical, members: minority ?? everyone,
-                "\(Majority.headline(minority)): \(difference), seen twice\(doubt)",
-                remedy: majority.remedy(remedies))
-        ]
+        let isConfirmed: Bool = seen.count == 2 && pairs == seen[0]
+        return Disagreement(
+            code: code, pairs: pairs, isConfirmed: isConfirmed,
+            detail: ": the \(figure) differs at revision \(round.revision) (\(shown.joined(separator: "; "))), "
+                + (isConfirmed ? "seen twice" : "seen once"))
     }
 }

@@ -7,12 +7,8 @@ import Model
 /// users and roles, also their rights. Passwords cannot be compared.
 struct InventoryComparison {
     private let observation: ConsistencyObservation
-    private let remedies: Remedies
 
-    init(of observation: ConsistencyObservation, _ remedies: Remedies) {
-        self.observation = observation
-        self.remedies = remedies
-    }
+    init(of observation: ConsistencyObservation) { self.observation = observation }
 
     /// The members that were asked and did not answer, with the reason.
     var uncompared: [(name: String, reason: String)] {
@@ -23,46 +19,34 @@ struct InventoryComparison {
         }
     }
 
-    var findings: [Finding] {
+    var disagreements: [Disagreement] {
         let differences = observation.inventories.differences
         return [
-            finding(
+            disagreement(
                 .usersDiffer, differences.filter { !$0.key.isLease }, in: "users or auth revisions",
                 effect: "a member with other users drops writes that the others apply"),
-            finding(
+            disagreement(
                 .leasesDiffer, differences.filter(\.key.isLease), in: "leases",
                 effect: "a member that lacks a lease keeps its keys and locks for ever"),
         ].compactMap(\.self)
     }
 
-    private func finding(
+    private func disagreement(
         _ code: FindingCode, _ differences: [InventoryItem: Set<Int>], in what: String, effect: String
-    ) -> Finding? {
+    ) -> Disagreement? {
         guard !differences.isEmpty else { return nil }
-        func names(_ indices: some Sequence<Int>) -> [String] { indices.map { observation.members[$0].name }.sorted() }
-        let compared = observation.inventories.compared
-        let groups = Dictionary(grouping: compared) { index in Set(differences.filter { $1.contains(index) }.keys) }
-        let minority = Majority(of: groups.mapValues(names)).minority
-        var shown = differences.sorted { $0.key < $1.key }.prefix(4).map { "\(names($1).listed): \($0.text)" }
+        var held: [Int: Set<InventoryItem>] = [:]
+        for index in observation.inventories.compared {
+            held[index] = Set(differences.filter { $1.contains(index) }.keys)
+        }
+        var shown: [String] = differences.sorted { $0.key < $1.key }.prefix(4).map {
+            "\(observation.names(of: $1).listed): \($0.text)"
+        }
         if differences.count > shown.count { shown.append("\(differences.count - shown.count) more") }
-        let isConfirmed = observation.inventories.count >= InventoryRound.confirmations
-        let headline = Majority.headline(minority, in: what, isConfirmed: isConfirmed)
-        let difference = "\(headline) (\(shown.joined(separator: "; ")))"
-        let members = minority ?? names(compared)
-        guard isConfirmed else {
-            return Finding(
-                code, .warning, members: members, "\(difference); not confirmed yet",
-                remedy: "Wait for the next inspection. It confirms the difference or clears it.")
-        }
-        guard let minority else {
-            return Finding(
-                code, .critical, members: members, "\(difference); no majority shows which is right; \(effect)",
-                remedy: "Do not remove a member or its data. Start all members, so that a majority can show which "
-                    + "one is wrong.")
-        }
-        return Finding(
-            code, .critical, members: members, "\(difference); \(effect)",
-            remedy: remedies.replace(minority))
+        return Disagreement(
+            code: code, pairs: Disagreement.pairs(of: held),
+            isConfirmed: observation.inventories.count >= InventoryRound.confirmations,
+            detail: " (\(shown.joined(separator: "; "))); \(effect)", subject: what)
     }
 }
 

@@ -3,8 +3,8 @@ public import Model
 /// Judges whether the members of a cluster hold the same keys, users and leases.
 ///
 /// The procedure never blames a healthy member. Revisions are compared between two linearizable reads. Key counts and
-/// hashes are compared at one revision, and only above equal compact revisions. A difference must be seen twice, and a
-/// member is blamed only if a majority differs from it. Lagging, diverged and unknown are separate verdicts.
+/// hashes are compared at one revision, and only above equal compact revisions. A difference must be seen twice, and
+/// `MajorityVerdict` decides who is wrong. Lagging, diverged and unknown are separate verdicts.
 public struct ConsistencyInspector: Inspector {
     public static let type = InspectionType.consistency
     private let thresholds: InspectionThresholds
@@ -31,16 +31,18 @@ public struct ConsistencyInspector: Inspector {
                 observation.membershipProblem?.message ?? "no member is known",
                 remedy: remedies.correctEndpoints)
         }
-        let comparison = Comparison(of: observation, remedies)
+        let comparison = Comparison(of: observation)
+        let majority: MajorityVerdict = MajorityVerdict(of: observation)
         var findings = identityFindings(observation, remedies) + membershipFindings(observation, remedies)
-        findings += RevisionComparison(of: observation, remedies).findings
-        findings += comparison.findings
-        let inventories = InventoryComparison(of: observation, remedies)
-        findings += inventories.findings
+        findings += majority.findings(remedies)
+        let inventories = InventoryComparison(of: observation)
         findings += lagFindings(observation)
         if !findings.contains(where: { $0.severity == .critical }), let hint = comparison.hint { findings.append(hint) }
         let unhashed = comparison.uncompared
-        let uncompared = unhashed + inventories.uncompared.filter { one in !unhashed.contains { $0.name == one.name } }
+        let differing: [String] = findings.filter { $0.severity == .critical }.flatMap(\.members)
+        let uncompared =
+            (unhashed + inventories.uncompared.filter { one in !unhashed.contains { $0.name == one.name } })
+            .filter { !differing.contains($0.name) }
         let remedy = observation.isRefused ? remedies.correctAccess : remedies.restoreComparison
         if uncompared.count == observation.members.count, let first = uncompared.first {
             findings.append(
@@ -68,7 +70,7 @@ public struct ConsistencyInspector: Inspector {
         return Judgement(
             verdict: verdict, message: message(verdict, comparison, findings),
             findings: findings.map { work?.explaining($0) ?? $0 }.sorted { $1.severity < $0.severity },
-            evidence: observation.members.indices.map { evidence(of: $0, in: observation, comparison, findings) })
+            evidence: observation.members.indices.map { evidence(of: $0, in: observation, majority, findings) })
     }
 
     private func verdict(_ findings: [Finding]) -> Verdict {
@@ -149,7 +151,7 @@ public struct ConsistencyInspector: Inspector {
     private static func text(_ time: Duration) -> String { "\(Int64((time / .milliseconds(1)).rounded(.up)))ms" }
 
     private func evidence(
-        of index: Int, in observation: ConsistencyObservation, _ comparison: Comparison, _ findings: [Finding]
+        of index: Int, in observation: ConsistencyObservation, _ majority: MajorityVerdict, _ findings: [Finding]
     ) -> MemberEvidence {
         let member = observation.members[index]
         var figures: [String: String] = [:]
@@ -176,13 +178,14 @@ public struct ConsistencyInspector: Inspector {
         if let sample = member.samples.last?.answer {
             figures["raftAppliedIndex"] = String(sample.raftAppliedIndex)
         }
+        figures[MemberEvidence.groupFigure] = majority.groups.firstIndex { $0.contains(index) }.map { String($0 + 1) }
         let own = findings.filter { $0.members.contains(member.name) }
         let verdict: Verdict =
             if own.contains(where: { $0.severity == .critical }) {
                 .diverged
             } else if own.contains(where: { $0.code == .memberLags }) {
                 .lagging
-            } else if own.isEmpty, comparison.agreeing.contains(member.name) {
+            } else if own.isEmpty, majority.trusted.contains(index) {
                 .consistent
             } else {
                 .unknown
@@ -199,7 +202,7 @@ extension ConsistencyObservation {
         var failures = members.compactMap { $0.samples.last?.failure }
         failures += rounds.last.map { $0.hashes.compactMap(\.failure) + $0.keys.compactMap(\.failure) } ?? []
         failures += counts.last?.keys.compactMap(\.failure) ?? []
-        failures += brackets.last.map { ([$0.before] + $0.members).compactMap(\.failure) } ?? []
+        failures += brackets.last.map { ($0.before + $0.members).compactMap(\.failure) } ?? []
         failures += inventories.flatMap { $0.members.compactMap(\.failure) }
         return failures.contains { $0.failureClass == .refused }
     }

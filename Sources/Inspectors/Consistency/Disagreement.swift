@@ -1,0 +1,22 @@
+import Model
+
+/// What one kind of evidence shows: which members differ from each other. It does not say who is wrong.
+struct Disagreement {
+    /// Two members by their indices, in either order.
+    typealias Pair = Set<Int>
+
+    let code: FindingCode
+    let pairs: Set<Pair>
+    /// Whether the difference was seen often enough to act on it.
+    let isConfirmed: Bool
+    /// The figures, as they follow "m1 holds different data".
+    let detail: String
+    var subject: String = "data"
+
+    var members: Set<Int> { Set(pairs.joined()) }
+
+    /// The pairs of members that hold different values.
+    static func pairs<Held: Equatable>(of values: [Int: Held]) -> Set<Pair> {
+        Set(values.flatMap { one in values.filter { $0.value != one.value }.map { [one.key, $0.key] } })
+    }
+}
