@@ -140,7 +140,8 @@ let package = Package(
         library(
             "Fleet/Members",
             [
-                "Model", "Threads", "Telemetry", "Transport", "Crypto", "Etcd", "Archive", "Hosts", "Observers",
+                "Model", "System", "Threads", "Telemetry", "Transport", "Crypto", "Etcd", "Archive", "Hosts",
+                "Observers",
                 "ControllerRuntime", "Plans",
             ], plans),
         library(

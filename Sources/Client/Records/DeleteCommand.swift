@@ -1,3 +1,4 @@
+import System
 import Manifests
 import Model
 import Synchronization

@@ -1,3 +1,4 @@
+import System
 import Model
 
 /// `lodestone wait`: waits for a state of records or of the controller.

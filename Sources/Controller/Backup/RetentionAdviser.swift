@@ -1,3 +1,4 @@
+import System
 import Admission
 import Archive
 package import Model
@@ -47,16 +48,9 @@ package struct RetentionAdviser: Sendable {
     /// A client that decides from the records alone would delete the last stored backup.
     package func objection(toRemoving record: Value, of kind: Kind) async -> String? {
         guard kind == EtcdBackup.kind, let backup = try? EtcdBackup(document: record) else { return nil }
-        return await withTaskGroup(of: String?.self) { group in
-            // A storage that fails or is silent must not prevent deletions; it deletes no files either.
-            group.addTask { try? await objection(toRemoving: backup) }
-            group.addTask {
-                try? await Task.sleep(for: Self.patience)
-                return nil
-            }
-            defer { group.cancelAll() }
-            return await group.next() ?? nil
-        }
+        // A storage that fails or is silent must not prevent deletions; it deletes no files either.
+        return try? await withTimeLimit(
+            Self.patience, late: { CancellationError() }, { try await objection(toRemoving: backup) })
     }
 
     private func objection(toRemoving backup: EtcdBackup) async throws -> String? {

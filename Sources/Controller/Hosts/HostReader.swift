@@ -1,3 +1,4 @@
+import System
 import Hosts
 import Members
 import Model
@@ -43,15 +44,7 @@ struct HostReader: Sendable {
 
     /// Asks a host for its facts and for its clock, as milliseconds ahead of this one.
     private func ask(_ host: any MemberHost) async throws -> HostFacts.Answer {
-        let facts = try await withThrowingTaskGroup(of: EtcdHostStatus?.self) { group in
-            group.addTask { try await host.facts() }
-            group.addTask {
-                try await Task.sleep(for: Self.patience)
-                return nil
-            }
-            defer { group.cancelAll() }
-            return try await group.next() ?? nil
-        }
+        let facts = try await withTimeLimit(Self.patience) { try await host.facts() }
         guard let facts else { throw AnswerMissing(limit: Self.patience) }
         // A host reads its clock last, so the time that its disk takes is no difference of the clocks.
         return .status(facts, clockOffset: facts.observedTime.map { Int64(($0 - Timestamp.now).seconds * 1000) })

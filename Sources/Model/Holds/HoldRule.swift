@@ -47,8 +47,7 @@ public struct HoldRule: Sendable, Equatable {
     ///
     /// The time follows from the name, so the clusters of a fleet get different ones.
     public static func turn(of name: String, afterStart start: Timestamp, within spread: Duration) -> Timestamp {
-        // FNV-1a, because Swift's own hashes differ between processes.
-        let hash: UInt64 = name.utf8.reduce(0xcbf2_9ce4_8422_2325) { ($0 ^ UInt64($1)) &* 0x100_0000_01b3 }
+        let hash: UInt64 = StableHash(name.utf8).value
         return start + min(spread, startSpread) * Int(hash % 997) / 997
     }
 

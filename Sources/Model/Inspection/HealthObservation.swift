@@ -200,7 +200,7 @@ public struct RaisedAlarm: Sendable, Equatable {
     /// - Returns: the member ID.
     public static func freezeTag(of uid: String) -> MemberID {
         // FNV-1a with 64 bits, folded to 32. Swift's own hashes differ between processes.
-        let hash = uid.utf8.reduce(0xcbf2_9ce4_8422_2325 as UInt64) { ($0 ^ UInt64($1)) &* 0x100_0000_01b3 }
+        let hash = StableHash(uid.utf8).value
         return MemberID(0x6c6f_6465 << 32 | UInt64(UInt32(truncatingIfNeeded: hash ^ hash >> 32)))
     }
 

@@ -27,7 +27,7 @@ package struct BackupSchedulePlan: Sendable {
     /// A completion time after `now` is ignored, because the clock was set back since then. Such a backup counts as the
     /// oldest.
     package init(_ backups: [EtcdBackup], incarnation: String, at now: Timestamp) {
-        share = Self.share(of: incarnation)
+        share = StableHash.share(of: incarnation)
         let own = backups.filter { $0.metadata.deletionTimestamp == nil }.map { backup in
             var backup = backup
             if backup.status.completionTime?.isAhead(of: now) ?? false { backup.status.completionTime = nil }
@@ -76,14 +76,6 @@ package struct BackupSchedulePlan: Sendable {
     }
 
     private func delay(by policy: BackupPolicy) -> Duration { .seconds(Int64(policy.jitter.seconds * share)) }
-
-    /// Spreads incarnations evenly, and always in the same way: FNV-1a, whose upper bits SplitMix64's last step mixes.
-    static func share(of incarnation: String) -> Double {
-        let hash = incarnation.utf8.reduce(0xcbf2_9ce4_8422_2325 as UInt64) { ($0 ^ UInt64($1)) &* 0x100_0000_01b3 }
-        var mixed = (hash ^ (hash >> 30)) &* 0xbf58_476d_1ce4_e5b9
-        mixed = (mixed ^ (mixed >> 27)) &* 0x94d0_49bb_1331_11eb
-        return Double((mixed ^ (mixed >> 31)) >> 11) / Double(1 << 53 as UInt64)
-    }
 
     /// When the next attempt may start: at once, or after the delay that follows a failure.
     package func retry(at time: Timestamp) -> Timestamp {

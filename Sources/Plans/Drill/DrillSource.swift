@@ -47,12 +47,12 @@ struct DrillSource: Equatable {
                     ? base.status.storage?.isSamePlace(as: map.storage) ?? false : held.contains(base.storedName))
         }
         guard !bases.isEmpty else { return self }
-        let base: EtcdBackup = bases[Int(BackupSchedulePlan.share(of: seed) * Double(bases.count))]
+        let base: EtcdBackup = bases[Int(StableHash.share(of: seed) * Double(bases.count))]
         let own: Int64 = base.heldRevision
         let next: Int64? = bases.map(\.heldRevision).filter { $0 > own }.min()
         let last: Int64 =
             [next, map.limit(behind: own), map.spans.last?.lastRevision ?? own].compactMap(\.self).min() ?? own
-        let changes: Int64 = Int64(BackupSchedulePlan.share(of: "\(seed) revision") * Double(max(0, last - own) + 1))
+        let changes: Int64 = Int64(StableHash.share(of: "\(seed) revision") * Double(max(0, last - own) + 1))
         return DrillSource(copy: copy, backup: base, revision: changes > 0 ? own + changes : nil, subject: subject)
     }
 }

@@ -95,7 +95,7 @@ package struct InspectionPace {
     private func slot(from earliest: Timestamp) -> Timestamp? {
         guard inspection.spec.type != .health, period > Self.soon, period <= Self.standard else { return nil }
         let length: Int64 = period.components.seconds
-        let offset: Int64 = Int64(BackupSchedulePlan.share(of: inspection.metadata.uid) * Double(length))
+        let offset: Int64 = Int64(StableHash.share(of: inspection.metadata.uid) * Double(length))
         let slot: Timestamp = Timestamp(secondsSinceEpoch: earliest.secondsSinceEpoch / length * length + offset)
         return slot < earliest ? slot + .seconds(length) : slot
     }

@@ -79,7 +79,7 @@ package struct PodNames: Sendable {
 
     /// Sixteen hexadecimal digits that change with a text (FNV-1a).
     static func digest(_ text: String) -> String {
-        let hash = text.utf8.reduce(UInt64(0xcbf2_9ce4_8422_2325)) { ($0 ^ UInt64($1)) &* 0x100_0000_01b3 }
+        let hash = StableHash(text.utf8).value
         // The low digits depend most on the last bytes.
         return String((String(hash, radix: 16).reversed() + Array(repeating: "0", count: 16)).prefix(16))
     }

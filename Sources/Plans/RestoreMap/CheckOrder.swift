@@ -33,7 +33,7 @@ package struct CheckOrder: Sendable, Equatable {
     /// Each name has a fixed moment in the period, so the reads are spread evenly, and no time is stored for any object.
     func isTurn(of name: String, every period: Duration) -> Bool {
         guard let last = former.checkedTime else { return false }
-        let offset: Double = BackupSchedulePlan.share(of: name)
+        let offset: Double = StableHash.share(of: name)
         func round(at time: Timestamp) -> Double {
             (Double(time.secondsSinceEpoch) / period.seconds + offset).rounded(.down)
         }

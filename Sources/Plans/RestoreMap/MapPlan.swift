@@ -142,7 +142,7 @@ struct MapPlan {
         if let copy { parts += [copy.lastBackup, "\(copy.kept ?? 0)"] + copy.damaged.keys.sorted() }
         parts += [version.map { "\($0.major).\($0.minor)" } ?? "", "\(log == nil)", "\(cluster.spec.paused)"]
         parts += donors.map(\.location) + [failedDrill?.completionTime?.description ?? ""]
-        return String(UInt64(BackupSchedulePlan.share(of: parts.joined(separator: "\n")) * 0x1p53), radix: 36)
+        return String(UInt64(StableHash.share(of: parts.joined(separator: "\n")) * 0x1p53), radix: 36)
     }
 
     private var failedDrill: DrillResult? {

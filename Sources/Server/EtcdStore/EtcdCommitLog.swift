@@ -1,3 +1,4 @@
+import System
 public import Etcd
 import Model
 import Transport
@@ -217,24 +218,18 @@ public struct EtcdCommitLog: CommitLog {
     /// The first commit after the one it was decided on is either this one, or it made this one impossible.
     private func position(of note: CommitNote, after position: Int64) async throws(CommitLogError) -> Int64? {
         do {
-            return try await withThrowingTaskGroup(of: Int64?.self) { group in
-                group.addTask {
-                    // The preferred member has just answered.
-                    try await endpoints.preferred.withWatchStream { stream -> Int64? in
-                        let watch = stream.watch(.key(keys.commit), from: position + 1)
-                        while true {
-                            guard let first = try await watch.next().events.first?.keyValue else { continue }
-                            return CommitNote(first.value)?.number == note.number ? first.modRevision : nil
-                        }
+            // Other changes wait for this one, also while no member answers.
+            return try await withTimeLimit(Self.patience) {
+                CommitLogError.unknown(reason: "\(name) does not show its newest changes")
+            } _: {
+                // The preferred member has just answered.
+                try await endpoints.preferred.withWatchStream { stream -> Int64? in
+                    let watch = stream.watch(.key(keys.commit), from: position + 1)
+                    while true {
+                        guard let first = try await watch.next().events.first?.keyValue else { continue }
+                        return CommitNote(first.value)?.number == note.number ? first.modRevision : nil
                     }
                 }
-                group.addTask {
-                    // Other changes wait for this one, also while no member answers.
-                    try await Task.sleep(for: Self.patience)
-                    throw CommitLogError.unknown(reason: "\(name) does not show its newest changes")
-                }
-                defer { group.cancelAll() }
-                return try await group.next() ?? nil
             }
         } catch {
             throw .unknown(reason: Self.text(error))

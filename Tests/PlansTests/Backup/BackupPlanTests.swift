@@ -60,14 +60,14 @@ struct BackupPlanTests {
         var policy = Self.policy(interval: nil, schedule: "0 3 * * *")
         policy.jitter = .seconds(3600)
         let without = Self.policy(interval: nil, schedule: "0 3 * * *")
-        let shares = (0..<200).map { BackupSchedulePlan.share(of: "incarnation-\($0)") }
+        let shares = (0..<200).map { StableHash.share(of: "incarnation-\($0)") }
         #expect(shares.allSatisfy { (0..<1).contains($0) } && Set(shares).count == 200)
         #expect(shares.count { $0 < 0.5 } > 60 && shares.count { $0 > 0.5 } > 60)
         let backups = [Self.backup(.succeeded, minutes: 0)]
         let plan = BackupSchedulePlan(backups, incarnation: "a", at: Self.now)
         let (late, early) = (plan.due(by: policy, at: Self.start), plan.due(by: without, at: Self.start))
         let delay = late.flatMap { late in early.map { late - $0 } }
-        #expect(delay == .seconds(Int64(3600 * BackupSchedulePlan.share(of: "a"))))
+        #expect(delay == .seconds(Int64(3600 * StableHash.share(of: "a"))))
         // The first backup still starts at once.
         #expect(due([], policy, afterMinutes: 5) == 5)
     }
@@ -79,7 +79,7 @@ struct BackupPlanTests {
         var policy = Self.policy(interval: nil, schedule: "0 * * * *")
         policy.jitter = .seconds(seconds)
         let incarnation = try #require(
-            (0..<100).map { "incarnation-\($0)" }.first { BackupSchedulePlan.share(of: $0) > 0.5 })
+            (0..<100).map { "incarnation-\($0)" }.first { StableHash.share(of: $0) > 0.5 })
         var last = Self.backup(.succeeded, minutes: 0, incarnation: incarnation)
         var times: [Timestamp] = []
         for _ in 0..<4 {

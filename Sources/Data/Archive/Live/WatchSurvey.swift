@@ -1,3 +1,4 @@
+import System
 import Etcd
 import Model
 
@@ -44,22 +45,14 @@ struct WatchSurvey: Sendable {
 
     /// The first changes after a revision; nil if the member does not send them in time.
     private func firstAnswer(after revision: Int64) async throws -> WatchBatch? {
-        try await withThrowingTaskGroup(of: WatchBatch?.self) { group in
-            defer { group.cancelAll() }
-            group.addTask {
-                try await member.withWatchStream { stream in
-                    let watch: Watch = stream.watch(.all, from: revision + 1)
-                    while true {
-                        let batch: WatchBatch = try await watch.next()
-                        if batch.eventCount > 0 { return batch }
-                    }
+        try await withTimeLimit(Self.patience) { () -> WatchBatch in
+            try await member.withWatchStream { stream in
+                let watch: Watch = stream.watch(.all, from: revision + 1)
+                while true {
+                    let batch: WatchBatch = try await watch.next()
+                    if batch.eventCount > 0 { return batch }
                 }
             }
-            group.addTask {
-                try await Task.sleep(for: Self.patience)
-                return nil
-            }
-            return try await group.next().flatMap(\.self)
         }
     }
 }

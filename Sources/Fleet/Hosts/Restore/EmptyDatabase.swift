@@ -1,3 +1,4 @@
+import Model
 internal import Crypto
 
 /// A database file of etcd without keys, from which a restore tool makes a write-ahead log.
@@ -47,7 +48,7 @@ package enum EmptyDatabase {
         let (root, free, pageCount) = (UInt64(3), UInt64(2), UInt64(4))
         let format = [0xED0C_DAED, 2, UInt32(pageSize), 0].flatMap { littleEndian($0) }
         let meta = format + [root, 0, free, pageCount, transaction].flatMap { littleEndian($0) }
-        let checksum = meta.reduce(0xcbf2_9ce4_8422_2325 as UInt64) { ($0 ^ UInt64($1)) &* 0x100_0000_01b3 }  // FNV-1a
+        let checksum = StableHash(meta).value
         return meta + littleEndian(checksum)
     }
 

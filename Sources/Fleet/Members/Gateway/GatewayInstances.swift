@@ -1,3 +1,4 @@
+import System
 package import Model
 import Hosts
 package import Plans
@@ -171,15 +172,6 @@ package struct GatewayInstances: Sendable {
     private static func within<Result: Sendable>(
         _ limit: Duration, _ work: @escaping @Sendable () async throws -> Result
     ) async throws -> Result {
-        try await withThrowingTaskGroup(of: Result.self) { group in
-            group.addTask { try await work() }
-            group.addTask {
-                try await Task.sleep(for: limit)
-                throw Overdue()
-            }
-            defer { group.cancelAll() }
-            guard let result = try await group.next() else { throw Overdue() }
-            return result
-        }
+        try await withTimeLimit(limit, late: { Overdue() }, work)
     }
 }

@@ -1,3 +1,4 @@
+import Model
 import Glibc
 
 /// A part of a line, which borrows the memory of a chunk or of a `Scratch`.
@@ -123,11 +124,9 @@ struct Bytes {
 
     /// The hash (FNV-1a) of the bytes below a limit.
     func hash(ofBytesBelow limit: UInt16 = 256) -> UInt64 {
-        var hash: UInt64 = 0xCBF2_9CE4_8422_2325
-        for offset in 0..<count where UInt16(start[offset]) < limit {
-            hash = (hash ^ UInt64(start[offset])) &* 0x100_0000_01B3
-        }
-        return hash
+        var hash: StableHash = StableHash()
+        for offset in 0..<count where UInt16(start[offset]) < limit { hash.add(UInt64(start[offset])) }
+        return hash.value
     }
 }
 

@@ -1,22 +1,23 @@
+import Model
 import Glibc
 
 /// A hash of keys and names for tables in memory (FNV-1a); it is the same in every process.
 struct ByteHash {
-    private var state: UInt64 = 0xcbf2_9ce4_8422_2325
+    private var state: StableHash = StableHash()
 
     /// The hash, with its bits mixed so that any of them can select a slot.
     var value: UInt64 {
-        let mixed = (state ^ (state >> 32)) &* 0x9e37_79b9_7f4a_7c15
+        let mixed = (state.value ^ (state.value >> 32)) &* 0x9e37_79b9_7f4a_7c15
         return mixed ^ (mixed >> 29)
     }
 
     mutating func add(_ number: UInt64) {
-        state = (state ^ number) &* 0x100_0000_01b3
-        state ^= state >> 40
+        state.add(number)
+        state.value ^= state.value >> 40
     }
 
     mutating func add(_ bytes: some Collection<UInt8>) {
-        for byte in bytes { state = (state ^ UInt64(byte)) &* 0x100_0000_01b3 }
+        for byte in bytes { state.add(UInt64(byte)) }
         add(UInt64(bytes.count))
     }
 }

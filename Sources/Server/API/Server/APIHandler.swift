@@ -1,3 +1,4 @@
+import System
 import Model
 package import Store
 package import Telemetry
@@ -347,15 +348,10 @@ package struct APIHandler: Sendable {
 
     /// Returns the problem of a check; exceeding the time limit is also a problem.
     private static func problem(of check: ReadinessCheck) async -> String? {
-        await withTaskGroup(of: String?.self) { group in
-            group.addTask { await check.problem() }
-            group.addTask {
-                // An error means that the task was cancelled, because the check has finished.
-                try? await Task.sleep(for: readinessDeadline)
-                return "no answer within \(readinessDeadline)"
-            }
-            defer { group.cancelAll() }
-            return await group.next() ?? nil
+        do {
+            return try await withTimeLimit(readinessDeadline, late: { CancellationError() }, { await check.problem() })
+        } catch {
+            return "no answer within \(readinessDeadline)"
         }
     }
 }

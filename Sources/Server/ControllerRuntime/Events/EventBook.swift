@@ -89,14 +89,8 @@ struct EventBook {
 extension EventBook.Key {
     /// The name of the event's record, which is the same after a restart of the controller.
     func recordName(for object: ObjectReference) -> String {
-        // FNV-1a; only equal keys must get equal names.
-        var hash: UInt64 = 0xCBF2_9CE4_8422_2325
-        for text in [uid, type, reason, message] {
-            for byte in text.utf8 + [0] {
-                hash ^= UInt64(byte)
-                hash &*= 0x100_0000_01B3
-            }
-        }
+        // Only equal keys must get equal names.
+        let hash: UInt64 = StableHash([uid, type, reason, message].flatMap { Array($0.utf8) + [0] }).value
         let digits = String(hash, radix: 16)
         let suffix = "." + String(repeating: "0", count: 16 - digits.count) + digits
         return object.name.prefix(253 - suffix.count) + suffix

@@ -205,23 +205,16 @@ public final class KeyBrowser: Sendable {
             throw KeyReadingError(.busy, "too many requests for keys of EtcdCluster \"\(query.cluster)\" are waiting")
         }
         defer { turns.release(name) }
-        let result = await withTaskGroup(of: Result<Answer, KeyReadingError>?.self) { group in
-            group.addTask {
-                do {
-                    let cluster = try await self.cluster(query)
-                    return .success(try await read(cluster, try await self.members(of: cluster, named: name)))
-                } catch {
-                    return .failure(KeyReadingError(error, query))
-                }
+        let result: Result<Answer, KeyReadingError>? = try? await withTimeLimit(deadline) {
+            () -> Result<Answer, KeyReadingError> in
+            do {
+                let cluster = try await self.cluster(query)
+                return .success(try await read(cluster, try await self.members(of: cluster, named: name)))
+            } catch {
+                return .failure(KeyReadingError(error, query))
             }
-            group.addTask {
-                // An error means that the answer arrived first.
-                try? await Task.sleep(for: deadline)
-                return nil
-            }
-            defer { group.cancelAll() }
-            return await group.next() ?? nil
         }
+
         guard let result else {
             throw KeyReadingError(
                 .unavailable,

@@ -1,3 +1,4 @@
+import System
 import Etcd
 
 /// The keys that some revisions changed, to compare the history of two clusters where their content cannot show it.
@@ -25,17 +26,10 @@ struct RevisionTrail: Equatable {
     static func read(
         _ revisions: ClosedRange<Int64>, of cluster: EtcdEndpoints, timeout: Duration
     ) async throws -> RevisionTrail {
-        try await withThrowingTaskGroup(of: RevisionTrail?.self) { group in
-            defer { group.cancelAll() }
-            group.addTask { try await cluster.withWatchStream { try await read(revisions, from: $0) } }
-            group.addTask {
-                try await Task.sleep(for: timeout)
-                return nil
-            }
-            guard let trail = try await group.next() ?? nil else {
-                throw EtcdError(.timeout, "its last revisions were not sent", endpoint: ClusterHead.name(cluster))
-            }
-            return trail
+        try await withTimeLimit(timeout) {
+            EtcdError(.timeout, "its last revisions were not sent", endpoint: ClusterHead.name(cluster))
+        } _: {
+            try await cluster.withWatchStream { try await read(revisions, from: $0) }
         }
     }
 

@@ -1,3 +1,4 @@
+import Model
 import Transport
 
 /// The writes of one transaction, encoded immediately.
@@ -52,9 +53,7 @@ struct BulkWriterBatch: Sendable {
 
     /// FNV-1a, which needs no seed and is fast for short keys.
     static func hash(_ key: UnsafeRawBufferPointer) -> UInt64 {
-        var hash: UInt64 = 0xcbf2_9ce4_8422_2325
-        for byte in key { hash = (hash ^ UInt64(byte)) &* 0x100_0000_01b3 }
-        return hash
+        StableHash(key).value
     }
 }
 

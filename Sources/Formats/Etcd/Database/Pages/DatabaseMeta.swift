@@ -1,3 +1,4 @@
+import Model
 import Crypto
 
 /// The content of a meta page: the root of the tree and the number of used pages.
@@ -131,6 +132,6 @@ struct DatabaseMeta: Equatable {
 
     /// The 64-bit FNV-1a hash, which bbolt uses as the checksum of its meta pages.
     private static func fnv1a(_ bytes: UnsafeRawBufferPointer) -> UInt64 {
-        bytes.reduce(0xCBF2_9CE4_8422_2325) { ($0 ^ UInt64($1)) &* 0x100_0000_01B3 }
+        StableHash(bytes).value
     }
 }
