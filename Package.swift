@@ -23,7 +23,7 @@ let strict: [SwiftSetting] = [
 /// `make quickstart` sets this variable: its build optimises only the modules that touch every byte of a backup.
 let isQuick: Bool = Context.environment["LODESTONE_BUILD"] == "quick"
 
-/// For the commands, which wait for the controller or for optimised modules most of the time.
+/// For the commands, the start of a service and the work for single requests, which mostly wait for optimised modules.
 let unoptimised: [SwiftSetting] =
     strict + [.unsafeFlags(["-Onone", "-no-emit-module-separately-wmo"], .when(configuration: .release))]
 
@@ -146,13 +146,13 @@ let package = Package(
             ], plans),
         library(
             "Server/Admission", ["Model", "Store", "Archive", "Hosts", "Inspectors", "Observers", "Plans", "Members"],
-            plans),
+            unoptimised),
         library(
             "Server/Services",
             [
                 "Model", "System", "Threads", "Telemetry", "Crypto", "Store", "Etcd", "Archive", "Hosts", "Observers",
                 "ControllerRuntime", "Plans", "Members", "Past", "Kubernetes", "KeyRestore", "Inspectors",
-            ], plans),
+            ], unoptimised),
         library(
             "Controller",
             [
@@ -184,7 +184,7 @@ let package = Package(
                 "Hosts", "Inspectors", "ControllerRuntime", "Members", "Admission", "Services", "Controller", "API",
                 "Client", "Build", "CPlatform", "KeyRestore", "Gateway", "System", "Threads", "Trends", "Plans",
                 "CMalloc", "Report",
-            ], swiftSettings: plans),
+            ], swiftSettings: unoptimised),
 
         // Programs that compare with stock tools; scripts/bench runs them.
         .executableTarget(

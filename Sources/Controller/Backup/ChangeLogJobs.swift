@@ -24,10 +24,10 @@ struct ChangeLogRecording: Job {
     /// The thread of all recorders, whose load so delays no pass; they store on other threads.
     private static let thread: TaskThread = TaskThread()
 
-    @Uncopied var cluster: EtcdCluster
+    @Box var cluster: EtcdCluster
     let id: ClusterIncarnation
     /// The place of the log; other settings of the same place apply at once.
-    @Uncopied var place: BackupStorageSpec
+    @Box var place: BackupStorageSpec
     /// The revision up to which all is stored; nil after a gap.
     let known: Int64?
     let secrets: RecordSecrets

@@ -10,7 +10,7 @@ import System
 /// Opens the storages at both ends of a copy, with the present Secrets.
 struct CopyEnds: Sendable {
     let route: CopyRoute
-    @Uncopied var cluster: EtcdCluster
+    @Box var cluster: EtcdCluster
     let store: RecordStore
     let access: ClusterAccess
     let archives: BackupArchives

@@ -41,7 +41,7 @@ struct JobInputs: Equatable, Sendable {
 /// Where the inputs of a job are read.
 struct JobSource<Object: Resource>: Sendable {
     /// The record as the pass that starts the job has it.
-    @Uncopied var record: Object
+    @Box var record: Object
     /// The clusters to which the job keeps connections, by name.
     var clusters: [String] = []
     /// Whether the job keeps what it has read from the Secrets in its settings.

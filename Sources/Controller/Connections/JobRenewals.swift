@@ -11,7 +11,7 @@ final class JobRenewals: Sendable {
     /// What one attempt of a job works with.
     struct Start<Object: Resource>: Sendable {
         /// The record from which the inputs were read.
-        @Uncopied var record: Object
+        @Box var record: Object
         /// Ends the attempt at once if a setting or a Secret has changed, for a write that cannot wait for a pass.
         let confirm: @Sendable () async throws -> Void
     }

@@ -3,9 +3,9 @@ public struct BackupStorageSpec: Structure {
     /// The directory; the controller's own backup directory if not given; Directory only.
     public var path: String?
     /// The bucket and how to access it; S3 only.
-    public var s3: S3StorageSpec?
+    @Indirect public var s3: S3StorageSpec?
     /// The remote and the path in it; Rclone only.
-    public var rclone: RcloneStorageSpec?
+    @Indirect public var rclone: RcloneStorageSpec?
 
     public init() {}
 
@@ -14,8 +14,8 @@ public struct BackupStorageSpec: Structure {
         Field(
             "path", \.path,
             "The absolute path of the directory; the controller's own backup directory if not given. Directory only."),
-        Field("s3", \.s3, "The bucket and how to access it. S3 only."),
-        Field("rclone", \.rclone, "The remote of rclone and the path in it. Rclone only."),
+        Field("s3", indirect: \._s3, "The bucket and how to access it. S3 only."),
+        Field("rclone", indirect: \._rclone, "The remote of rclone and the path in it. Rclone only."),
     ]
 
     /// Whether both can name the same place, with other credentials or another spelling of the endpoint.

@@ -53,7 +53,7 @@ public struct EtcdClusterStatus: Structure {
     public var backup: ClusterBackupStatus?
     /// The restore that created the cluster, if it was created from a backup or by a migration.
     @Indirect public var restore: ClusterRestoreStatus?
-    public var source: SourceProtection?
+    @Indirect public var source: SourceProtection?
     @Indirect public var drill: ClusterDrillStatus?
     @Indirect public var action: ClusterAction?
     public var disruption: ClusterDisruption?
@@ -64,7 +64,7 @@ public struct EtcdClusterStatus: Structure {
     @Indirect public var rollout: ClusterRolloutStatus?
     /// The minor version of a downgrade that may be enabled in etcd; nil if there is none.
     public var downgradingTo: String?
-    public var recovery: ClusterRecoveryStatus?
+    @Indirect public var recovery: ClusterRecoveryStatus?
     public var hibernation: ClusterHibernationStatus?
     public var inspections: [InspectionSummary] = []
     public var conditions: [Condition] = []
@@ -99,7 +99,7 @@ public struct EtcdClusterStatus: Structure {
         Field(
             "restore", indirect: \._restore,
             "The restore that created the cluster, if it was created from a backup or by a migration."),
-        Field("source", \.source, "What protected the cluster whose data this cluster received."),
+        Field("source", indirect: \._source, "What protected the cluster whose data this cluster received."),
         Field("drill", indirect: \._drill, "The trial restores of the cluster's backups."),
         Field("action", indirect: \._action, "The change to the members that the controller makes now or next."),
         Field(
@@ -111,7 +111,7 @@ public struct EtcdClusterStatus: Structure {
         Field("tls", \.tls, "The certificates of a Local cluster with TLS."),
         Field("rollout", indirect: \._rollout, "The last change of all members to other settings, such as an upgrade."),
         Field("downgradingTo", \.downgradingTo, "The minor version of a downgrade that may be enabled in etcd."),
-        Field("recovery", \.recovery, "The last recovery from the loss of the quorum."),
+        Field("recovery", indirect: \._recovery, "The last recovery from the loss of the quorum."),
         Field("hibernation", \.hibernation, "What was stored before the members were stopped for hibernation."),
         Field("inspections", \.inspections, "The last verdict of each inspection.", .keyed(by: "type")),
         Field("conditions", \.conditions, "The conditions of the cluster.", .keyed(by: "type")),

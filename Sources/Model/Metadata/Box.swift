@@ -2,8 +2,8 @@
 ///
 /// The compiler writes the copy of a large structure field by field at every place that passes it on. A box makes each
 /// of these places one instruction.
-@usableFromInline
-struct Box<Content: Sendable & Equatable>: Sendable, Equatable {
+@usableFromInline @propertyWrapper
+package struct Box<Content: Sendable>: Sendable {
     /// Safe to share: only the single holder of a storage changes it.
     @usableFromInline
     final class Storage: @unchecked Sendable {
@@ -25,6 +25,13 @@ struct Box<Content: Sendable & Equatable>: Sendable, Equatable {
 
     init(_ content: Content) { storage = Storage(content) }
 
+    @usableFromInline package init(wrappedValue: Content) { self.init(wrappedValue) }
+
+    @usableFromInline package var wrappedValue: Content {
+        get { content }
+        _modify { yield &content }
+    }
+
     /// Only for an `unsafeAddress` accessor of the box's holder, which the compiler keeps alive during the access.
     ///
     /// Do not use `_read` instead. Without optimisation, Swift 6.3 yields a copy of a large value and uses it after it
@@ -41,7 +48,11 @@ struct Box<Content: Sendable & Equatable>: Sendable, Equatable {
 
     @usableFromInline @inline(never)
     mutating func detach() { storage = Storage(content) }
+}
 
+extension Box: Equatable where Content: Equatable {
     @usableFromInline
-    static func == (left: Box, right: Box) -> Bool { left.storage === right.storage || left.content == right.content }
+    package static func == (left: Box, right: Box) -> Bool {
+        left.storage === right.storage || left.content == right.content
+    }
 }

@@ -1,5 +1,5 @@
 /// The state of a long effect, as a step sees it.
-package enum JobState<Progress: Sendable, Output: Sendable>: Sendable {
+package indirect enum JobState<Progress: Sendable, Output: Sendable>: Sendable {
     /// The record has no such job: none was started, its result was collected, or the controller restarted.
     case absent
     /// The job waits for others to end, or for the delay after its last failure.

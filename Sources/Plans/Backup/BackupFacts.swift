@@ -1,7 +1,7 @@
 package import Model
 
 /// What a step needs to know about a backup; the state of its record says which case is read.
-package enum BackupFacts: Sendable {
+package indirect enum BackupFacts: Sendable {
     /// Nothing is read for a backup that has failed, or that can be deleted at once.
     case none
     /// The store did not answer.

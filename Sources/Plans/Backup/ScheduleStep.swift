@@ -26,7 +26,7 @@ package struct ScheduleFacts: Sendable {
 }
 
 /// What is done for the backups of a cluster.
-package enum ScheduleEffect: Sendable, Equatable {
+package indirect enum ScheduleEffect: Sendable, Equatable {
     /// Creates the record of a backup, unless it exists.
     case create(EtcdBackup)
     /// Records the change log in a job: what follows a revision that is stored, or after a gap the present changes.

@@ -6,7 +6,7 @@ package import Model
 /// repair, and a repair before everything that the spec asks for. What a missing member or a person holds up does not
 /// hold up the steps that are safe meanwhile.
 package struct ClusterPlan {
-    package enum Decision: Equatable {
+    package indirect enum Decision: Equatable {
         /// The members match the spec.
         case done
         /// Plan the name and the addresses of another member, which then joins.

@@ -2,13 +2,13 @@ package import Model
 
 /// What is known about a formed Local cluster when the next change to its members is decided.
 package struct ClusterSituation {
-    package var spec: EtcdClusterSpec
+    @Box package var spec: EtcdClusterSpec
     /// The generation of the desired state.
     package var generation: Int64?
     /// The stored state: names, addresses and settings of the members, and what is under way.
-    package var status: EtcdClusterStatus
+    @Box package var status: EtcdClusterStatus
     /// An observation that began after the last change; nil if there is none.
-    package var health: HealthObservation?
+    @Box package var health: HealthObservation?
     /// The processes of the members, by name.
     package var processes: [String: ProcessView] = [:]
     /// The processes of the members of `spec.learners`, by name.
@@ -22,13 +22,13 @@ package struct ClusterSituation {
     /// The etcd versions that are installed on the members' hosts.
     package var installed: HostVersions
     /// What is known for a change of the etcd version.
-    package var upgrade = UpgradeEvidence()
+    @Box package var upgrade = UpgradeEvidence()
     /// The clients that still connect in the old way while `spec.tls` is being applied.
     package var oldClients = OldClients.quiet
     /// What decides where members run; nil if nothing about the hosts is known.
-    package var placement: Placement?
+    @Box package var placement: Placement?
     /// The name and the namespace of the record, for commands in messages.
-    package var metadata: ObjectMeta = ObjectMeta(name: "")
+    @Box package var metadata: ObjectMeta = ObjectMeta(name: "")
     package var now: Timestamp
 
     package init(
@@ -36,7 +36,10 @@ package struct ClusterSituation {
         installed: HostVersions = HostVersions(), now: Timestamp
     ) {
         self.installed = installed
-        (self.spec, self.generation, self.status, self.health, self.now) = (spec, generation, status, health, now)
+        (self.generation, self.now) = (generation, now)
+        self.spec = spec
+        self.status = status
+        self.health = health
     }
 
     /// The members that Lodestone planned, by name.

@@ -6,11 +6,11 @@ package struct ClusterPass {
     package var observed: ClusterStatusBuilder
     package internal(set) var decision: ClusterPlan.Decision = .done
     /// The turn that the budget of disruption must grant before the decision is carried out.
-    var request: ClusterDisruption?
+    @Box var request: ClusterDisruption?
     /// What that budget means for the decision.
     var disruption: DisruptionPlan?
     /// What retention begins with; nil if nothing is removed in this pass.
-    package internal(set) var retention: RetentionFacts?
+    @Box package internal(set) var retention: RetentionFacts?
     /// When the next step of a trial restore is due.
     var nextDrill: Timestamp?
     /// When the next backup, or the next step of a copy, is due.

@@ -23,7 +23,7 @@ package struct MemberNews: Sendable {
 }
 
 /// What an inspection has found out about its cluster.
-package enum InspectionFacts: Sendable {
+package indirect enum InspectionFacts: Sendable {
     case health(HealthObservation)
     /// A comparison with its judgement, the members whose keys can be compared with those of another one, and why that
     /// last failed.

@@ -4,7 +4,7 @@ package import Model
 ///
 /// No member is started, stopped or quarantined in another way. Each effect uses the members and settings of the record
 /// for which it is performed, and can run twice without harm.
-package enum MemberEffect: Equatable, Sendable {
+package indirect enum MemberEffect: Equatable, Sendable {
     // MARK: Starting
 
     /// Starts every member that may run and does not, on all hosts that answer; one that joins gets these peers.

@@ -4,7 +4,7 @@ package import Model
 ///
 /// A call without a named answer is answered with `done`. All times are counted from the start of the attempt, on a
 /// clock that does not jump.
-package enum CutOverCall: Sendable {
+package indirect enum CutOverCall: Sendable {
     /// Find the serving members of the source; answer `cluster`.
     case findSource
     /// Find those of the destination; answer `cluster`.

@@ -6,7 +6,7 @@ package import Model
 /// in `status.gateways`, and made before anything else. A hold is released only after the record shows that its attempt
 /// is over, and no later attempt has its name. So a delayed release cannot open an instance that must stay sealed.
 package enum GatewayHandover {
-    enum Decision: Equatable {
+    indirect enum Decision: Equatable {
         case start(MigrationJobID.Kind)
         /// Wait for a job, and keep the message.
         case wait(String)

@@ -14,7 +14,7 @@ package struct MigrationFacts: Sendable {
     package var hasOtherControllers: Bool = false
     /// The state of the destination's filling; nil if the destination has no record, or is not filled by this
     /// migration.
-    var restore: ClusterRestoreStatus?
+    @Indirect var restore: ClusterRestoreStatus?
     /// Why the destination cannot continue with its copy; nil if it can.
     var lossOfCopy: String?
     /// The uid of the destination's record; nil if it does not exist, or was created again.

@@ -48,7 +48,7 @@ package struct MigrationJobID: Sendable, Equatable {
     static func freezes(_ name: String) -> Bool { name.hasPrefix("freeze ") || name.hasPrefix("cut over ") }
 }
 
-package enum MigrationJobState: Sendable, Equatable {
+package indirect enum MigrationJobState: Sendable, Equatable {
     /// The job does not run.
     case none
     case underway
@@ -58,7 +58,7 @@ package enum MigrationJobState: Sendable, Equatable {
     var isUnderway: Bool { self == .underway }
 }
 
-package enum MigrationResult: Sendable, Equatable {
+package indirect enum MigrationResult: Sendable, Equatable {
     /// The migration may start; with the cluster IDs of the source and of an existing destination.
     case fit(source: String, destination: String)
     /// The job was stopped.

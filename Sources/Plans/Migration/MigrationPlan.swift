@@ -7,7 +7,7 @@ package import Model
 /// controller that finds it without a running cut-over lifts it.
 package enum MigrationPlan {
     /// What is to happen next; ``MigrationStep`` turns it into a status and effects.
-    enum Decision: Equatable {
+    indirect enum Decision: Equatable {
         /// Check source and destination.
         case check
         /// Store the result of the check, and start filling.

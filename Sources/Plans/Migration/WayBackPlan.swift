@@ -10,7 +10,7 @@ import Model
 /// and checked for their writes when the way back ends. Each record is written by its own passes and read by the other.
 enum WayBackPlan {
     /// What the first migration does next.
-    enum Decision: Equatable {
+    indirect enum Decision: Equatable {
         /// Create the second migration, or change its spec.
         case store(EtcdMigration)
         case delete(EtcdMigration)

@@ -27,7 +27,7 @@ package struct PoolFacts: Sendable {
 }
 
 /// One write to the records of hosts or to Kubernetes; each can be repeated.
-package enum PoolEffect: Equatable, Sendable {
+package indirect enum PoolEffect: Equatable, Sendable {
     /// What the executor adds to a Secret, because no step sees keys or passwords.
     package enum Content: Equatable, Sendable {
         /// A new key and certificate for this host.

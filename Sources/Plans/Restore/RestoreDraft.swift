@@ -4,8 +4,8 @@ import Model
 struct RestoreDraft {
     var step: Step<EtcdCluster, RestoreEffect>
     /// The next status of the restore; ``finished(_:)`` puts it into the record.
-    var restore: ClusterRestoreStatus
-    let facts: RestoreFacts
+    @Box var restore: ClusterRestoreStatus
+    @Box private(set) var facts: RestoreFacts
     let now: Timestamp
 
     init(_ cluster: EtcdCluster, _ facts: RestoreFacts, _ now: Timestamp) {

@@ -1,7 +1,7 @@
 package import Model
 
 /// What a restore needs done or read; the answers are in ``RestoreFacts``.
-package enum RestoreEffect: Equatable, Sendable {
+package indirect enum RestoreEffect: Equatable, Sendable {
     case read(RestoreQuestion)
     case members(MemberEffect)
     /// Plans private client URLs (`fence`).

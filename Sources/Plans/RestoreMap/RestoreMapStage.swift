@@ -52,7 +52,7 @@ package struct RestoreMapFacts: Sendable {
     var finished: [EtcdBackup] { plan.good + plan.lost }
 }
 
-package enum RestoreMapEffect: Sendable, Equatable {
+package indirect enum RestoreMapEffect: Sendable, Equatable {
     /// Follows a ``StorageCheck`` in a job.
     case check(CheckOrder)
     /// Cancels a job if it runs, and drops its result.

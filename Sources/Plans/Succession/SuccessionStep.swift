@@ -1,7 +1,7 @@
 package import Model
 
 /// What the succession of a copy needs done or read; the answers are in ``SuccessionFacts``.
-package enum SuccessionEffect: Equatable, Sendable {
+package indirect enum SuccessionEffect: Equatable, Sendable {
     /// Finds the cluster whose data the copy receives (`source`).
     case findSource
     /// Reads the stored record, and what the Secrets in its namespace allow (`heritage`).
@@ -19,7 +19,7 @@ package enum SuccessionEffect: Equatable, Sendable {
 /// What a pass has learned for the succession of a copy; a field has a meaning only after its effect.
 package struct SuccessionFacts: RoundFacts {
     package var done: [SuccessionEffect] = []
-    package var source: CopySource?
+    @Box package var source: CopySource?
     /// The settings that the copy asks to inherit but does not get, as `backup` or `args.NAME`.
     package var untrusted: [String] = []
     package var heritage: Heritage?
