@@ -110,7 +110,7 @@ public struct ControllerAssembly: Sendable {
         access = ClusterAccess(store: store, secretUsers: secretUsers, local: local, reach: reach)
         renewals = JobRenewals(access)
         stoppedWork = StoppedWorkWatch(in: store)
-        members = MemberFinder(engine: engine)
+        members = MemberFinder(engine: engine, snapshotsAtOnce: backupsAtOnce + 2)
         health = HealthObserver(finder: members)
         consistency = ConsistencyObserver(finder: members) { [scratch = archives.scratchDirectory] in
             try await MemberSnapshot.hashes(of: $0, named: $1, at: $2, scratch: scratch)

@@ -20,8 +20,6 @@ public struct BackupArchives: Sendable {
     let grants: StorageGrants
     /// Which directories the other controllers have too.
     let directories: SharedDirectories
-    /// The turns of change logs that catch up from a snapshot; after a start of the controller, all may need one.
-    let catchUps: Limiter = Limiter(limit: 2)
     /// The turns of change logs that are merged.
     let mergeTurns: Limiter = Limiter(limit: 4)
     private let rewrites: Limiter = Limiter()

@@ -26,11 +26,14 @@ struct BackupTransfer: Job {
     let to: Destination
     let origins: BackupOrigins
     let settings: Settings
+    /// Makes scheduled snapshots hurry while this backup waits for its place on the board; nil for a routine backup.
+    var haste: SnapshotRegister.Turn?
 
     var name: String { Self.name }
     var resource: String { to.place }
 
     @concurrent func run(_ handle: JobHandle<TransferProgress>) async throws -> StoredBackup {
+        haste?.end()
         let manifest: BackupManifest
         do {
             // An earlier run of the controller may have finished the backup.
@@ -62,7 +65,8 @@ struct BackupTransfer: Job {
             description.nodeFiles = NodeFileSupply(secret, named: name, hasOtherKey: to.encryption != policy.encryption)
         }
         return try await to.pipeline.run(
-            id, from: description, DeferredSnapshot(of: origin.client),
+            id, from: description,
+            DeferredSnapshot(of: origin.client.reading(as: haste == nil ? .scheduled : .awaited)),
             progress: {
                 handle.report(TransferProgress(phase: $0.phase.rawValue, received: $0.received, expected: $0.expected))
             })

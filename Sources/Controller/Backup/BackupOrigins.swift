@@ -135,6 +135,9 @@ struct BackupOrigins: Sendable {
                 && member.endpoint != best.description.endpoint
                 && ClusterIdentity.isMember(sample, of: cluster, incarnation: incarnation)
         }.map { try finder.client(for: $0.endpoint, of: target) }
-        return (EtcdEndpoints(best.client, others), best.description.clusterID)
+        return (
+            EtcdEndpoints(best.client.reading(as: .needed), others.map { $0.reading(as: .needed) }),
+            best.description.clusterID
+        )
     }
 }

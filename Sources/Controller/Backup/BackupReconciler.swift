@@ -1,3 +1,5 @@
+import Observers
+import Etcd
 import Archive
 import ControllerRuntime
 import Model
@@ -80,7 +82,8 @@ struct BackupReconciler: StageReconciler {
                 cluster: cluster, place: spec.place, archive: archive,
                 pipeline: archives.pipeline(into: storage, form: form), encryption: backup.status.encryption)
             return BackupTransfer(
-                id: backup.storedID, to: destination, origins: origins, settings: settings)
+                id: backup.storedID, to: destination, origins: origins, settings: settings,
+                haste: BackupStep.isRoutine(backup, of: cluster) ? nil : origins.finder.snapshots.turn(.awaited))
         }
         await boards.transfers.start(transfer, for: backup)
         return (try? BackupArchive(storage: storage).location(of: backup.storedID)) ?? ""

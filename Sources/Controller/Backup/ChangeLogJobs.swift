@@ -160,8 +160,7 @@ struct ChangeLogRecording: Job {
             defer { origin = origin ?? present }
             return origin.map { LogSegmentName.reach(segments, from: $0) } ?? present
         }
-        var care: MemberCare = MemberCare(of: cluster, in: store, scratch: archives.scratchDirectory)
-        care.turns = archives.catchUps
+        let care: MemberCare = MemberCare(of: cluster, in: store, scratch: archives.scratchDirectory)
         return Beginning(members: members.endpoints, clusterID: members.clusterID, after: after, care: care)
     }
 

@@ -31,7 +31,9 @@ struct CheckupReading: Job {
         let origin = try await origins.find(for: cluster, incarnation: cluster.status.incarnation)
         let member = origin.description.memberName
         guard kind == .keyspace else { return .writes(try await .watch(origin.client, named: member)) }
-        let snapshot = try await MemberSnapshot.read(origin.client, named: member, scratch: scratch)
+        let isRequested: Bool = inspection.metadata.annotations[EtcdInspection.requestKey] != nil
+        let snapshot = try await MemberSnapshot.read(
+            origin.client.reading(as: isRequested ? .awaited : .scheduled), named: member, scratch: scratch)
         let own = backups.filter { $0.status.incarnation == cluster.acceptedIncarnation }
         return .keyspace(
             try await .read(
@@ -61,7 +63,9 @@ struct KeyComparisonJob: Job {
 
     @concurrent func run(_ handle: JobHandle<Never>) async throws -> DataReading {
         let target = try await origins.access.target(for: cluster)
-        let comparison = MemberComparison(scratch: scratch) { try origins.finder.client(for: $0, of: target) }
+        let comparison = MemberComparison(scratch: scratch) {
+            try origins.finder.client(for: $0, of: target).reading(as: .needed)
+        }
         return .differences(try await comparison.differences(of: pairs))
     }
 }

@@ -29,9 +29,11 @@ struct MigrationEnd: Sendable {
         _ engine: HTTPEngine, byteCount: Int = MemberLaunch.fencedRequestSize
     ) -> EtcdEndpoints {
         let clients = members.map { member in
-            EtcdClient(
+            var client: EtcdClient = EtcdClient(
                 engine: engine, endpoint: member.client.endpoint, credentials: target.credentials,
                 maximumRequestByteCount: byteCount)
+            client.snapshots = member.client.snapshots
+            return client
         }
         return EtcdEndpoints(clients[0], Array(clients.dropFirst()))
     }

@@ -222,14 +222,16 @@ struct RestoreFetch {
         }
         try await local.staging.requireRestoreTool(for: cluster)
         let subject = "the snapshot of \(origin.description.memberName) of \(source.displayName)"
-        let staged = try await local.staging.stage(
-            .member(
-                origin.client.endpoint, origin.credentials, etcdVersion: origin.description.etcdVersion,
-                subject: subject), for: cluster
-        ) { received, expected in
-            report(
-                Double(received) / Double(max(1, expected)),
-                received >= expected ? "verifying the snapshot" : "taking a snapshot of the source")
+        let staged = try await origin.client.withTurn(.awaited) {
+            try await local.staging.stage(
+                .member(
+                    origin.client.endpoint, origin.credentials, etcdVersion: origin.description.etcdVersion,
+                    subject: subject), for: cluster
+            ) { received, expected in
+                report(
+                    Double(received) / Double(max(1, expected)),
+                    received >= expected ? "verifying the snapshot" : "taking a snapshot of the source")
+            }
         }
         guard let result = staged.figures else { return RestoreResult() }
         try await local.staging.requireRoom(for: cluster, backupSize: Int(result.size), isReplayed: false)

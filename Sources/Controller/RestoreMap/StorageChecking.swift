@@ -143,7 +143,6 @@ struct StorageChecking: Job {
         }
         var options: ChangeLogRecorder.Options = ChangeLogRecorder.Options()
         options.care = MemberCare(of: cluster, in: keeper.store, scratch: keeper.archives.scratchDirectory)
-        options.care.turns = keeper.archives.catchUps
         try await ChangeLogRecorder(log, of: members.endpoints, clusterID: members.clusterID, options: options).refill(
             after: hole.after, through: hole.through, notBefore: notBefore, notAfter: notAfter ?? .now)
     }

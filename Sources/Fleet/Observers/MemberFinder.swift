@@ -67,13 +67,15 @@ public final class MemberFinder: Sendable {
 
     let engine: HTTPEngine
     let holds: HoldLedger = HoldLedger()
+    package let snapshots: SnapshotRegister
     private let state = Mutex(State())
     /// Member lists change rarely, and reading one costs a request.
     private let listLifetime: Duration
 
     /// Creates a finder; member lists are read again after `listLifetime`.
-    public init(engine: HTTPEngine, listLifetime: Duration = .seconds(30)) {
+    public init(engine: HTTPEngine, listLifetime: Duration = .seconds(30), snapshotsAtOnce: Int = 4) {
         self.engine = engine
+        snapshots = SnapshotRegister(limit: snapshotsAtOnce)
         self.listLifetime = listLifetime
     }
 
@@ -83,6 +85,7 @@ public final class MemberFinder: Sendable {
             throw .barred(url)
         }
         var client = try sharedClient(for: url, of: target)
+        client.snapshots = SnapshotAccess(snapshots)
         client.isBarred = target.barred.containsCluster
         client.noteHold = { [holds, name = target.name] in holds.add($0, at: url, of: name) }
         client.leaseLists = holds.leaseLists(at: url, of: target.name, limit: target.holdLimit)

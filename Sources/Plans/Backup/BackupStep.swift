@@ -90,6 +90,12 @@ package struct BackupStep: TimedStage {
         !cluster.status.incarnation.isEmpty && !cluster.status.clusterID.isEmpty
     }
 
+    /// Whether a backup may be slow: no person waits for it, and the cluster can be restored without it.
+    package static func isRoutine(_ backup: EtcdBackup, of cluster: EtcdCluster) -> Bool {
+        backup.metadata.labels[EtcdBackup.scheduledLabel] == "true" && cluster.status.backup?.kept ?? 0 > 0
+            && cluster.status.backup?.log?.gapTime == nil && cluster.restoreMap?.openGap == nil
+    }
+
     /// The storage that a pending backup is to use.
     package static func wantedStorage(of backup: EtcdBackup, _ cluster: EtcdCluster?) -> BackupStorageSpec {
         let present: BackupStorageSpec? = cluster?.spec.backup?.storage

@@ -64,10 +64,7 @@ public struct MemberComparison: Sendable {
             try await Task.sleep(for: .milliseconds(100))
             before = try await client.status(timeout: Self.patience).raftAppliedIndex
         }
-        let stream = try await client.snapshot()
-        defer { stream.cancel() }
-        let snapshot = try await MemberSnapshot.receive(
-            stream, from: "the snapshot of \(member.member)", scratch: scratch)
+        let snapshot = try await MemberSnapshot.read(client, named: member.member, scratch: scratch)
         let after = try await client.status(timeout: Self.patience).raftAppliedIndex
         return ComparedMember(snapshot: snapshot, appliedIndexes: before...max(before, after))
     }

@@ -40,7 +40,7 @@ public struct MemberSnapshot: Sendable {
     ///
     /// - Throws: `ArchiveError`, `EtcdError`, `DatabaseError`.
     public static func read(_ member: EtcdClient, named name: String, scratch: String) async throws -> MemberSnapshot {
-        try await receive(DeferredSnapshot(of: member), from: "the snapshot of \(name)", scratch: scratch)
+        try await receive(DeferredSnapshot(of: member).admitted(), from: "the snapshot of \(name)", scratch: scratch)
     }
 
     /// Reads the snapshot of a member and checks its SHA-256, but keeps only its outline in the scratch directory.
@@ -51,7 +51,9 @@ public struct MemberSnapshot: Sendable {
     {
         try await BlockingTask.run {
             let (file, subject): (OutlineFile, String) = (try OutlineFile(in: scratch), "the snapshot of \(name)")
-            try await SnapshotDigest.receive(DeferredSnapshot(of: member), from: subject, patience: .seconds(30)) {
+            try await SnapshotDigest.receive(
+                DeferredSnapshot(of: member).admitted(), from: subject, patience: .seconds(30)
+            ) {
                 bytes, _, expected in try file.append(bytes, of: expected)
             }
             return try file.finish(named: subject)

@@ -117,6 +117,7 @@ public struct BackupPipeline: Sendable {
         let file: OutlineFile = try OutlineFile(in: scratch, keeping: origin.nodeFiles?.keptBytes)
         let queue: StagingQueue? =
             file.scratch.sharesFileSystem(with: staged.path) ? nil : try StagingQueue(scratch: scratch)
+        _ = try await (pieces as? DeferredSnapshot)?.admitted()
         let batches: BoundedChannel<[Pieces.Element]> = BoundedChannel(capacity: Self.waitingBatches)
         async let stored: [UInt8]? = store(batches, as: object, staged, through: queue)
         let digest: SnapshotDigest = try await receive(pieces, into: file, batches, id, progress)

@@ -7,11 +7,20 @@ public import Etcd
 public struct DeferredSnapshot: AsyncSequence, Sendable {
     public struct Iterator: AsyncIteratorProtocol {
         let member: EtcdClient
+        let turn: SnapshotRegister.Turn?
         var pieces: SnapshotStream.Iterator?
+        var pacer: SnapshotPacer?
 
         public mutating func next() async throws(EtcdError) -> SnapshotChunk? {
-            if pieces == nil { pieces = try await member.snapshot().makeAsyncIterator() }
-            return try await pieces?.next()
+            let isFirst: Bool = pieces == nil
+            if isFirst { pieces = try await member.snapshot().makeAsyncIterator() }
+            guard let piece = try await pieces?.next() else {
+                turn?.end()
+                return nil
+            }
+            if isFirst { pacer = await SnapshotPacer(of: member, in: turn, first: piece) }
+            await pacer?.pause(after: piece)
+            return piece
         }
 
         public mutating func next(isolation actor: isolated (any Actor)?) async throws(EtcdError) -> SnapshotChunk? {
@@ -23,8 +32,15 @@ public struct DeferredSnapshot: AsyncSequence, Sendable {
     public typealias Failure = EtcdError
 
     private let member: EtcdClient
+    private let turn: SnapshotRegister.Turn?
 
-    public init(of member: EtcdClient) { self.member = member }
+    public init(of member: EtcdClient) { (self.member, turn) = (member, member.snapshotTurn()) }
 
-    public func makeAsyncIterator() -> Iterator { Iterator(member: member) }
+    /// Waits for the turn in the client's register, before the reader begins to count the member's silence.
+    package func admitted() async throws -> DeferredSnapshot {
+        try await turn?.wait()
+        return self
+    }
+
+    public func makeAsyncIterator() -> Iterator { Iterator(member: member, turn: turn) }
 }

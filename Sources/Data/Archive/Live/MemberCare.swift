@@ -1,6 +1,5 @@
 package import Etcd
 public import Model
-package import System
 import Threads
 import Transport
 
@@ -38,8 +37,7 @@ public struct MemberCare: Sendable {
     public var scratch: String
     /// How many bytes of changes may wait there.
     public var backlogSize: Int = 512 << 20
-    /// The turns of snapshots, where many readers can start together.
-    package var turns: Limiter?
+
     private let rule: @Sendable () async -> HoldRule
 
     /// Creates the care; `rule` is asked each time, because readers outlive a cluster's limit and its health.
@@ -87,12 +85,10 @@ public struct MemberCare: Sendable {
     ) async throws -> Snapshot<Content> {
         let url: String = member.endpoint.url
         do {
-            return try await (turns ?? Limiter()).run {
-                let version: String = try await member.status().version
-                let content: Content = try await read()
-                return Snapshot(
-                    tombstones: TombstoneRule(etcdVersion: version), content: content, member: url, purpose: purpose)
-            }
+            let version: String = try await member.status().version
+            let content: Content = try await read()
+            return Snapshot(
+                tombstones: TombstoneRule(etcdVersion: version), content: content, member: url, purpose: purpose)
         } catch {
             try Task.checkCancellation()
             throw SnapshotFailure(error, of: url, purpose)

@@ -40,8 +40,12 @@ package struct ClusterActuator: Job {
     ///
     /// - Throws: `ChangeRefusal` if the quorum would be at risk; errors of etcd and of the member's host.
     @concurrent package func run(_ handle: JobHandle<Never>) async throws -> ChangeResult {
-        let drain = try await GatewayDrain(for: action, of: cluster, through: gateways, clock: handle.clock)
-        return try await drain.covering { try await change($0, handle.clock) }
+        func perform() async throws -> ChangeResult {
+            let drain = try await GatewayDrain(for: action, of: cluster, through: gateways, clock: handle.clock)
+            return try await drain.covering { try await change($0, handle.clock) }
+        }
+        guard action.type == .defragment else { return try await perform() }
+        return try await connect().1.withTurn(.defragmentation, perform)
     }
 
     private func change(_ drain: GatewayDrain, _ clock: any JobClock) async throws -> ChangeResult {

@@ -33,6 +33,8 @@ public struct EtcdClient: Sendable {
     public var noteHold: (@Sendable (Duration) -> Void)?
     /// Refuses lists of leases that are too long; nil allows all.
     package var leaseLists: LeaseListGuard?
+    /// The register of open snapshots; nil if they need no turn.
+    package var snapshots: SnapshotAccess?
 
     /// Whether all small idempotent calls use one connection.
     private let sharesConnection: Bool

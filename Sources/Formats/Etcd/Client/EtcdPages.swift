@@ -62,6 +62,15 @@ public struct EtcdPages: Sendable {
         return (try? Value(json: page))?["cmdline"]?.array?.compactMap(\.string)
     }
 
+    /// The syncs of the write-ahead log; nil if the member does not show them soon.
+    func syncs() async -> ReadingPace.Syncs? {
+        let series: [MetricSeries] = ["count", "sum"].map { MetricSeries("etcd_disk_wal_fsync_duration_seconds_\($0)") }
+        guard let page = try? await page("/metrics", .seconds(1)) else { return nil }
+        let reading: MetricReading = MetricsReader(MetricSelection(series)).read(page)
+        guard let count = reading[series[0]], let seconds = reading[series[1]] else { return nil }
+        return ReadingPace.Syncs(count: count, seconds: seconds)
+    }
+
     /// A page that the member serves over HTTP; nil if it does not have it.
     private func page(_ path: String, _ timeout: Duration?) async throws(EtcdError) -> [UInt8]? {
         let response: HTTPClientResponse

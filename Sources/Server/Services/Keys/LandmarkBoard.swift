@@ -2,7 +2,6 @@ import Archive
 package import Etcd
 package import Model
 import Synchronization
-import System
 import Threads
 
 /// Knows where the ranges of key browser and key restores must end, so that `HoldRule` allows each of them.
@@ -26,7 +25,6 @@ package final class LandmarkBoard: Sendable {
     private let scratch: String
     /// The entries by the uid of the cluster.
     private let entries: Mutex<[String: Entry]> = Mutex([:])
-    private let turns: Limiter = Limiter(limit: 1)
 
     package init(scratch: String) { self.scratch = scratch }
 
@@ -60,7 +58,7 @@ package final class LandmarkBoard: Sendable {
             throw KeyReadingError(
                 .unavailable,
                 "\(subject): a list of its keys could stop writes, and \(objection); read single keys, or list those of "
-                    + "a backup with --backup")
+                    + "a backup with --from-backup")
         }
         read(cluster, from: members)
         let deadline: ContinuousClock.Instant = .now + Self.patience
@@ -104,10 +102,10 @@ package final class LandmarkBoard: Sendable {
         guard !wasReading else { return }
         Task { [self] in
             do {
-                let landmarks: KeyLandmarks = try await turns.run {
-                    let outline: DatabaseOutline = try await MemberSnapshot.outline(
-                        of: members.clients[0], named: cluster.metadata.name, scratch: scratch)
-                    return try await BlockingTask.run { try KeyLandmarks(of: outline, try outline.summary()) }
+                let outline: DatabaseOutline = try await MemberSnapshot.outline(
+                    of: members.clients[0].reading(as: .needed), named: cluster.metadata.name, scratch: scratch)
+                let landmarks: KeyLandmarks = try await BlockingTask.run {
+                    try KeyLandmarks(of: outline, try outline.summary())
                 }
                 change(cluster) { ($0.landmarks, $0.failure, $0.isReading, $0.size) = (landmarks, nil, false, nil) }
             } catch {
