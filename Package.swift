@@ -111,7 +111,7 @@ let package = Package(
         library("Data/KeyRestore", ["Model", "Crypto", "Etcd", "Kubernetes"]),
         library("Server/EtcdStore", ["Model", "System", "Store", "Transport", "Etcd"]),
         library("Inspectors", ["Model"]),
-        library("Fleet/Observers", ["Model", "System", "Transport", "Etcd", "Crypto"]),
+        library("Fleet/Observers", ["Model", "Inspectors", "System", "Transport", "Etcd", "Crypto"]),
         library("Server/Report", ["Model"]),
         library("Fleet/Pods", ["Model", "System", "Manifests", "Transport"]),
         library("Gateway/Traffic", ["Model", "Transport", "Etcd", "Telemetry"], hot),

@@ -1,3 +1,4 @@
+import Inspectors
 import Archive
 import Etcd
 import Model

@@ -12,12 +12,9 @@ extension Probe {
         await .asking { () async throws(EtcdError) in try await client.latestRevision(timeout: timeout) }
     }
 
-    /// The newest revision that every serving voter has reached; nil if there is none, or if one has stopped serving.
-    func commonRevision(_ observation: ConsistencyObservation) async -> Int64? {
-        let asked: [Int] = observation.voters.filter { observation.failure(of: $0) == nil }
-        if observation.isHalted { return asked.compactMap { observation.status(of: $0)?.revision }.min() }
-        let reached: [Int64] = await everyone(where: asked.contains, Self.linearizableRevision).compactMap(\.answer)
-        return reached.count == asked.count ? reached.min() : nil
+    /// The linearizable revisions of those of some voters that answer.
+    func revisions(of voters: [Int]) async -> [Int64] {
+        await everyone(where: voters.contains, Self.linearizableRevision).compactMap(\.answer)
     }
 
     /// Counts all keys of a member, which stops its writes meanwhile.
@@ -34,30 +31,5 @@ extension Probe {
         var counts: [String: Int64] = [:]
         for (index, member) in members.enumerated() { counts[member.name] = await keys(of: index, at: revision).answer }
         return counts
-    }
-
-    /// The name of a voter whose linearizable reads are slow twice in a row; nil if there is none.
-    func slowMember(_ observation: ConsistencyObservation) async -> String? {
-        var slow: [Int] = observation.voters
-        for _ in 0..<2 where !slow.isEmpty {
-            let times: [Evidence<Duration>] = await everyone(where: slow.contains) { client, timeout in
-                let start: ContinuousClock.Instant = .now
-                _ = await Self.linearizableRevision(client, timeout)
-                return .answered(ContinuousClock.now - start)
-            }
-            slow.removeAll { times[$0].answer ?? .zero <= target.slowLimit }
-        }
-        return slow.first.map { members[$0].name }
-    }
-}
-
-extension ConsistencyObservation {
-    /// A round with the reasons of the members that do not serve.
-    func emptyRound(at revision: Int64, _ source: ComparisonSource) -> ComparisonRound {
-        var round: ComparisonRound = ComparisonRound(revision: revision, members: members.count, source: source)
-        for index in members.indices {
-            if let failure = failure(of: index) { round.exclude(index, failure.message) }
-        }
-        return round
     }
 }

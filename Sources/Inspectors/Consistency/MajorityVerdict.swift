@@ -21,7 +21,8 @@ struct MajorityVerdict {
         let equal: Set<Int>? = values.equalVoters.map { $0.subtracting(sorted.outvoted) }.first { group in
             group.count >= observation.quorum && !all.contains { $0.pairs.contains { $0.isSubset(of: group) } }
         }
-        trusted = groups.isEmpty ? equal ?? [] : []
+        // An open hint is newer than the hashes.
+        trusted = groups.isEmpty && observation.hint == nil ? equal ?? [] : []
     }
 
     /// One finding for each kind of evidence that shows a difference.

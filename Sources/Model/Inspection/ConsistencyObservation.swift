@@ -14,6 +14,8 @@ public struct ConsistencyObservation: Sendable, Equatable {
     public var membershipProblem: EvidenceFailure?
     /// The comparisons of linearizable revisions; a second one confirms a difference found by the first.
     public var brackets: [RevisionBracket]
+    /// The members that a majority has outvoted by their revisions; they have no revision in common with it.
+    public var offTrack: Set<Int> = []
     /// The comparisons of key counts and hashes, each at one revision; a second one confirms a difference.
     public var rounds: [ComparisonRound]
     /// When the members' data was read for the last round; earlier runs may have made it.

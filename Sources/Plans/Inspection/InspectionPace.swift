@@ -3,7 +3,7 @@ package import Model
 
 /// Decides when an inspection runs next.
 ///
-/// A comparison comes sooner after a doubt from the health probes. Such a run is cheap: the observer's `ComparisonPlan`
+/// A comparison comes sooner after a doubt from the health probes. Such a run is cheap: `ComparisonRun`
 /// decides what it may cost the members.
 ///
 /// Doubts are: a member restarts, stops serving, joins or leaves; two probes in a row find that a member lags or has

@@ -1,4 +1,4 @@
-import Inspectors
+@testable import Inspectors
 import Model
 import Testing
 

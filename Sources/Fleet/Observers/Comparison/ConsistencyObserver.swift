@@ -1,20 +1,14 @@
+public import Inspectors
 import Etcd
 public import Model
-import System
 import Transport
 
-/// Collects the evidence for comparing members, in an order that never makes a healthy member look wrong.
-///
-/// It reads each member's Status twice, then linearizable revisions, users, leases and metrics. Kept hashes, backups and
-/// key counts follow. `ComparisonPlan` decides whether all values are compared too. Every difference is read a second
-/// time.
+/// Collects the evidence for comparing members, as a `ComparisonRun` asks for it.
 public struct ConsistencyObserver: Sendable {
     private let finder: MemberFinder
     /// The time between the two reads of a member's Status.
     private let pause: Duration
     private let hasher: SnapshotHasher
-    /// The turns of the clusters whose snapshots are read.
-    private let turns: Limiter = Limiter(limit: 2)
 
     public init(finder: MemberFinder, pause: Duration = .seconds(1), hasher: @escaping SnapshotHasher) {
         (self.finder, self.pause, self.hasher) = (finder, pause, hasher)
@@ -44,25 +38,22 @@ public struct ConsistencyObserver: Sendable {
                 member.peerURLs = $0.peerURLs
                 return member
             }, membershipProblem: membership.problem)
-        await sample(&observation, probe)
-        // If no member answers, further requests would only take time.
-        if !observation.answering.isEmpty {
-            await compareRevisions(&observation, probe)
-            observation.trouble = observation.trouble(lagLimit: target.lagLimit)
-            if observation.trouble == nil, let slow = await probe.slowMember(observation) {
-                observation.trouble = "\(slow) is slow"
-            }
-            let rule: HoldRule = HoldRule(limit: target.holdLimit, trouble: observation.trouble)
-            observation.inventories = await InventoryReader(finder: finder, probe: probe, rule: rule)
-                .rounds(after: observation)
-            let learners: Probe = Probe(
-                target: target, members: membership.learners, clusterID: membership.clusterID, deadline: deadline)
-            let sparing: SparingComparer = SparingComparer(
-                finder: finder, probe: probe, learners: learners, rule: rule, pause: pause)
-            await compareData(&observation, named: name, order, sparing, timeout: timeout, &budget)
-            // The next pages are read in some minutes.
-            for client in membership.members.compactMap(\.client) { EtcdPages(client).close() }
+        var order: ComparisonOrder = order
+        order.hasRoom = finder.snapshots.hasRoom
+        let learners: Probe = Probe(
+            target: target, members: membership.learners, clusterID: membership.clusterID, deadline: deadline)
+        let values: ValueReader = ValueReader(
+            probe: probe, learners: learners, timeout: timeout, isAwaited: order.isRequested, hasher: hasher)
+        var run: ComparisonRun = ComparisonRun(
+            observation, order, budget, holdLimit: target.holdLimit, lagLimit: target.lagLimit,
+            hasLearners: !membership.learners.isEmpty)
+        while let action = run.next, !Task.isCancelled {
+            let answer: ComparisonRun.Answer = await perform(action, after: run.observation, with: values)
+            run.take(answer, at: .now)
         }
+        (observation, budget) = (run.observation, run.budget)
+        // The next pages are read in some minutes.
+        for client in membership.members.compactMap(\.client) { EtcdPages(client).close() }
         for (index, member) in observation.members.enumerated() {
             observation.members[index].held = finder.holds.time(at: member.endpoint, of: target.name)
         }
@@ -70,66 +61,28 @@ public struct ConsistencyObserver: Sendable {
         return observation
     }
 
-    private func compareData(
-        _ observation: inout ConsistencyObservation, named name: String, _ order: ComparisonOrder,
-        _ sparing: SparingComparer, timeout: Duration, _ budget: inout ComparisonBudget
-    ) async {
-        for (index, gauges) in await sparing.gauges(of: observation.answering).enumerated() {
-            observation.members[index].gauges = gauges
-        }
-        if await describeSingleVoter(&observation, sparing) { return }
-        observation.takenAt = .now
-        if let earlier = order.earlier ?? EarlierComparison.recorded(order.recorded, of: observation) {
-            EarlierComparison.carry(earlier, into: &observation, started: order.started)
-        }
-        EarlierComparison.note(order.backups, in: &observation)
-        await sparing.compareKeptHashes(&observation, earlier: order.earlier)
-        var plan: ComparisonPlan = ComparisonPlan(observation, order, limit: sparing.rule.limit, budget)
-        let isCountDue: Bool =
-            order.isRequested || observation.didCountsDiffer
-            || observation.countedAt.map { observation.takenAt - $0 >= order.interval - order.lead } ?? true
-        // Members that hash also count.
-        if isCountDue, plan.step != .compare(.hashes), !observation.isHalted {
-            let isWaiting: Bool = !order.isRequested && order.turn.map { observation.takenAt < $0 } ?? false
-            // Snapshots give the counts too, but only another count refutes a difference between counts.
-            let isSpare: Bool = plan.step == .compare(.snapshots) && !observation.didCountsDiffer
-            let rule: HoldRule = isWaiting || isSpare ? sparing.rule.withoutCostlyCalls : sparing.rule
-            await sparing.compareCounts(&observation, mayCount: rule.allows(observation.keyCount))
-            plan = ComparisonPlan(observation, order, limit: sparing.rule.limit, budget)
-        }
-        (observation.lifetime, observation.resumeAt) = (plan.lifetime, plan.resumeAt)
-        observation.isSettled = plan.isSettled
-        switch plan.step {
-        case .keep: break
-        case .wait(let reason): observation.deferral = reason
-        case .compare(let source):
-            // Only a requested comparison waits for a turn; the others keep their cheap evidence current.
-            let turn: String? = order.isRequested ? nil : name
-            if source == .snapshots, !(order.isRequested ? await turns.wait() : turns.take(name)) {
-                (observation.deferral, observation.isSettled) = ("snapshots of other clusters are being read", false)
-                return
-            }
-            defer { if source == .snapshots { turns.release(turn) } }
-            await ValueComparer(probe: sparing.probe, learners: sparing.learners, timeout: timeout, hasher: hasher)
-                .compare(&observation, by: source, &budget)
-        }
-    }
-
-    /// Notes the revision of a voter that has no peer; false if there are peers, or learners that need its snapshot.
-    private func describeSingleVoter(_ observation: inout ConsistencyObservation, _ sparing: SparingComparer) async
-        -> Bool
+    private func perform(_ action: ComparisonRun.Action, after seen: ConsistencyObservation, with values: ValueReader)
+        async -> ComparisonRun.Answer
     {
-        let hasLearners: Bool = observation.members.count > 1 || !sparing.learners.members.isEmpty
-        let mayCount: Bool = (hasLearners ? sparing.rule : sparing.rule.withoutCostlyCalls).allows(observation.keyCount)
-        guard observation.voters.count == 1, mayCount || !hasLearners else { return false }
-        let began: Timestamp = .now
-        guard let revision = await sparing.probe.commonRevision(observation) else { return true }
-        observation.rounds = [
-            mayCount ? await sparing.count(at: revision, observation) : observation.emptyRound(at: revision, .none)
-        ]
-        if observation.rounds[0].differs { observation.rounds.append(await sparing.count(at: revision, observation)) }
-        (observation.comparedAt, observation.isSettled) = (began, true)
-        return true
+        let probe: Probe = values.probe
+        let sparing: SparingReader = SparingReader(
+            finder: finder, probe: probe, learners: values.learners, pause: pause)
+        switch action {
+        case .sample:
+            var sampled: ConsistencyObservation = seen
+            await sample(&sampled, probe)
+            return .members(sampled.members)
+        case .bracket(let voters): return await bracket(of: voters, probe)
+        case .inventories(let rule):
+            return .inventories(await InventoryReader(finder: finder, probe: probe, rule: rule).rounds(after: seen))
+        case .gauges: return .gauges(await sparing.gauges(of: seen.answering))
+        case .keptHashes(let choice): return await sparing.keptHashes(choice, seen).map { .round($0) } ?? .nothing
+        case .compareGauges(let voters): return .differ(await sparing.gaugesDiffer(among: voters))
+        // Snapshots can have taken longer than the time limit of the observation.
+        case .revisions(let voters): return .revisions(await probe.extended(by: values.timeout).revisions(of: voters))
+        case .count(let revision): return .round(await sparing.count(at: revision, seen))
+        case .values(let revision, let rounds): return await values.round(at: revision, of: rounds, seen)
+        }
     }
 
     private func sample(_ observation: inout ConsistencyObservation, _ probe: Probe) async {
@@ -163,23 +116,20 @@ public struct ConsistencyObserver: Sendable {
         }
     }
 
-    private func compareRevisions(_ observation: inout ConsistencyObservation, _ probe: Probe) async {
-        for _ in 0..<2 {
-            let bracket = await bracket(observation, probe)
-            observation.brackets.append(bracket)
-            // A second bracket only confirms a difference in the first one.
-            if bracket.violations.isEmpty { return }
-        }
-    }
-
-    private func bracket(_ observation: ConsistencyObservation, _ probe: Probe) async -> RevisionBracket {
-        let asked = observation.answering
+    private func bracket(of voters: [Int], _ probe: Probe) async -> ComparisonRun.Answer {
         var reads: [[Evidence<Int64>]] = []
+        var slow: [Int] = voters
         for _ in 0..<3 {
-            reads.append(
-                await probe.everyone(
-                    where: { asked.contains($0) && !observation.members[$0].isLearner }, Probe.linearizableRevision))
+            let last: [Evidence<Int64>]? = reads.last
+            // An election fails one read and not the next one, but a member that hangs would take all the time.
+            let asked: [Int] = voters.filter { last?[$0].failure?.failureClass != .timeout }
+            let timed: [Evidence<Timed<Int64>>] = await probe.everyone(where: asked.contains) { client, timeout in
+                let start: ContinuousClock.Instant = .now
+                return await Probe.linearizableRevision(client, timeout).map { Timed($0, .now - start) }
+            }
+            slow.removeAll { timed[$0].answer?.duration ?? .zero <= probe.target.slowLimit }
+            reads.append(timed.indices.map { asked.contains($0) ? timed[$0].map(\.answer) : last?[$0] ?? .notAsked })
         }
-        return RevisionBracket(before: reads[0], members: reads[1], after: reads[2])
+        return .bracket(RevisionBracket(before: reads[0], members: reads[1], after: reads[2]), slow: slow.first)
     }
 }

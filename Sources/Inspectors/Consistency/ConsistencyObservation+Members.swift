@@ -1,12 +1,12 @@
-import Model
+package import Model
 
 /// What an observation says about its members so far.
 extension ConsistencyObservation {
     /// The indices of the voting members.
-    var voters: [Int] { members.indices.filter { !members[$0].isLearner } }
+    package var voters: [Int] { members.indices.filter { !members[$0].isLearner } }
 
     /// The indices of the members that answered the last Status.
-    var answering: Set<Int> { Set(members.indices.filter { status(of: $0) != nil }) }
+    package var answering: Set<Int> { Set(members.indices.filter { status(of: $0) != nil }) }
 
     /// The size of the largest database in use.
     var bytesInUse: Int64 {
@@ -14,7 +14,7 @@ extension ConsistencyObservation {
     }
 
     /// The count of all keys of the largest member.
-    var keyCount: CostlyCall {
+    package var keyCount: CostlyCall {
         let bound: Int64 = CostlyCall.mostKeys(inBytes: bytesInUse)
         return .range(keys: min(bound, voters.compactMap { members[$0].gauges?.keys }.max() ?? bound))
     }
@@ -37,6 +37,7 @@ extension ConsistencyObservation {
         guard let round = rounds.last else { return false }
         let hashes: [Evidence<HashAnswer>] = voters.filter { failure(of: $0) == nil }.map { round.hashes[$0] }
         return hashes.allSatisfy { $0.answer != nil || round.isDamage($0) } && !round.wasOvertaken
+            && !Comparison(of: self).disagreements.contains { $0.code == .hashesDiffer && !$0.isConfirmed }
             && (!round.differs || rounds.count > 1)
     }
 
@@ -44,17 +45,18 @@ extension ConsistencyObservation {
     var isDifferenceConfirmed: Bool { rounds.count > 1 && rounds.allSatisfy(\.differs) }
 
     /// The indices of the members with the leader last, because stopping its writes stops those of the whole cluster.
-    var leaderLast: [Int] {
+    package var leaderLast: [Int] {
         let leader: MemberID? = members.indices.lazy.compactMap { status(of: $0)?.leader }.first { $0 != .noMember }
         let leading: [Int] = members.indices.filter { leader != nil && status(of: $0)?.memberID == leader }
         return members.indices.filter { !leading.contains($0) } + leading
     }
 
-    func status(of index: Int) -> StatusSample? { members[index].samples.last?.answer }
+    package func status(of index: Int) -> StatusSample? { members[index].samples.last?.answer }
 
-    /// Why a member does not serve; nil if it does, or if only the alarm CORRUPT stops it.
-    func failure(of index: Int) -> EvidenceFailure? {
+    /// Why a member cannot be compared; nil if it serves, or if only the alarm CORRUPT stops it.
+    package func failure(of index: Int) -> EvidenceFailure? {
         if let failure = members[index].samples.last?.failure { return failure }
+        if offTrack.contains(index) { return EvidenceFailure(.other, "its revision differs from that of the majority") }
         guard let bracket = brackets.last, index < bracket.members.count, let failure = bracket.members[index].failure
         else { return nil }
         return failure.failureClass == .corrupt && isHalted ? nil : failure
@@ -101,8 +103,19 @@ extension ComparisonRound {
     /// Removes the answers of a member that does not answer, or that has started since.
     ///
     /// It is compared again soon after it answers.
-    mutating func exclude(_ index: Int, _ reason: String) {
+    package mutating func exclude(_ index: Int, _ reason: String) {
         keys[index] = .failed(EvidenceFailure(.unreachable, reason))
         hashes[index] = .failed(EvidenceFailure(.unreachable, reason))
+    }
+}
+
+extension ConsistencyObservation {
+    /// A round with the reasons of the members that do not serve.
+    package func emptyRound(at revision: Int64, _ source: ComparisonSource) -> ComparisonRound {
+        var round: ComparisonRound = ComparisonRound(revision: revision, members: members.count, source: source)
+        for index in members.indices {
+            if let failure = failure(of: index) { round.exclude(index, failure.message) }
+        }
+        return round
     }
 }

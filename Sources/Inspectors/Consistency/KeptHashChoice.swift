@@ -5,18 +5,18 @@ import Model
 /// From etcd 3.5.5 on, a compaction hashes the data on its way, and the member keeps the last ten hashes in memory. It
 /// keeps none if the compaction before was unfinished. Asked for a hash that it lacks, it refuses an older revision, but
 /// computes that of its last compaction under the lock. So the last one is chosen only if that cannot happen or hurt.
-struct KeptHashChoice: Equatable {
+package struct KeptHashChoice: Equatable, Sendable {
     private static let firstRelease: EtcdVersion = EtcdVersion(3, 5, 5)
     /// How far the clocks of the members may be ahead.
     private static let clockTolerance: Duration = .seconds(5)
 
     /// The indices of the members to ask, the leader last.
-    let members: [Int]
-    let revision: Int64
+    package let members: [Int]
+    package let revision: Int64
     /// When the first member computed its hash.
     let time: Timestamp
     /// Whether the metrics must first stay the same for a moment: they show a compaction only after its first phase.
-    let needsSecondLook: Bool
+    package let needsSecondLook: Bool
 
     /// Decides; nil if no hash is newer than the last comparison and safe to ask for.
     init?(_ seen: ConsistencyObservation, earlier: ConsistencyObservation?, isHashAllowed: Bool) {

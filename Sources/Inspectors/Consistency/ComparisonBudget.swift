@@ -15,6 +15,11 @@ public struct ComparisonBudget: Sendable, Equatable {
     /// The longest time between two comparisons; older hashes do not show the present state.
     static let longestPause = Duration.seconds(1800)
 
+    /// The pauses from the second comparison in a row that gave no result.
+    private static let retries: Backoff = Backoff(first: .seconds(60), cap: longestPause)
+
+    /// How many comparisons in a row gave no result.
+    var undecided: Int = 0
     private var lastEnd: Timestamp?
     private var lastDuration: Duration?
     private var cost = Duration.zero
@@ -29,6 +34,7 @@ public struct ComparisonBudget: Sendable, Equatable {
     /// - Returns: false while the last comparison is too recent for its duration.
     public func isDue(at now: Timestamp, isUrgent: Bool = false) -> Bool {
         guard let lastEnd, now >= lastEnd else { return true }
+        if undecided > 1, now - lastEnd < Self.retries.delay(afterFailures: undecided - 1) { return false }
         return now - lastEnd >= min(cost * (isUrgent ? Self.urgentShare : Self.share), Self.longestPause)
     }
 

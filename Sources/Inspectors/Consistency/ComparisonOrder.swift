@@ -21,6 +21,8 @@ public struct ComparisonOrder: Sendable {
     /// Whether backups are frequent enough to read every member in turn.
     public var hasBackups: Bool = false
     public var backups: BackupEvidence = BackupEvidence()
+    /// Whether the register of open snapshots has room for those of a comparison that nobody waits for.
+    public var hasRoom: Bool = true
 
     /// A comparison of the present values.
     public static let now: ComparisonOrder = ComparisonOrder(isRequested: true)

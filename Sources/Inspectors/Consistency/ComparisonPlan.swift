@@ -23,6 +23,8 @@ struct ComparisonPlan: Equatable {
     private(set) var resumeAt: Timestamp?
     /// Whether the doubts of the health probes are answered after this step.
     private(set) var isSettled: Bool = true
+    /// Whether only the age of the evidence calls for a comparison, so that it may be slow.
+    private(set) var isRoutine: Bool = false
     /// The age at which the evidence is too old.
     let lifetime: Duration
 
@@ -32,7 +34,9 @@ struct ComparisonPlan: Equatable {
         // Members with the alarm CORRUPT count no keys.
         let isSmall: Bool =
             HoldRule(limit: limit).allows(.hash(bytesInUse: size)) && seen.voters.count > 1 && !seen.isHalted
-        let intervals: Int64 = order.hasBackups ? .max : max(1, size / Self.sizeOfOneInterval)
+        // A snapshot has the free pages too.
+        let sent: Int64 = seen.voters.compactMap { seen.status(of: $0)?.dbSize }.reduce(size, max)
+        let intervals: Int64 = order.hasBackups ? .max : max(1, sent / Self.sizeOfOneInterval)
         let longest: Duration = max(order.interval, .seconds(86400))
         let period: Duration = min(order.interval * Int(isSmall ? 1 : min(intervals, Self.mostIntervals)), longest)
         lifetime = max(ConsistencyObservation.comparisonLifetime, period * 2)
@@ -45,15 +49,23 @@ struct ComparisonPlan: Equatable {
         let isNeeded: Bool = order.isRequested || isUrgent || isDoubted || !seen.isConclusive
         let isOld: Bool = seen.comparedAt.map { now - $0 >= period - order.lead || $0 > now } ?? true
         guard isNeeded || isOld else { return }
+        isRoutine = !isNeeded
         if let objection = rule.objection(to: isSmall ? .hash(bytesInUse: size) : .snapshot) {
             step = .wait(objection)
         } else if !isNeeded, let turn = order.turn, now < turn {
             (step, resumeAt) = (.wait("the controller has just started"), turn)
         } else if order.isRequested || budget.isDue(at: now, isUrgent: isUrgent) {
-            step = .compare(isSmall ? .hashes : .snapshots)
+            // Only a requested comparison waits for room; the others keep their cheap evidence current.
+            isSettled = isSmall || order.isRequested || order.hasRoom
+            step =
+                isSettled
+                ? .compare(isSmall ? .hashes : .snapshots) : .wait("snapshots of other clusters are being read")
             return
         } else if isNeeded {
-            step = .wait("the last comparison was too recent for its cost")
+            step = .wait(
+                budget.undecided > 1
+                    ? "the last \(budget.undecided) comparisons gave no result"
+                    : "the last comparison was too recent for its cost")
         }
         isSettled = !isDoubted
     }
