@@ -26,6 +26,8 @@ struct BackupTransfer: Job {
     let to: Destination
     let origins: BackupOrigins
     let settings: Settings
+    /// The ID of the member that must send the snapshot; nil leaves the choice open.
+    var member: String?
     /// Makes scheduled snapshots hurry while this backup waits for its place on the board; nil for a routine backup.
     var haste: SnapshotRegister.Turn?
 
@@ -51,10 +53,14 @@ struct BackupTransfer: Job {
     }
 
     private func make(_ handle: JobHandle<TransferProgress>) async throws -> BackupManifest {
+        if id.cluster.incarnation == to.cluster.acceptedIncarnation {
+            // A backup matters more; the check of the storage tries again, and reports a failure.
+            _ = try? await origins.withdraw(id.cluster, of: to.cluster, in: to.archive.storage)
+        }
         // Later revisions that are stored before the snapshot is taken belong to data that was replaced.
         let stored = try await to.archive.newestRevisions(of: id.cluster)
         let origin = try await origins.find(
-            for: to.cluster, incarnation: to.cluster.status.incarnation, forSnapshot: true)
+            for: to.cluster, incarnation: to.cluster.status.incarnation, forSnapshot: true, wanted: member)
         try origins.requireHistory(of: id.cluster.incarnation, at: origin, to.cluster)
         var description = origin.description
         description.stored = stored
@@ -219,7 +225,7 @@ extension BackupManifest {
         (backup.keys, backup.leases, backup.hashKV) = (content.liveKeys, content.leases, content.hashKV)
         (backup.sha256, backup.size, backup.storedSize) = (file.sha256, file.size, stored.size)
         (backup.isCompressed, backup.keyID) = (stored.compression != .none, stored.encryption?.keyID)
-        backup.nodeFiles = nodeFileNote?.condition
+        (backup.nodeFiles, backup.isWithdrawn) = (nodeFileNote?.condition, isWithdrawn)
         return backup
     }
 }

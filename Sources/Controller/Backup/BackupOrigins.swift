@@ -12,7 +12,7 @@ struct BackupOrigin {
     let client: EtcdClient
     /// The user for requests; nil if none is needed.
     let credentials: EtcdCredentials?
-    let description: BackupPipeline.Origin
+    var description: BackupPipeline.Origin
     /// The history of the cluster when the member was chosen.
     let history: ClusterHistoryStatus?
 }
@@ -33,7 +33,10 @@ struct BackupOrigins: Sendable {
     /// data must not be stored among the backups of this one.
     ///
     /// A learner can send a snapshot and nothing else, so it is considered only `forSnapshot`; voters then take turns.
-    func find(for cluster: EtcdCluster, incarnation: String, forSnapshot: Bool = false) async throws -> BackupOrigin {
+    /// Only a snapshot may come from a doubted member: if it is `wanted` by its ID, or no other one serves.
+    func find(for cluster: EtcdCluster, incarnation: String, forSnapshot: Bool = false, wanted: String? = nil)
+        async throws -> BackupOrigin
+    {
         let target = try await access.target(for: cluster)
         var health = await observer.observe(
             target, named: cluster.displayName, timeout: .seconds(6),
@@ -56,13 +59,17 @@ struct BackupOrigins: Sendable {
         let suspicion = try await suspicion(of: cluster)
         let turn: BackupSource.Turn? = forSnapshot ? try await turn(of: cluster) : nil
         let choice =
-            try BackupSource.learner(of: cluster, in: health, against: suspicion)
+            try wanted.map { try BackupSource.member($0, in: health, against: suspicion) }
+            ?? BackupSource.learner(of: cluster, in: health, against: suspicion)
             ?? BackupSource.choose(from: health, against: suspicion, turn: turn).get()
         let member = choice.member
         guard let sample = member.status.answer?.answer else {
             throw EvidenceFailure(.other, "\(member.name) did not report its version")
         }
-        return BackupOrigin(
+        guard forSnapshot || !suspicion.avoids(member) else {
+            throw EvidenceFailure(.corrupt, "only members whose data is in doubt serve; start the other members again")
+        }
+        var origin: BackupOrigin = BackupOrigin(
             client: try finder.client(for: member.endpoint, of: target), credentials: target.credentials,
             description: BackupPipeline.Origin(
                 clusterID: sample.clusterID, memberName: member.name, memberID: sample.memberID,
@@ -70,6 +77,21 @@ struct BackupOrigins: Sendable {
                 doubt: choice.doubt.map { "taken from \(member.name) while the members held different data: \($0)" }
                     ?? ""),
             history: HistoryJudge(health, of: cluster).history)
+        origin.description.isWithdrawn = suspicion.avoids(member)
+        return origin
+    }
+
+    /// Withdraws from a storage what doubted members have sent; nothing is read without such members.
+    ///
+    /// - Returns: The highest revision of a backup that remains; nil without one, and without doubted members.
+    @discardableResult
+    func withdraw(_ id: ClusterIncarnation, of cluster: EtcdCluster, in storage: any BackupStorage) async throws
+        -> Int64?
+    {
+        guard !cluster.status.doubtedMembers.isEmpty else { return nil }
+        try await BackupArchive(storage: storage).requireOwnership(of: id, by: cluster.status.clusterID)
+        let keys: BackupKeyring? = try await ClusterKeyring(store: store).all(of: id.name, in: id.namespace)
+        return try await Withdrawal(from: cluster.status.doubtedMembers, of: id, in: storage, keys: keys).run()
     }
 
     /// Whose turn it was at the last good backup; nil without one.
@@ -131,7 +153,7 @@ struct BackupOrigins: Sendable {
         let health = await observer.observe(target, named: cluster.displayName, timeout: .seconds(6))
         let others = try health.members.filter { member in
             guard let sample = member.status.answer?.answer else { return false }
-            return !member.isLearner && !suspicion.accuses(member)
+            return !member.isLearner && !suspicion.avoids(member)
                 && member.endpoint != best.description.endpoint
                 && ClusterIdentity.isMember(sample, of: cluster, incarnation: incarnation)
         }.map { try finder.client(for: $0.endpoint, of: target) }

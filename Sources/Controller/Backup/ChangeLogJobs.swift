@@ -55,7 +55,7 @@ struct ChangeLogRecording: Job {
     /// What a recorder leaves to the one that replaces it.
     private final class Course: Sendable {
         let unstored: UnstoredChanges = UnstoredChanges()
-        /// The revision after which the first recorder has begun; nil until one begins after a gap.
+        /// The revision from which the next recorder looks for the end of the log; nil until one begins after a gap.
         let origin: Mutex<Int64?>
         let live: LiveLogs.Log
 
@@ -91,6 +91,8 @@ struct ChangeLogRecording: Job {
         try await renewals.hold(JobSource(record: cluster, clusters: [id.name]) { _ in .null }) { start in
             let beginning: Beginning = try await BriefTask.run {
                 let log: ChangeLog = try await renewals.hold(settings) { try await takeOver(course, $0, handle) }
+                // Retention may have removed the beginning of the log since the first recorder began.
+                if let stored = course.unstored.through { course.origin.withLock { $0 = stored } }
                 course.unstored.reset()
                 return try await begin(start.record, with: log, course, handle)
             }
@@ -137,6 +139,7 @@ struct ChangeLogRecording: Job {
         let members: (endpoints: EtcdEndpoints, clusterID: ClusterID)
         let segments: [LogSegmentName]
         let present: Int64
+        let trusted: Int64? = try await origins.withdraw(id, of: cluster, in: changes.storage)
         do {
             members = try await origins.members(of: cluster, incarnation: incarnation)
             // The log is read before the revision, so that the members have all of it unless their data was replaced.
@@ -158,6 +161,10 @@ struct ChangeLogRecording: Job {
         }
         let after: Int64 = course.origin.withLock { origin in
             defer { origin = origin ?? present }
+            // Another member sends the withdrawn changes again.
+            if known != nil, !cluster.status.doubtedMembers.isEmpty {
+                origin = origin.map { min($0, trusted ?? present) }
+            }
             return origin.map { LogSegmentName.reach(segments, from: $0) } ?? present
         }
         let care: MemberCare = MemberCare(of: cluster, in: store, scratch: archives.scratchDirectory)
@@ -201,7 +208,7 @@ struct ChangeLogRecording: Job {
                         unstored: course.unstored, willStore: start.confirm,
                         reopen: { try await open(policy(of: start.record)) })
                 }
-                try await record(feed, after: revision, with: recorder, course, handle)
+                try await record(feed, after: revision, of: start.record, with: recorder, course, handle)
             }
         }
     }
@@ -220,6 +227,8 @@ struct ChangeLogRecording: Job {
         if let idle = idleTimes.time(beforeChangesAfter: revision, in: key) {
             options.knownAt = max(idle, options.knownAt ?? idle)
         }
+        // A doubted member can have seemed idle while the others wrote.
+        if !cluster.status.doubtedMembers.isEmpty { options.knownAt = nil }
         if options.knownAt == nil, known != nil { options.knownAt = try await lastBackupStart(upTo: revision) }
         return options
     }
@@ -227,19 +236,22 @@ struct ChangeLogRecording: Job {
     /// A time before all changes that follow a revision; without it, a catch-up would promise the time of its own start.
     private func lastBackupStart(upTo revision: Int64) async throws -> Timestamp? {
         try await store.list(EtcdBackup.self, in: id.namespace, labels: [EtcdCluster.label: id.name]).filter {
-            $0.status.incarnation == id.incarnation && $0.status.revision ?? .max <= revision
+            $0.status.incarnation == id.incarnation && !$0.isInDoubt && $0.status.revision ?? .max <= revision
         }.compactMap(\.status.startTime).max()
     }
 
     private func record(
-        _ feed: ChangeFeed, after: Int64, with recorder: ChangeLogRecorder, _ course: Course, _ handle: Handle
+        _ feed: ChangeFeed, after: Int64, of cluster: EtcdCluster, with recorder: ChangeLogRecorder, _ course: Course,
+        _ handle: Handle
     ) async throws {
         let segmentEnds: Mutex<[Int64]> = Mutex([after])
+        // Only a listing shows whether a name belongs to a withdrawn segment.
+        let recent: Int = cluster.status.doubtedMembers.isEmpty ? Self.recentSegments : 0
         let unreported: Int64 = Self.unreported(upTo: after, since: course.live.progress)
         try await recorder.run(feed, after: after) { stored in
             var progress = ChangeLogPlan.Progress(revision: stored.revision, time: stored.time, problem: stored.problem)
             progress.segmentEnds = segmentEnds.withLock { ends in
-                if stored.revision > ends.last ?? 0 { ends = ends.suffix(Self.recentSegments) + [stored.revision] }
+                if stored.revision > ends.last ?? 0 { ends = ends.suffix(recent) + [stored.revision] }
                 return ends
             }
             if stored.isIdle { idleTimes.note(stored.revision, at: stored.time, in: key) }

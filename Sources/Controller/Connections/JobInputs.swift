@@ -8,6 +8,7 @@ struct JobInputs: Equatable, Sendable {
         private var target: ClusterTarget
         /// The members of an Imported cluster change without a change of its spec.
         private let members: Set<String>
+        private let doubted: [String]
 
         /// The way to a cluster, without the settings that only inspections use.
         init(to cluster: EtcdCluster, _ full: ClusterTarget) {
@@ -16,6 +17,7 @@ struct JobInputs: Equatable, Sendable {
             target.expectedClusterID = full.expectedClusterID
             target.holdLimit = full.holdLimit
             members = Set(cluster.status.members.map(\.endpoint))
+            doubted = cluster.status.doubtedMembers.filter { $0.leftTime == nil }.map(\.id)
         }
     }
 

@@ -99,7 +99,7 @@ struct MigrationEnds: Sendable {
                 "EtcdCluster \"\(cluster.metadata.name)\" is a standby and serves no clients; migrate its source",
                 .again)
         }
-        let end = try await end(cluster, target: try await access.target(for: cluster))
+        let end = try await end(cluster, target: try await access.target(for: cluster), isRead: true)
         let expected = migration.status.sourceClusterID
         guard try end.belongs(to: expected) else {
             throw MigrationFailure(
@@ -175,11 +175,14 @@ struct MigrationEnds: Sendable {
         return record
     }
 
-    private func end(_ cluster: EtcdCluster, target: ClusterTarget) async throws -> MigrationEnd {
+    /// A cluster whose data `isRead` leaves out its doubted members.
+    private func end(_ cluster: EtcdCluster, target: ClusterTarget, isRead: Bool = false) async throws -> MigrationEnd {
         let name = Self.listName(of: cluster.displayName)
         members.refresh(name)
         let health = await self.health.observe(target, named: name, timeout: .seconds(5))
-        let serving = health.members.filter { !$0.isLearner && $0.linearizableRead.answer != nil }
+        let serving = health.members.filter {
+            !$0.isLearner && $0.linearizableRead.answer != nil && !(isRead && cluster.status.doubts($0.id))
+        }
         if serving.isEmpty, health.members.contains(where: { $0.linearizableRead.failure?.failureClass == .refused }) {
             throw MigrationFailure(
                 MigrationFailure.userMissing,

@@ -105,7 +105,7 @@ struct MigrationPreflight: MigrationJob {
         let voters = end.health.members.filter { !$0.isLearner }
         let name = end.cluster.metadata.name
         let describe = end.cluster.metadata.command("describe ec \(name)")
-        guard end.members.count == voters.count else {
+        guard end.silent.isEmpty else {
             let missing = voters.filter { $0.linearizableRead.answer == nil }.map(\.name).sorted()
             throw refusal(
                 "NotHealthy",

@@ -22,7 +22,7 @@ struct RestoreSearch {
         search = StateSearch(in: listing, log, subject: "\(storage.location), cluster \(id.namespace)/\(id.name)")
         search.version = cluster.spec.version.flatMap { EtcdVersion($0) }
         let isNamed: Bool = wish.backup != nil || wish.backupRef != nil
-        named = isNamed ? listing.manifests.first { $0.id == source.id } : nil
+        named = isNamed ? (listing.manifests + listing.withdrawn).first { $0.id == source.id } : nil
         if isNamed, named == nil { _ = try await BackupArchive(storage: storage).manifest(of: source.id) }
         // A recovery has shown its user the revision up to which the log has no gap.
         if let choice = cluster.recoveredChoice {

@@ -31,13 +31,15 @@ struct RestoreSource {
     static func choose(
         from listing: BackupListing, _ wish: ClusterRestore, _ place: String
     ) throws(RestoreFailure) -> BackupManifest {
-        var named = listing.manifests.filter { $0.name == wish.backup ?? $0.name }
+        var named =
+            listing.manifests.filter { $0.name == wish.backup ?? $0.name }
+            + listing.withdrawn.filter { $0.name == wish.backup }
         // A history that no user accepted is restored only if it is named, or if there is no other.
         let accepted = named.filter { !$0.cluster.incarnation.hasSuffix(EtcdCluster.unacceptedSuffix) }
         if !accepted.isEmpty { named = accepted }
         guard let newest = named.max(by: { $0.isEarlier(than: $1) }) else {
             let unreadable = listing.unreadable.first.map { "; an unusable backup was found: \($0)" } ?? ""
-            let what = wish.backup.map { "no backup \"\($0)\"" } ?? "no backup"
+            let what = wish.backup.map { "no backup \"\($0)\"" } ?? "no backup\(listing.withdrawalNote)"
             throw RestoreFailure("BackupMissing", "\(place) has \(what)\(unreadable)", .over)
         }
         // The incarnation must be named; a guess could restore the wrong cluster.
@@ -88,6 +90,9 @@ struct RestoreSources: Sendable {
             }
         let place = "\(archive.location), cluster \(namespace)/\(owner.name)"
         let manifest = try RestoreSource.choose(from: listing, wish, place)
+        if manifest.isWithdrawn {
+            events.warning(cluster, "BackupInDoubt", "the backup \(manifest.name) was \(manifest.doubt)")
+        }
         return RestoreSource(storage: storage, id: manifest.id, encryption: wish.encryption, copy: copy?.name ?? "")
     }
 
@@ -125,6 +130,7 @@ struct RestoreSources: Sendable {
             throw RestoreFailure(
                 "BackupUnusable", "EtcdBackup \"\(reference.name)\" has no storage in its status", .over)
         }
+        if backup.isWithdrawn { events.warning(cluster, "BackupInDoubt", backup.status.message) }
         if let complaint = cluster.spec.restore?.complaint(
             of: reference.name, revision: backup.status.revision, time: backup.status.completionTime)
         {

@@ -45,6 +45,7 @@ struct RestoreMapKeeper: Sendable {
             _ = await merges.collect(job, for: cluster)
         // If the record has changed meanwhile, the next check asks again.
         case .verify(let backup): _ = try? await store.update(backup)
+        case .withdraw(let backup): _ = try? await store.updateStatus(backup)
         case .create(let backup): try await store.request(backup)
         }
     }

@@ -70,6 +70,7 @@ struct StorageChecking: Job {
         switch action {
         case .fill(let hole, let index):
             try await archive.requireOwnership(of: id, by: cluster.status.clusterID)
+            try await keeper.origins.withdraw(id, of: cluster, in: try await storage(check.donor(index)))
             let ends: CopyEnds = CopyEnds(
                 route: CopyRoute(from: check.donor(index), to: order.former), cluster: cluster, store: keeper.store,
                 access: keeper.access, archives: keeper.archives)
@@ -83,9 +84,19 @@ struct StorageChecking: Job {
             try await refill(hole, in: place)
             return .done
         case .list:
+            if order.withdraws { try await keeper.origins.withdraw(id, of: cluster, in: place.storage) }
             let listing: BackupListing = try await archive.backups(of: id)
             (place.manifests, place.segments) = (listing.backups, listing.segments(of: id))
             var found: StorageCheck.Listing = StorageCheck.Listing(listing, place.segments, keys: place.keys)
+            found.withdrawn =
+                listing.withdrawn.map {
+                    RestoreGap(
+                        .notRecorded, "the backup \($0.name) was \($0.doubt)", ofBackup: $0.name,
+                        revision: $0.content.revision)
+                }
+                + listing.log(of: id).withdrawn.map {
+                    RestoreGap(.notRecorded, "", after: $0.name.after, through: $0.name.through)
+                }
             // The members of an Imported cluster are restored with their own etcd.
             if cluster.spec.provider == .local {
                 found.contents.installed = await keeper.installed.versionsOfFleet().compactMap { EtcdVersion($0) }

@@ -6,6 +6,8 @@ import Threads
 /// What is kept of one incarnation between requests, so that further pages and values are quick.
 struct PastMemory: Sendable {
     var catalog: PastCatalog = PastCatalog(backups: [], segments: [])
+    /// The backups that are read only by their names.
+    var withdrawn: [BackupManifest] = []
     /// The search in the last listing; nil if there was none.
     var search: StateSearch?
     /// When the storage was listed; nil if it was not.
@@ -73,7 +75,7 @@ final class PastSession {
     func list() async throws {
         guard !isListed else { return }
         let listing = try await BackupArchive(storage: place.storage).backups(of: place.cluster)
-        memory.unreadable = listing.unusable
+        (memory.unreadable, memory.withdrawn) = (listing.unusable, listing.withdrawn)
         var search: StateSearch = StateSearch(in: listing, place.log, subject: place.storage.location)
         for (backup, error) in rejected { try search.reject(backup, because: error) }
         memory.search = search

@@ -65,6 +65,7 @@ struct StateFinder {
         func isNamed(_ backup: BackupManifest) -> Bool { place.name(of: backup) == name || backup.name == name }
         if let found = catalog.backups.last(where: isNamed) { return found }
         if let bad = session.rejected.first(where: { isNamed($0.backup) }) { throw bad.error }
+        if let found = session.memory.withdrawn.last(where: isNamed) { return found }
         let unusable = session.memory.unreadable.first { $0.id.name.contains(name) }.map { ": \($0.error)" } ?? ""
         throw KeyReadingError(.notFound, "\(place.storage.location) has no usable backup \"\(name)\"\(unusable)")
     }

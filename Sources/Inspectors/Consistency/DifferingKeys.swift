@@ -34,5 +34,16 @@ extension DataDifference {
         let names = keys.prefix(3).map { "\"\($0.key.inert)\"" } + (count > 3 ? ["\(count - 3) more"] : [])
         guard count > 0 else { return "\(member) and \(comparedWith) have the same data up to revision \(revision)" }
         return "\(count == 1 ? "1 key differs" : "\(count) keys differ") from \(comparedWith): \(names.listed)"
+            + (keys.contains { $0.difference == .extra } ? "; \(extraKeys(of: member))" : "")
+    }
+
+    /// Whether the member has keys that the other one lacks, which its replacement takes out of the cluster.
+    package func extraKeys(of member: String) -> String {
+        let extra: [DifferingKey] = keys.filter { $0.difference == .extra }
+        guard let first = extra.first else { return "no key was found that only \(member) has" }
+        let number: String =
+            extra.count == keys.count && count > extra.count ? "at least \(extra.count)" : "\(extra.count)"
+        return
+            "\(member) has \(number) \(extra.count == 1 ? "key" : "keys") that \(comparedWith) lacks, such as \"\(first.key.inert)\""
     }
 }

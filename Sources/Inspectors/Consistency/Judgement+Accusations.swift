@@ -8,7 +8,7 @@ extension Judgement {
     ///
     /// A member that held different data stays accused until a comparison shows that it agrees, or until it leaves the
     /// cluster. A failed or missing comparison does not clear it. Without a majority, a member is not accused only
-    /// because it differs from an accused one.
+    /// because it differs from an accused one. Each member also keeps its last agreement.
     ///
     /// - Parameters:
     ///   - evidence: The earlier judgement's evidence for each member.
@@ -16,9 +16,12 @@ extension Judgement {
     /// - Returns: This judgement, or one with the verdict Diverged.
     public func keepingAccusations(of evidence: [MemberEvidence], _ findings: [Finding]) -> Judgement {
         let accused = evidence.filter { $0.verdict == .diverged }
-        guard !accused.isEmpty else { return self }
+        guard !accused.isEmpty || evidence.contains(where: { $0.agreement != nil }) else { return self }
         var result = self
         if self.evidence.isEmpty { result.evidence = evidence.map { $0.asUnknown(message) } }
+        for (index, new) in result.evidence.enumerated() where new.verdict != .consistent {
+            result.evidence[index].agreement = evidence.first(where: new.isOf)?.agreement
+        }
         let outvoted: [MemberEvidence] = evidence.outvoted
         let excused: Set<String> = excused(by: outvoted)
         for (index, new) in result.evidence.enumerated() where new.group != nil && !excused.isEmpty {

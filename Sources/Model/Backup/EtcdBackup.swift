@@ -96,6 +96,14 @@ extension EtcdBackup {
     /// Whether members held different data when the backup was taken and it was unknown which data was right.
     public var isInDoubt: Bool { status.conditions[.consistent]?.status == .false }
 
+    /// Whether its member was doubted, so that it is no part of the cluster's history; retention keeps it.
+    package var isWithdrawn: Bool { status.conditions[.consistent]?.reason == Self.withdrawnReason }
+
+    /// The reason of the condition Consistent for such a backup.
+    package static let withdrawnReason: String = "Withdrawn"
+    /// The annotation with the ID of the member that must send the snapshot, whatever its data is.
+    package static let memberAnnotation: String = "lodestone.dev/member"
+
     /// The reason of the condition Removed while the storage locks the files, as it is configured to.
     public static let lockedReason: String = "Locked"
     /// The reason of the condition Stored if another client has deleted or overwritten files, and only locks keep them.

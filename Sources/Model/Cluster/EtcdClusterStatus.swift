@@ -40,6 +40,7 @@ public struct EtcdClusterStatus: Structure {
     public var leader = ""
     public var revision: Int64?
     public var history: ClusterHistoryStatus?
+    public var doubtedMembers: [DoubtedMember] = []
     public var readyMembers = 0
     public var members: [MemberStatus] = []
     /// The members that stay learners, by name; `members` does not contain them.
@@ -85,6 +86,9 @@ public struct EtcdClusterStatus: Structure {
         Field("leader", \.leader, "The name of the leader."),
         Field("revision", \.revision, "The newest revision observed."),
         Field("history", \.history, "The highest revision seen, and whether the cluster has gone back since."),
+        Field(
+            "doubtedMembers", \.doubtedMembers,
+            "The members whose data differs, and is not used for backups, copies or reads."),
         Field("readyMembers", \.readyMembers, "The number of voting members that serve linearizable reads."),
         Field("members", \.members, "The members, by name."),
         Field("learners", \.learners, "The members of spec.learners, by name. Clients must not use their endpoints."),

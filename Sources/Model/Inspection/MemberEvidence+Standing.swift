@@ -4,6 +4,22 @@ extension MemberEvidence {
 
     /// The number of its group, from 1, if the members differ without a majority; otherwise nil.
     package var group: Int? { figures[Self.groupFigure].flatMap { Int($0) } }
+
+    /// The last comparison in which the member agreed with a majority; nil if none is known.
+    package var agreement: (revision: Int64, time: Timestamp)? {
+        get {
+            let prefix: String = verdict == .consistent ? "compared" : "agreed"
+            guard let revision = figures["\(prefix)Revision"].flatMap({ Int64($0) }),
+                let time = figures["\(prefix)At"].flatMap({ Timestamp($0) })
+            else { return nil }
+            return (revision, time)
+        }
+        set {
+            (figures["agreedRevision"], figures["agreedAt"]) = (
+                newValue?.revision.description, newValue?.time.description
+            )
+        }
+    }
 }
 
 extension [MemberEvidence] {

@@ -35,7 +35,7 @@ public enum GapCause: String, Choice {
     case keyMissing = "KeyMissing"
     /// The backup is from a newer minor version of etcd than the cluster runs, or than any host has.
     case newerVersion = "NewerVersion"
-    /// The change log was off, or etcd compacted the changes before they were recorded.
+    /// The change log was off, or etcd compacted the changes before they were recorded, or only a doubted member sent them.
     case notRecorded = "NotRecorded"
     /// The changes are stored and their revisions can be restored, but their times are unknown.
     case timesUnknown = "TimesUnknown"
@@ -89,6 +89,9 @@ public struct RestoreGap: Structure {
 
     /// Whether it shares a revision with those after one revision, up to and including another.
     package func overlaps(after: Int64, through: Int64) -> Bool { afterRevision < through && after < throughRevision }
+
+    /// Whether a fault is that a doubted member has sent the data; released commands reject a new cause.
+    package var isWithdrawal: Bool { cause == .notRecorded }
 
     /// Its revisions for people, such as "revisions 5 to 9".
     package var revisionText: String {

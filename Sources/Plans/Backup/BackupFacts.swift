@@ -88,6 +88,7 @@ package struct StoredBackup: Retainable {
     package var keyID: String?
     /// Why its data may be wrong; empty if there is no doubt.
     package var doubt: String = ""
+    package var isWithdrawn: Bool = false
     /// Whether it has node files that fit its data; nil if its cluster did not ask for them.
     package var nodeFiles: Condition?
     /// The end of its object lock; nil without one.

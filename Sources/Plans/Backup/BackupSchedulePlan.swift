@@ -28,7 +28,7 @@ package struct BackupSchedulePlan: Sendable {
     /// oldest.
     package init(_ backups: [EtcdBackup], incarnation: String, at now: Timestamp) {
         share = StableHash.share(of: incarnation)
-        let own = backups.filter { $0.metadata.deletionTimestamp == nil }.map { backup in
+        let own = backups.filter { $0.metadata.deletionTimestamp == nil && !$0.isWithdrawn }.map { backup in
             var backup = backup
             if backup.status.completionTime?.isAhead(of: now) ?? false { backup.status.completionTime = nil }
             return backup

@@ -49,11 +49,26 @@ package enum BackupSource {
         if let best = turn?.next(among: trusted.filter { isWhole || isFollower($0) }) ?? best(of: trusted) {
             return .success(Choice(member: best, doubt: suspicion.doubt))
         }
-        if let doubt = suspicion.doubt { return .success(Choice(member: anyone, doubt: doubt)) }
+        if let doubt = suspicion.doubt {
+            return .success(Choice(member: best(of: serving.filter { !suspicion.avoids($0) }) ?? anyone, doubt: doubt))
+        }
         return .failure(
             EvidenceFailure(
                 .corrupt,
                 "every member that serves holds other data than the majority; start the other members again"))
+    }
+
+    /// The member with an ID, whatever its data is.
+    package static func member(_ id: String, in health: HealthObservation, against suspicion: Suspicion)
+        throws(EvidenceFailure) -> Choice
+    {
+        guard let member = health.members.first(where: { $0.id?.text == id && $0.linearizableRead.answer != nil })
+        else {
+            throw EvidenceFailure(.unreachable, "the member with the ID \(id.inert) does not serve")
+        }
+        return Choice(
+            member: member, doubt: suspicion.doubt ?? (suspicion.accuses(member) ? "it differs from the majority" : nil)
+        )
     }
 
     /// The member of `spec.learners` from which to take a snapshot; nil if a voting member has to send it.

@@ -276,7 +276,10 @@ package struct BackupStep: TimedStage {
         set(Condition(.ready, .true, reason: reason, message: status.message))
         if let condition = stored.nodeFiles { set(condition) }
         if stored.isInDoubt {
-            set(Condition(.consistent, .false, reason: "MembersDiffered", message: stored.doubt))
+            set(
+                Condition(
+                    .consistent, .false, reason: stored.isWithdrawn ? EtcdBackup.withdrawnReason : "MembersDiffered",
+                    message: stored.doubt))
             step.warning(reason, status.message)
         } else {
             step.normal(reason, status.message)

@@ -1,3 +1,4 @@
+import Inspectors
 import Model
 
 /// How the members of a cluster follow its spec and are repaired.
@@ -123,6 +124,11 @@ struct ChangeStep {
             installed: facts.installed, now: now)
         (situation.processes, situation.accused) = (observed.processes, Set(accused.map(\.name)))
         situation.learnerProcesses = observed.learnerProcesses
+        situation.differences = suspicion.culprits.differences
+        situation.accusedTime = observed.inspections.filter { $0.status.verdict == .diverged }.flatMap(
+            \.status.findings
+        )
+        .filter { $0.severity == .critical }.compactMap(\.since).min()
         situation.isUndecided = situation.voters.count > 1 && situation.voters.contains(where: suspicion.isUndecided)
         situation.isAlarmRefuted = AgreementProof.exists(
             among: observed.inspections, for: situation.voters, of: cluster)

@@ -1,3 +1,4 @@
+import Inspectors
 import Model
 
 /// How damaged and hanging members are repaired.
@@ -11,6 +12,9 @@ import Model
 /// without a quorum.
 struct RepairPlan {
     typealias Decision = ClusterPlan.Decision
+
+    /// How long a replacement waits for the names of the differing keys, while the member gives wrong answers.
+    private static let keyPatience: Duration = .seconds(30)
 
     let situation: ClusterSituation
 
@@ -32,7 +36,15 @@ struct RepairPlan {
                     reason: "MembersMissing", "\(loss); it is replaced when the others serve\(situation.missing)")
                 continue
             }
-            return .act(ClusterAction(.remove, member.name, id: member.id, for: .repair, because: loss))
+            var reason: String = loss
+            if situation.accused.contains(member.name), let since = situation.accusedTime {
+                let keys: String? = situation.differences[member.name]?.extraKeys(of: member.name)
+                if keys == nil, situation.allServe, (.zero..<Self.keyPatience).contains(situation.now - since) {
+                    return .wait(reason: "MembersDiffer", "\(loss); it is replaced when the differing keys are known")
+                }
+                reason += "; \(keys ?? "it may have keys that the others lack"); its data stays in quarantine"
+            }
+            return .act(ClusterAction(.remove, member.name, id: member.id, for: .repair, because: reason))
         }
         // A cluster that has to lose a member loses the one that hangs.
         guard situation.spec.repair == .automatic, members.count > 1, members.count <= situation.size else {

@@ -61,6 +61,10 @@ package enum ClusterEvidence: Equatable {
                     + "from earlier ones")
         }
         ClusterIdentity.followHistory(&step.record, by: observation)
+        for member in MemberDoubts.update(&step.record, by: pass.observed.inspections, observation) {
+            step.warning("MemberDoubted", "backups, the change log, copies and reads of keys leave \(member.reason)")
+            step.next = .again(after: .zero, because: "jobs are replaced by the stored list of doubted members")
+        }
     }
 
     /// The observations of members that belong to this cluster.

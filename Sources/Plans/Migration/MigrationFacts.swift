@@ -10,6 +10,8 @@ package struct MigrationFacts: Sendable {
 
     /// What the health inspection has last seen of the source.
     var observedSource: Observation?
+    /// The members of the source whose data differs.
+    var doubtedMembers: [DoubtedMember] = []
     /// Whether other controllers share the records, and may have recorded changes.
     package var hasOtherControllers: Bool = false
     /// The state of the destination's filling; nil if the destination has no record, or is not filled by this
@@ -136,7 +138,7 @@ package struct MigrationFacts: Sendable {
         let isOpen = restore?.isOpen ?? false
         func name(_ kind: MigrationJobID.Kind) -> String { MigrationJobID(kind, status, isOpen: isOpen).name }
         func state(_ kind: MigrationJobID.Kind) -> MigrationJobState { jobs[name(kind)] ?? .none }
-        self.jobs = jobs
+        (self.jobs, doubtedMembers) = (jobs, source?.status.doubtedMembers ?? [])
         isWayBack = migration.spec.reverses != nil
         (verification, sourceClusterID) = (state(.verify), source?.status.clusterID ?? "")
         (check, recording, following) = (state(.check), state(.record), state(.follow))

@@ -75,7 +75,10 @@ package struct MigrationStep {
         MigrationFigures.update(&step.record.status, by: facts, at: now)
         if MigrationRefill.isStable(status, at: now) { status.refills = 0 }
         WayBackFigures.update(&step.record, by: facts.partner)
-        let decision: MigrationPlan.Decision = MigrationPlan.next(step.record, facts, at: now)
+        let planned: MigrationPlan.Decision = MigrationPlan.next(step.record, facts, at: now)
+        let doubt: SourceDoubt = SourceDoubt(of: step.record, facts)
+        let decision: MigrationPlan.Decision = doubt.overruling(planned) ?? planned
+        doubt.note(decision, in: &step)
         guard let outcome = take(decision) else { return nil }
         let isWaiting: Bool = if case .wait = decision { true } else { false }
         CatchUpFigures.show(facts.catchUp, in: &step, isWaiting: isWaiting, at: now)

@@ -33,7 +33,8 @@ package struct ClusterIdentity {
     /// Stores the revision of the newest backup if no observation has seen one as high.
     package static func followHistory(_ cluster: inout EtcdCluster, by backup: EtcdBackup) {
         guard let history = cluster.history, !history.wentBack, backup.status.clusterID == history.clusterID,
-            !backup.isInDoubt, let revision = backup.status.revision, revision > history.highestRevision,
+            !backup.isInDoubt, !cluster.status.doubtedMembers.contains(where: { $0.name == backup.status.member }),
+            let revision = backup.status.revision, revision > history.highestRevision,
             let start = backup.status.startTime, history.acceptedTime.map({ start > $0 }) ?? true,
             cluster.metadata.creationTimestamp.map({ start >= $0 }) ?? true
         else { return }

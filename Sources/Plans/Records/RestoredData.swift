@@ -32,7 +32,7 @@ extension EtcdCluster {
         func counts(_ other: BackupStorageSpec?) -> Bool { other.map { $0.isSamePlace(as: storage ?? $0) } ?? false }
         var revisions: [Int64] = backups.filter {
             $0.metadata.deletionTimestamp == nil && $0.status.incarnation == incarnation
-                && counts($0.status.storage)
+                && counts($0.status.storage) && !$0.isWithdrawn
         }.map(\.heldRevision)
         if let log = status.backup?.log, log.incarnation == incarnation, counts(log.storage) {
             revisions.append(log.revision ?? 0)

@@ -32,6 +32,11 @@ package struct Suspicion {
 
     package func accuses(_ member: MemberHealth) -> Bool { Self.names(member, in: culprits) }
 
+    /// Whether work must not read a member; without a majority, it follows the first group.
+    package func avoids(_ member: MemberHealth) -> Bool {
+        accuses(member) && !Self.names(member, in: undecided.filter { $0.group ?? 1 == 1 })
+    }
+
     /// Whether a member differs from others, and nothing shows who is right.
     func isUndecided(_ member: MemberHealth) -> Bool { Self.names(member, in: undecided) }
 

@@ -27,6 +27,8 @@ package struct CheckOrder: Sendable, Equatable {
     var donors: [BackupStorageSpec] = []
     /// Whether holes are also filled from etcd's history.
     var refills: Bool = false
+    /// Whether what doubted members have sent is withdrawn first.
+    package var withdraws: Bool = false
 
     /// Whether it is the turn of an object to be read completely.
     ///
@@ -45,6 +47,6 @@ extension RestoreMapStatus {
     /// The name of its check on the board.
     package var job: String { "check of \(storage.location)" }
 
-    /// The lost parts of the log.
-    var holes: [RestoreGap] { faults.filter { $0.backup.isEmpty && $0.cause.isLoss } }
+    /// The lost and the withdrawn parts of the log.
+    var holes: [RestoreGap] { faults.filter { $0.backup.isEmpty && ($0.cause.isLoss || $0.isWithdrawal) } }
 }

@@ -62,6 +62,7 @@ struct MapPlan {
             }
         }
         follow()
+        withdrawRecords(&step)
         guard !job.isUnderway else { return now + RestoreMapStatus.interval }
         let isChanged: Bool = state != map.checks.state
         let isResumed: Bool = map.checks.recordedTime != nil && !isFollowing && map.failures == 0
@@ -72,6 +73,20 @@ struct MapPlan {
             return now + RestoreMapStatus.interval
         }
         return min(next, closeGap(&step) ?? next)
+    }
+
+    /// Passes the marks of backups on to their records.
+    private func withdrawRecords(_ step: inout Draft) {
+        for var record in records where !map.faults.isEmpty {
+            guard let fault = map.fault(of: record.storedName), fault.isWithdrawal else { continue }
+            let condition: Condition = Condition(
+                .consistent, .false, reason: EtcdBackup.withdrawnReason, message: fault.message)
+            let generation: Int64? = record.metadata.generation
+            record.status.conditions.set(condition, at: now, generation: generation)
+            record.status.message = "withdrawn: \(fault.message)"
+            step.effects.append(.withdraw(record))
+            step.warning("BackupWithdrawn", fault.message)
+        }
     }
 
     // MARK: Between checks
@@ -138,7 +153,7 @@ struct MapPlan {
             return "\(record.storedName) \(status.phase == .lost) \(status.verifiedTime?.secondsSinceEpoch ?? 0) "
                 + (reason == "Found" ? "" : reason ?? "")
         }
-        parts += map.holes.map(\.revisionText)
+        parts += map.holes.map(\.revisionText) + cluster.status.doubtedMembers.map(\.id)
         if let copy { parts += [copy.lastBackup, "\(copy.kept ?? 0)"] + copy.damaged.keys.sorted() }
         parts += [version.map { "\($0.major).\($0.minor)" } ?? "", "\(log == nil)", "\(cluster.spec.paused)"]
         parts += donors.map(\.location) + [failedDrill?.completionTime?.description ?? ""]
@@ -167,6 +182,7 @@ struct MapPlan {
         (order.recordedRevision, order.recordedTime) = (
             log?.revision ?? copy?.revision, log?.time ?? copy?.recoverableTo
         )
+        order.withdraws = isChanged || map.failures > 0 || log != nil && !isFollowing
         guard !cluster.spec.paused, map.role != .other else { return order }
         order.donors = donors
         // A refill that has failed is not repeated by each regular check.
@@ -213,7 +229,9 @@ struct MapPlan {
         let (listed, bad): (Set<String>, Set<String>) = (
             Set(contents.backups.map(\.name)), Set(contents.faults.map(\.backup))
         )
-        for record in records where !check.listing.replaced.contains(record.storedName) {
+        let withdrawn: WithdrawnParts = WithdrawnParts(check.listing.withdrawn, beside: contents)
+        for record in records
+        where !check.listing.replaced.contains(record.storedName) && !withdrawn.contains(record.storedName) {
             let name: String = record.storedName
             if let index = contents.faults.firstIndex(where: { $0.backup == name }) {
                 // Without a readable manifest, only the record knows the revision.
@@ -228,7 +246,8 @@ struct MapPlan {
             guard let message = copy?.damaged[backup.name] else { continue }
             contents.faults.append(RestoreGap(.damaged, message, ofBackup: backup.name, revision: backup.revision))
         }
-        contents.faults += missingSegments(in: contents, check.order)
+        contents.faults +=
+            missingSegments(in: contents, check.order).filter { !withdrawn.explains($0) } + withdrawn.faults
         guard check.order.former.checks.recordedTime != nil else { return RestoreMap(contents) }
         // The last changes of a new backup reach the log within its interval, which is no gap.
         var settled: StorageContents = contents

@@ -63,6 +63,8 @@ package indirect enum RestoreMapEffect: Sendable, Equatable {
     case endMerge(String)
     /// Stores the record of a backup with a request for its verification.
     case verify(EtcdBackup)
+    /// Stores the status of a backup that is withdrawn.
+    case withdraw(EtcdBackup)
     /// Creates the record of a backup, unless it exists.
     case create(EtcdBackup)
 }

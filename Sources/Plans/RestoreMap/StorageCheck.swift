@@ -34,6 +34,8 @@ package struct StorageCheck: Sendable {
         package var contents: StorageContents = StorageContents()
         /// The backups from before the data was replaced by an older state, which are not promised.
         package var replaced: Set<String> = []
+        /// The backups and the segments that doubted members have sent, which `contents` does not have.
+        package var withdrawn: [RestoreGap] = []
         /// When the data of each backup was last written.
         package var modified: [String: Timestamp] = [:]
         /// The same for each segment.

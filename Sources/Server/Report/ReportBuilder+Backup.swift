@@ -16,7 +16,8 @@ extension ReportBuilder {
         report.size = status?.size
         // The cluster's status may be updated a little later than the backup's own.
         let newest = backups.filter {
-            $0.status.phase == .succeeded && !$0.status.incarnation.hasSuffix(EtcdCluster.unacceptedSuffix)
+            $0.status.phase == .succeeded && !$0.isWithdrawn
+                && !$0.status.incarnation.hasSuffix(EtcdCluster.unacceptedSuffix)
         }.max { $0.isOlder(than: $1) }
         if let newest, let time = newest.status.completionTime, report.time.map({ time > $0 }) ?? true {
             report.name = newest.metadata.name

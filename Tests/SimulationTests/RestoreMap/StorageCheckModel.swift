@@ -111,6 +111,7 @@ extension RestoreMapStage: ModelledStage {
         case .endMerge(let job): controller.backups.merges.end(job, of: cluster)
         case .verify(let record):
             controller.store.backups.edit(record.name) { $0.metadata.annotations = record.metadata.annotations }
+        case .withdraw(let record): controller.store.backups.edit(record.name) { $0.status = record.status }
         case .create(let backup):
             controller.life.count("a gap is followed by a backup")
             controller.store.backups.create(backup)

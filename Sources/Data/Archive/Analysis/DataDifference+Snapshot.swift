@@ -12,10 +12,12 @@ extension DataDifference {
     ///   - member: The data of the member that may be wrong.
     ///   - reference: The data of another member.
     ///   - name: The name of the other member.
+    ///   - isExtra: Whether only the first member has a key now; clients write between the two snapshots.
     /// - Returns: The keys that differ; values are never part of them.
     /// - Throws: `DatabaseError`, for example if the data of one member is damaged.
     static func read(
-        _ member: ComparedMember, against reference: ComparedMember, of name: String
+        _ member: ComparedMember, against reference: ComparedMember, of name: String,
+        confirming isExtra: @escaping @Sendable ([UInt8]) async throws -> Bool = { _ in true }
     ) async throws -> DataDifference {
         try await BlockingTask.run {
             let (own, other) = (member.snapshot.database, reference.snapshot.database)
@@ -24,10 +26,21 @@ extension DataDifference {
             result.revision = ComparedMember.comparableRevision(
                 (try own.summary().revision, member.appliedIndexes),
                 (try other.summary().revision, reference.appliedIndexes))
-            let divergence = try own.divergence(from: other, at: result.revision, limit: DataDifference.mostKeys)
+            let divergence = try own.divergence(from: other, at: result.revision, limit: .max)
             result.count = Int64(divergence.count)
+            var (extra, others): ([KeyspaceDivergence.Key], [KeyspaceDivergence.Key]) = ([], [])
+            for key in divergence.keys {
+                if key.isValueEqual || key.otherRevision != nil || extra.count == mostKeys {
+                    others.append(key)
+                } else if try await isExtra(key.key) {
+                    extra.append(key)
+                } else {
+                    result.count -= 1
+                }
+            }
             var length = 0
-            for key in divergence.keys.map({ DifferingKey($0) }) where length < longest {
+            // The keys that a replacement takes out of the cluster come first.
+            for key in (extra + others).prefix(mostKeys).map({ DifferingKey($0) }) where length < longest {
                 result.keys.append(key)
                 length += key.key.utf8.count
             }

@@ -11,11 +11,15 @@ public struct MemberComparison: Sendable {
 
     /// The pairs to compare: each member that differs, with one that agrees with the majority.
     ///
-    /// Without a majority, the first member is the reference of all others.
+    /// Without a majority, a member of the first group is the reference of the other groups.
     public static func pairs(in evidence: [MemberEvidence]) -> [Pair] {
         let accused = evidence.filter { $0.verdict == .diverged && !$0.endpoint.isEmpty }
-        guard let reference = evidence.first(where: { $0.verdict == .consistent }) ?? accused.first else { return [] }
-        return accused.filter { $0.member != reference.member }.map { Pair(member: $0, reference: reference) }
+        guard
+            let reference = evidence.first(where: { $0.verdict == .consistent })
+                ?? accused.min(by: { $0.group ?? .max < $1.group ?? .max })
+        else { return [] }
+        return accused.filter { $0.member != reference.member && ($0.group == nil || $0.group != reference.group) }.map
+        { Pair(member: $0, reference: reference) }
     }
 
     private let scratch: String
@@ -47,9 +51,18 @@ public struct MemberComparison: Sendable {
                 reference = (pair.reference.member, other)
             }
             let own = try await state(of: pair.member, after: other)
-            result[pair.member.member] = try await .read(own, against: other, of: pair.reference.member)
+            result[pair.member.member] = try await .read(own, against: other, of: pair.reference.member) { key in
+                // Members with the alarm CORRUPT answer no read, and take no writes either.
+                if (try? await has(key, at: pair.reference)) == true { return false }
+                return (try? await has(key, at: pair.member)) != false
+            }
         }
         return result
+    }
+
+    private func has(_ key: [UInt8], at member: MemberEvidence) async throws -> Bool {
+        try await client(member.endpoint).range(RangeRequest(.key(key), content: .countOnly), timeout: .seconds(1))
+            .count > 0
     }
 
     /// How long a member may take to apply what the other one has applied.

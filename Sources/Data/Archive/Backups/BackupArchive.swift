@@ -7,7 +7,7 @@ import Threads
 /// Objects are stored under `<namespace>/<cluster>/<incarnation>/<backup>/`. Every call runs on a separate thread, so a
 /// slow disk or network mount does not delay other work.
 public struct BackupArchive: Sendable {
-    private let storage: any BackupStorage
+    package let storage: any BackupStorage
     private let scratch: String
     private let keys: BackupKeyring?
 
@@ -59,19 +59,12 @@ public struct BackupArchive: Sendable {
     ///
     /// - Throws: `ArchiveError` if the storage cannot be listed.
     public func newestRevisions(of cluster: ClusterIncarnation) async throws -> BackupManifest.Replaced {
-        let storage = storage
-        return try await BlockingTask.run {
+        try await BlockingTask.run {
             var newest = BackupManifest.Replaced()
             // One listing has the backups and the log, which can be long.
-            for object in try await storage.list(below: try cluster.key()) {
-                guard let id = BackupID(objectKey: object.key), let name = object.key.components.last else { continue }
-                if let segment = LogSegmentName(objectName: name), id.name == ChangeLog.place {
-                    newest.log = max(newest.log ?? 0, segment.through)
-                } else if BackupID.isManifest(object.key), let manifest = try? await Self.manifest(of: id, in: storage)
-                {
-                    newest.backups = max(newest.backups ?? 0, manifest.reached)
-                }
-            }
+            let listing: BackupListing = try await backups(of: cluster)
+            newest.log = listing.log(of: cluster).segments.map(\.name.through).max()
+            newest.backups = listing.manifests.map(\.reached).max()
             return newest
         }
     }
@@ -95,10 +88,11 @@ public struct BackupArchive: Sendable {
     public func confirm(_ id: BackupID) async throws -> BackupManifest {
         let (storage, keys) = (storage, keys)
         return try await BlockingTask.run {
-            let manifest = try await Self.manifest(of: id, in: storage)
+            var manifest = try await Self.manifest(of: id, in: storage)
             let objects = try await storage.list(below: try id.key())
-            try Self.requireData(
-                of: manifest, id, Dictionary(objects.map { ($0.key, $0.byteCount) }) { first, _ in first })
+            let sizes: [ObjectKey: Int] = Dictionary(objects.map { ($0.key, $0.byteCount) }) { first, _ in first }
+            try Self.requireData(of: manifest, id, sizes)
+            try manifest.noteWithdrawal(among: sizes)
             if let needed = manifest.stored.encryption?.keyID {
                 _ = try BackupKeyring.key(needed, in: keys, of: id.description)
             }
@@ -304,7 +298,12 @@ public struct BackupArchive: Sendable {
                 guard let id = BackupID(objectKey: object.key) else { continue }
                 var found: BackupManifest?
                 do throws(ArchiveError) {
-                    let manifest = try await Self.manifest(of: id, in: storage)
+                    var manifest = try await Self.manifest(of: id, in: storage)
+                    try manifest.noteWithdrawal(among: sizes)
+                    guard !manifest.isWithdrawn else {
+                        listing.withdrawn.append(manifest)
+                        continue
+                    }
                     found = manifest
                     try Self.requireData(of: manifest, id, sizes)
                     listing.backups.append(manifest)

@@ -15,6 +15,8 @@ public struct BackupListing: Sendable, Equatable {
     /// The complete backups with a valid manifest, newest first.
     public var backups: [BackupManifest] = []
     package var unusable: [Unusable] = []
+    /// The complete backups of doubted members; only a restore that names one uses it, and without the change log.
+    package var withdrawn: [BackupManifest] = []
     /// All objects below the location.
     package var objects: [StoredObject] = []
 
@@ -28,13 +30,17 @@ public struct BackupListing: Sendable, Equatable {
 
     /// The segments of the change log of one incarnation.
     package func segments(of cluster: ClusterIncarnation) -> [LogSegmentName: StoredObject] {
+        Dictionary(log(of: cluster).segments.map { ($0.name, $0.object) }) { first, _ in first }
+    }
+
+    package func log(of cluster: ClusterIncarnation) -> LogListing {
         let place: [String] = [cluster.namespace, cluster.name, cluster.incarnation, ChangeLog.place]
-        var segments: [LogSegmentName: StoredObject] = [:]
-        for object in objects where object.key.directory.elementsEqual(place) {
-            guard let name = object.key.components.last.flatMap({ LogSegmentName(objectName: $0) }) else { continue }
-            segments[name] = segments[name] ?? object
-        }
-        return segments
+        return LogListing(objects.lazy.filter { $0.key.directory.elementsEqual(place) })
+    }
+
+    /// What follows "has no backup" if there are only withdrawn ones.
+    package var withdrawalNote: String {
+        withdrawn.last.map { " that is trusted; \($0.name) was \($0.doubt), and is restored only by its name" } ?? ""
     }
 
     /// The objects of each backup, by its name.

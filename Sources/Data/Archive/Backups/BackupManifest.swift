@@ -24,6 +24,8 @@ public struct BackupManifest: Structure {
     public var writer = ""
     /// Why the member's data was in doubt when the backup was made, as a sentence; empty if it was not.
     public var doubt = ""
+    /// Whether a mark beside the manifest takes the backup out of the cluster's history; this is no field.
+    package var isWithdrawn: Bool = false
     /// What the storage already had of later revisions, because the cluster's data was replaced by an older state; nil
     /// if it was not.
     public var replaced: Replaced?

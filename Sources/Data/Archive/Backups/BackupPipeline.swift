@@ -22,6 +22,8 @@ public struct BackupPipeline: Sendable {
         public var etcdVersion: String
         /// Why the member's data is in doubt, as a sentence; empty if it is not.
         public var doubt: String
+        /// Whether the backup only keeps the data of a doubted member, outside the history of the cluster.
+        package var isWithdrawn: Bool = false
         /// The newest revisions that the storage had before the snapshot was taken.
         ///
         /// See `BackupArchive.newestRevisions(of:)`. Without them, a backup does not show that the data was replaced.
@@ -200,7 +202,7 @@ public struct BackupPipeline: Sendable {
         manifest.member.id = origin.memberID.text
         manifest.member.endpoint = origin.endpoint
         manifest.etcdVersion = origin.etcdVersion
-        manifest.doubt = origin.doubt
+        (manifest.doubt, manifest.isWithdrawn) = (origin.doubt, origin.isWithdrawn)
         // A member that differs from the others can have a lower revision although no data was replaced.
         manifest.replaced = origin.doubt.isEmpty ? origin.stored.newer(than: manifest.content.revision) : nil
         manifest.writer = writer
@@ -213,6 +215,9 @@ public struct BackupPipeline: Sendable {
     private func publish(_ staged: StagingFile, _ manifest: inout BackupManifest, _ id: BackupID) async throws {
         let snapshot = try id.key(of: manifest.stored.name)
         try await BackupClaim.take(manifest.cluster.id, of: id.cluster, in: storage, writer: writer)
+        if manifest.isWithdrawn {
+            try await Withdrawal.mark(try id.key(of: Withdrawal.backupMark), in: storage, manifest.doubt)
+        }
         _ = try await storage.publish(staged, as: snapshot)
         do {
             manifest.finished = .nowAsStored

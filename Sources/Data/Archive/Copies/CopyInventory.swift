@@ -20,7 +20,10 @@ package struct CopyInventory: Sendable {
         for object in BackupID.manifests(among: objects) {
             guard let id = BackupID(objectKey: object.key) else { continue }
             do {
-                let manifest: BackupManifest = try await BackupArchive(storage: storage).manifest(of: id)
+                var manifest: BackupManifest = try await BackupArchive(storage: storage).manifest(of: id)
+                try manifest.noteWithdrawal(among: sizes)
+                // It takes the place of no other backup.
+                if manifest.isWithdrawn { continue }
                 manifests.append(manifest)
                 try BackupArchive.requireData(of: manifest, id, sizes)
             } catch let error as ArchiveError where [.contradiction, .invalidManifest].contains(error.code) {

@@ -14,7 +14,7 @@ package struct LogCopier: Sendable {
         fileprivate var gone: [LogSegmentName] = []
     }
 
-    private typealias Segment = (name: LogSegmentName, object: StoredObject)
+    private typealias Segment = LogListing.Segment
 
     /// How many segments one call copies, so that a long log delays no new backup.
     private static let limit: Int = 1000
@@ -121,11 +121,7 @@ package struct LogCopier: Sendable {
     }
 
     private func segments(in storage: any BackupStorage, after revision: Int64) async throws -> [Segment] {
-        try await storage.list(below: try place).compactMap { object in
-            guard let name = LogSegmentName(objectName: object.key.components.last ?? ""), name.through > revision
-            else { return nil }
-            return (name, object)
-        }
+        LogListing(try await storage.list(below: try place)).segments.filter { $0.name.through > revision }
     }
 
     /// Copies listed segments, or those into which they were merged since.

@@ -301,10 +301,12 @@ public final class ChangeFeed: Sendable {
                 .compacted, "the history up to revision \(start) is deleted", endpoint: member.endpoint.url,
                 isIdempotent: true, compactRevision: start)
         }
+        var sender: ResponseHeader = head.header
+        sender.memberID = snapshot.memberID
         while delivered < last {
             let revisions: ClosedRange<Int64> = (delivered + 1)...last
-            let batch: ChangeBatch = try await snapshot.read { file in
-                var batch: ChangeBatch = ChangeBatch(header: head.header, time: head.time, caughtUpThrough: last)
+            let batch: ChangeBatch = try await snapshot.read { [sender] file in
+                var batch: ChangeBatch = ChangeBatch(header: sender, time: head.time, caughtUpThrough: last)
                 try StoredHistory(of: file).addChanges(of: revisions, to: &batch, byteCount: Self.batchSize)
                 return batch
             }

@@ -12,6 +12,7 @@ public struct MemberCare: Sendable {
         package let tombstones: TombstoneRule
         let content: Content
         let member: String
+        let memberID: MemberID
         let purpose: String
 
         /// Reads the file on a separate thread.
@@ -85,10 +86,11 @@ public struct MemberCare: Sendable {
     ) async throws -> Snapshot<Content> {
         let url: String = member.endpoint.url
         do {
-            let version: String = try await member.status().version
+            let status: EtcdStatus = try await member.status()
             let content: Content = try await read()
             return Snapshot(
-                tombstones: TombstoneRule(etcdVersion: version), content: content, member: url, purpose: purpose)
+                tombstones: TombstoneRule(etcdVersion: status.version), content: content, member: url,
+                memberID: status.header.memberID, purpose: purpose)
         } catch {
             try Task.checkCancellation()
             throw SnapshotFailure(error, of: url, purpose)

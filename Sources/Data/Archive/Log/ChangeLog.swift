@@ -14,7 +14,7 @@ public struct ChangeLog: Sendable {
     static let segmentLimit = 256 << 20
 
     public let cluster: ClusterIncarnation
-    private let storage: any BackupStorage
+    package let storage: any BackupStorage
     private let form: StoredForm
     let keys: BackupKeyring?
     private let moved: MovedSegments = MovedSegments()
@@ -41,12 +41,12 @@ public struct ChangeLog: Sendable {
     ///
     /// Segments may be stored in different forms.
     package func objects() async throws -> [LogSegmentName: ObjectKey] {
+        Dictionary(try await listing().segments.map { ($0.name, $0.object.key) }) { first, _ in first }
+    }
+
+    private func listing() async throws -> LogListing {
         let (storage, place) = (storage, try place())
-        let keys = try await BlockingTask.run { try await storage.list(below: place).map(\.key) }
-        let named = keys.compactMap { key in
-            key.components.last.flatMap { LogSegmentName(objectName: $0) }.map { ($0, key) }
-        }
-        return Dictionary(named) { first, _ in first }
+        return LogListing(try await BlockingTask.run { try await storage.list(below: place) })
     }
 
     /// The last revision that the log reaches from a revision without a gap; the revision itself if none follows it.
@@ -62,13 +62,17 @@ public struct ChangeLog: Sendable {
     ///
     /// - Throws: `ArchiveError`.
     public func store(_ name: LogSegmentName, _ bytes: [UInt8]) async throws {
-        let (storage, form) = (storage, form)
-        let key = try place().appending(name.description + form.suffix)
         try await BlockingTask.run {
-            do {
-                try await FormWriter.store(bytes, as: key, in: storage, form: form)
-            } catch let error as ArchiveError where error.code == .exists {
-                // An earlier attempt stored the segment, but its answer was lost.
+            var stem: String = name.description
+            while true {
+                let key: ObjectKey = try place().appending(stem + form.suffix)
+                do {
+                    return try await FormWriter.store(bytes, as: key, in: storage, form: form)
+                } catch let error as ArchiveError where error.code == .exists {
+                    // Otherwise an earlier attempt stored the segment, but its answer was lost.
+                    guard try await listing().withdrawn.contains(where: { $0.object.key == key }) else { return }
+                    stem += LogListing.again
+                }
             }
         }
     }
@@ -130,7 +134,10 @@ public struct ChangeLog: Sendable {
     @discardableResult
     public func remove(through revision: Int64) async throws -> Int {
         let storage = storage
-        let old = try await objects().filter { $0.key.through <= revision }.sorted { $0.key < $1.key }.map(\.value)
+        let all: LogListing = try await listing()
+        // A mark goes after its segment, which would count again without it.
+        let old: [ObjectKey] = ((all.segments + all.withdrawn).sorted { $0.name < $1.name } + all.marks)
+            .filter { $0.name.through <= revision }.map(\.object.key)
         try await BlockingTask.run {
             for key in old {
                 do {

@@ -132,7 +132,9 @@ public struct ChangeLogRecorder: Sendable {
         var writer: LogSegmentWriter = LogSegmentWriter(of: log.cluster, clusterID: clusterID, after: after)
         try await ChangeFeed.with(members, after: after, care: options.care) { feed in
             while writer.through < through {
-                try own(try await feed.next()).forEachEvent { (event) throws(ArchiveError) in
+                let batch: ChangeBatch = try own(try await feed.next())
+                writer.member = batch.header.memberID
+                try batch.forEachEvent { (event) throws(ArchiveError) in
                     guard event.keyValue.modRevision <= through else { return }
                     try writer.add(event, at: notAfter, caughtUp: caughtUp)
                 }

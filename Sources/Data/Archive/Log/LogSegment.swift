@@ -13,6 +13,8 @@ public struct LogSegment: Sendable, Equatable {
         public var isCaughtUp: Bool = false
         /// The earliest time at which a caught-up change can have happened; nil if the recorder did not know it.
         public var notBefore: Timestamp?
+        /// The member that has sent it; nil if the recorder has not noted that.
+        public var member: MemberID?
     }
 
     /// The state of a lease at a revision.
@@ -133,7 +135,8 @@ public struct LogSegment: Sendable, Equatable {
                     }
                 }
             case 2:
-                let (entry, isEmpty) = try Self.entry(try reader.bytes(field), selection)
+                var (entry, isEmpty) = try Self.entry(try reader.bytes(field), selection)
+                entry.member = entry.member ?? entries.last?.member
                 entries.append(entry)
                 if isEmpty { hasEmptyRevision = true }
             case 3: leases.append(try Self.lease(try reader.bytes(field)))
@@ -171,6 +174,7 @@ public struct LogSegment: Sendable, Equatable {
             case 2: entry.time = moment(try reader.int64(field))
             case 5: entry.isCaughtUp = try reader.bool(field)
             case 6: entry.notBefore = moment(try reader.int64(field))
+            case 7: entry.member = MemberID(try reader.uint64(field))
             case 3, 4:
                 var view = try KeyValueView(decoding: try reader.bytes(field))
                 isEmpty = false

@@ -26,10 +26,15 @@ public struct LogSegmentWriter: Sendable {
     /// The number of notes about leases that were added.
     public private(set) var leaseCount = 0
 
+    /// The member that sends the next events; 0 if it is unknown.
+    package var member: MemberID = 0
+
+    /// The member that the last revision with such a field has named.
+    private var named: MemberID = 0
     private var writer = ProtobufWriter(capacity: 480)
     private var change = ProtobufWriter(capacity: 96)
     private var pair = ProtobufWriter(capacity: 96)
-    private var open: (revision: Int64, time: Timestamp, caughtUp: CatchUp?)?
+    private var open: (revision: Int64, time: Timestamp, caughtUp: CatchUp?, member: MemberID)?
 
     /// Starts a segment of one incarnation of a cluster after a revision.
     public init(of cluster: ClusterIncarnation, clusterID: ClusterID, after: Int64) {
@@ -61,7 +66,7 @@ public struct LogSegmentWriter: Sendable {
                 throw ArchiveError(
                     .incomplete, "the change log", "the watch skipped revisions: \(revision) followed \(through)")
             }
-            open = (revision, time, caughtUp)
+            open = (revision, time, caughtUp, member)
         }
         pair.removeAll()
         pair.bytes(1, event.keyValue.key)
@@ -107,15 +112,16 @@ public struct LogSegmentWriter: Sendable {
     /// Ends the last revision, which is then part of the segment.
     mutating func endRevision() {
         guard let open else { return }
-        writer.message(2) { [change] message in
+        writer.message(2) { [change, named] message in
             message.int64(1, open.revision)
             message.int64(2, open.time.nanosecondsSinceEpoch / 1_000_000)
             message.append(change)
             message.bool(5, open.caughtUp != nil)
             if let earliest = open.caughtUp?.notBefore { message.int64(6, earliest.nanosecondsSinceEpoch / 1_000_000) }
+            if open.member != named { message.uint64(7, open.member.rawValue) }
         }
         change.removeAll()
-        through = open.revision
+        (through, named) = (open.revision, open.member)
         self.open = nil
     }
 }

@@ -71,6 +71,7 @@ final class PendingSegment: Sendable {
         let time: Timestamp = batch.time
         let isLarge = try state.withLock { (state) throws(ArchiveError) in
             var count = 0
+            state.writer.member = batch.header.memberID
             let caughtUp = LogSegmentWriter.CatchUp(notBefore: state.knownAt.map { min($0, time) })
             if state.writer.through < batch.caughtUpThrough,
                 !RestoreMap.hasTime(received: time, notBefore: state.knownAt)

@@ -25,8 +25,13 @@ package struct LogMerger: Sendable {
     package func list() async throws -> [StoredSegment] {
         try await BlockingTask.run {
             let place: ObjectKey = try log.place()
-            return try await storage.list(below: place).filter { $0.key.directory.elementsEqual(place.components) }
-                .compactMap(StoredSegment.init)
+            let all: LogListing = LogListing(
+                try await storage.list(below: place).filter { $0.key.directory.elementsEqual(place.components) })
+            // The result of a merge must not get the name of a withdrawn one.
+            let taken: [LogSegmentName] = all.withdrawn.filter { StoredSegment.isMerged($0.object.key) }.map(\.name)
+            return all.segments.filter { part in !taken.contains { $0.after == part.name.after } }.map {
+                StoredSegment($0.object, $0.name)
+            }
         }
     }
 

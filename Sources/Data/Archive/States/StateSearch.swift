@@ -53,6 +53,8 @@ package struct StateSearch: Sendable {
     private let unread: [BackupListing.Unusable]
     /// The directories that have data but no manifest.
     private let orphans: [String]
+    /// The segments that doubted members have sent.
+    private let withdrawn: [LogSegmentName]
     private var rejected: [(fault: RestoreGap, error: ArchiveError)] = []
 
     /// Searches the incarnation of a change log; `subject` names the place in errors.
@@ -60,6 +62,7 @@ package struct StateSearch: Sendable {
         (self.log, self.subject, segments) = (log, subject, listing.segments(of: log.cluster).mapValues(\.key))
         manifests = listing.manifests.filter { $0.id.cluster == log.cluster }.sorted { $0.isEarlier(than: $1) }
         let unusable: [BackupListing.Unusable] = listing.unusable.filter { $0.id.cluster == log.cluster }
+        withdrawn = listing.log(of: log.cluster).withdrawn.map(\.name)
         unread = unusable.filter { $0.manifest == nil }
         orphans = listing.objectsByBackup.filter { _, objects in
             let own: [String] = objects.filter { BackupID(objectKey: $0.key)?.cluster == log.cluster }.compactMap(
@@ -111,6 +114,12 @@ package struct StateSearch: Sendable {
     package func find(_ point: PointInTime?, from named: BackupManifest? = nil, insists: Bool = false) async throws
         -> Choice
     {
+        if let named, named.isWithdrawn, point != nil {
+            throw ArchiveError(
+                .incomplete, subject,
+                "the change log does not continue the backup \(named.name), which was \(named.doubt)",
+                remedy: "restore the point without naming a backup, or this backup without a point")
+        }
         if insists, let named {
             var alone: StateSearch = self
             alone.manifests = [named]
@@ -138,6 +147,11 @@ package struct StateSearch: Sendable {
             }
         case .latest:
             var choice: Choice = try await findLatest(from: named, map)
+            if withdrawn.contains(where: { $0.after == choice.revision }) {
+                choice.add(
+                    "the changes after revision \(choice.revision) are withdrawn, because their member held different data"
+                )
+            }
             if overallRevision > choice.revision, manifests.allSatisfy({ $0.replaced == nil }) {
                 choice.add(
                     "this storage ends at revision \(choice.revision), but another one has held revision \(overallRevision)"

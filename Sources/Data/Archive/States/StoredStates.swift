@@ -104,7 +104,9 @@ package struct StoredStates: Sendable {
         let all: [BackupManifest] = listing.manifests.filter { isWanted($0.id) }
         let unread: [BackupListing.Unusable] = listing.unusable.filter { $0.manifest == nil && isWanted($0.id) }
         if let name = point.backup {
-            if let named = BackupChoice.named(name, among: all) { return (named.cluster.incarnation, named) }
+            if let named = BackupChoice.named(name, among: all + listing.withdrawn.filter { isWanted($0.id) }) {
+                return (named.cluster.incarnation, named)
+            }
             throw unread.last { BackupChoice.isNamed($0.id.name, name) }?.error
                 ?? ArchiveError(.notFound, subject, "it has no backup \"\(name)\"")
         }
@@ -113,7 +115,8 @@ package struct StoredStates: Sendable {
         else {
             if let own = unread.last(where: { all.isEmpty || $0.id.cluster.incarnation == present }) { throw own.error }
             let what: String = point.incarnation.map { " of incarnation \($0)" } ?? ""
-            throw all.isEmpty ? ArchiveError(.notFound, subject, "it has no backup\(what)") : unclear(all)
+            throw all.isEmpty
+                ? ArchiveError(.notFound, subject, "it has no backup\(what)\(listing.withdrawalNote)") : unclear(all)
         }
         // Only a change log shows that a time belongs to an incarnation; for other points, the choice would be a guess.
         if point.time == nil, chosen != present, let other = BackupChoice.rival(of: chosen, among: unread) {

@@ -185,7 +185,8 @@ extension RemoteHost: MemberHost {
         let log = [changes.cluster.namespace, changes.cluster.name, changes.cluster.incarnation, ChangeLog.place]
         let base: Int64 = changes.base
         changes.place = try await reachable(
-            changes.place, below: log, for: cluster, only: { LogSegmentName(objectName: $0)?.through ?? 0 >= base })
+            changes.place, below: log, for: cluster,
+            only: { $0.hasPrefix(LogListing.markPrefix) || LogSegmentName(objectName: $0)?.through ?? 0 >= base })
         return try await perform(HostCalls.replay, changes, cluster, staging: cluster, progress: progress)
     }
 

@@ -232,7 +232,7 @@ public final class KeyBrowser: Sendable {
         return cluster
     }
 
-    /// The voting members, the leader last.
+    /// The voting members whose data is not in doubt, the leader last.
     func members(of cluster: EtcdCluster, named name: String) async throws -> EtcdEndpoints {
         let target = try await target(cluster)
         let membership = await finder.members(of: target, named: name, timeout: .seconds(1))
@@ -241,7 +241,9 @@ public final class KeyBrowser: Sendable {
             guard let status = roles[member.name], status.phase == .running else { return 2 }
             return status.role == .leader ? 1 : 0
         }
-        let clients = membership.members.filter { !$0.isLearner }.sorted { rank($0) < rank($1) }.compactMap(\.client)
+        let clients = membership.members.filter { !$0.isLearner && !cluster.status.doubts($0.id) }.sorted {
+            rank($0) < rank($1)
+        }.compactMap(\.client)
         guard let first = clients.first else {
             throw KeyReadingError(
                 .unavailable, "EtcdCluster \"\(cluster.metadata.name)\" has no member that can be reached")

@@ -1,0 +1,89 @@
+import Etcd
+package import Model
+import Threads
+
+/// Takes out of a cluster's history what doubted members have sent since they last agreed with a majority.
+///
+/// It only adds marks, which every reader of the storage sees without a controller. No byte is changed or deleted.
+package struct Withdrawal: Sendable {
+    /// The name of the mark in the directory of a backup.
+    static let backupMark: String = "withdrawn"
+
+    private let members: [DoubtedMember]
+    private let storage: any BackupStorage
+    private let log: ChangeLog
+
+    package init(
+        from members: [DoubtedMember], of cluster: ClusterIncarnation, in storage: any BackupStorage,
+        keys: BackupKeyring?
+    ) {
+        (self.members, self.storage, log) = (members, storage, ChangeLog(of: cluster, in: storage, keys: keys))
+    }
+
+    /// Marks the backups and the segments; it can be repeated at any time.
+    ///
+    /// - Returns: The highest revision of a backup that remains; nil without one.
+    /// - Throws: `ArchiveError`.
+    @discardableResult
+    package func run() async throws -> Int64? {
+        let listing: BackupListing = try await BackupArchive(storage: storage).backups(of: log.cluster)
+        var remaining: [Int64] = []
+        for backup in listing.backups {
+            let revision: Int64 = backup.content.revision
+            if let member = members.first(where: {
+                $0.taints(snapshotOf: backup.member.id, revision: revision, finished: backup.finished)
+            }) {
+                try await Self.mark(try backup.id.key(of: Self.backupMark), in: storage, "taken from \(member.reason)")
+            } else {
+                remaining.append(revision)
+            }
+        }
+        let agreed: Int64 = members.map { $0.agreedRevision ?? 0 }.min() ?? .max
+        let found: Int64 = members.map(\.foundRevision).max() ?? 0
+        for (name, object) in listing.log(of: log.cluster).segments.sorted(by: { $0.name < $1.name })
+        where name.through > agreed {
+            if let member = try await sender(of: name, at: object.key) {
+                let key: ObjectKey = try log.place().appending(LogListing.mark(of: object.key))
+                try await Self.mark(key, in: storage, "taken from \(member.reason)")
+            } else if name.after > found {
+                // The recorder has left the doubted members here.
+                break
+            }
+        }
+        return remaining.max()
+    }
+
+    /// The doubted member that has sent a part of a segment; nil if none has.
+    private func sender(of name: LogSegmentName, at key: ObjectKey) async throws -> DoubtedMember? {
+        do {
+            let entries: [LogSegment.Entry] = try await log.read(name, at: key, selecting: .times).entries
+            return members.first { member in
+                entries.contains { member.taints(change: $0.change.revision, from: $0.member) }
+            }
+        } catch let error as ArchiveError where !error.isRetryable {
+            // A segment that cannot be read now may be readable at a restore, unless it is lost.
+            return error.gapCause.isLoss
+                ? nil : members.first { name.after < $0.foundRevision && $0.taints(change: name.through, from: nil) }
+        }
+    }
+
+    static func mark(_ key: ObjectKey, in storage: any BackupStorage, _ reason: String) async throws {
+        try await BlockingTask.run {
+            do {
+                try await storage.store(Array("\(reason)\n".utf8), as: key)
+            } catch let error as ArchiveError where error.code == .exists {
+                // Another job was faster.
+            }
+        }
+    }
+}
+
+extension BackupManifest {
+    /// Takes the mark of a backup from a listing of its objects.
+    mutating func noteWithdrawal(among sizes: [ObjectKey: Int]) throws(ArchiveError) {
+        isWithdrawn = sizes[try id.key(of: Withdrawal.backupMark)] != nil
+        if isWithdrawn, doubt.isEmpty {
+            doubt = "taken from \(member.name), which was then found to hold different data"
+        }
+    }
+}

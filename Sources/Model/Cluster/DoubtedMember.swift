@@ -1,0 +1,46 @@
+/// A member from which no work reads data, because it differs from the others.
+///
+/// What was taken from it since its last agreement is withdrawn from the storages.
+public struct DoubtedMember: Structure {
+    public var name: String = ""
+    public var id: String = ""
+    public var isOutvoted: Bool = true
+    public var agreedRevision: Int64?
+    public var agreedTime: Timestamp?
+    public var foundRevision: Int64 = 0
+    public var leftTime: Timestamp?
+
+    public init() {}
+
+    public static let fields: [Field<DoubtedMember>] = [
+        Field("name", \.name, "The name of the member."),
+        Field("id", \.id, "The member ID that etcd assigned, in hexadecimal."),
+        Field("outvoted", \.isOutvoted, "Whether a majority differs from it; if not, work follows another group."),
+        Field(
+            "agreedRevision", \.agreedRevision, "The revision at which it last agreed with a majority, if it ever did."),
+        Field("agreedTime", \.agreedTime, "The time of that comparison."),
+        Field("foundRevision", \.foundRevision, "The highest revision of any member when the difference was found."),
+        Field("leftTime", \.leftTime, "Since when the comparison no longer lists it."),
+    ]
+
+    /// Whether a snapshot of a member may have its wrong data.
+    package func taints(snapshotOf member: String, revision: Int64, finished: Timestamp) -> Bool {
+        member == id && (revision > agreedRevision ?? 0 || finished >= agreedTime ?? finished)
+    }
+
+    /// Whether a change that a member has sent may be wrong; releases up to 1.1 have not noted the sender.
+    package func taints(change revision: Int64, from member: MemberID?) -> Bool {
+        guard let member else { return revision > agreedRevision ?? .max }
+        return revision > agreedRevision ?? 0 && member.text == id
+    }
+
+    /// Why its data is not used, as the end of a sentence.
+    package var reason: String {
+        "\(name), whose data differs from that of \(isOutvoted ? "the majority" : "other members")"
+    }
+}
+
+extension EtcdClusterStatus {
+    /// Whether work must not read the data of a member.
+    package func doubts(_ member: MemberID?) -> Bool { doubtedMembers.contains { $0.id == member?.text } }
+}
