@@ -14,7 +14,25 @@ struct IdentityJudge {
         if observation.isUndecided { return [undecided] }
         guard let own = observation.clusterID else { return [] }
         if let expected = observation.expectedClusterID, own != expected { return [replaced(expected, by: own)] }
-        return [foreign(to: own), unplanned].compactMap(\.self)
+        return [separate ?? foreign(to: own), unplanned, unused].compactMap(\.self)
+    }
+
+    private var separate: Finding? {
+        guard let first = observation.separateEndpoints.first else { return nil }
+        let others: [String] = Array(observation.separateEndpoints.dropFirst())
+        return Finding(
+            .differentClusters, .critical,
+            "the endpoints are separate clusters with the same ID: \(first) is not in one cluster with \(others.listed); "
+                + "a write to one does not reach the others",
+            remedy: remedies.joinSeparate(observation.separateEndpoints))
+    }
+
+    private var unused: Finding? {
+        guard !observation.unusedEndpoints.isEmpty, !observation.areEndpointsOutdated else { return nil }
+        return Finding(
+            .endpointsOutdated, .info,
+            "not checked, because nothing answers there and no member has that URL: \(observation.unusedEndpoints.listed)",
+            remedy: remedies.correctEndpoints)
     }
 
     /// The finding for voting members of a Local cluster that the controller does not run.

@@ -328,7 +328,17 @@ struct Remedies {
         let urls = examples.compactMap { name in members.first { $0.name == name }?.endpoint }
         let warning: Remedy = "Do not remove a member or its data. Start the members that do not run."
         guard urls.count > 1 else { return warning }
-        var steps: Remedy = "\(warning) List the keys that differ: "
+        return "\(warning) \(listDifferences(at: urls))"
+    }
+
+    /// For endpoints that are separate clusters, as after restores without `--name` and `--initial-cluster`.
+    func joinSeparate(_ urls: [String]) -> Remedy {
+        "Do not remove any data: each cluster can have writes of its own. Connect all clients to one of them. "
+            + "\(listDifferences(at: urls)) Copy what you need. Then rename the data directories of the other members, and add them to that cluster as new members."
+    }
+
+    private func listDifferences(at urls: [String]) -> Remedy {
+        var steps: Remedy = "List the keys that differ: "
         for (number, url) in zip(1..., urls) { steps += "\(save("\(number).db", of: url)), " }
         return "\(steps)then `lodestone snapshot diff 1.db 2.db`."
     }

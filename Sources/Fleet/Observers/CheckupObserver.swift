@@ -64,10 +64,11 @@ public struct CheckupObserver: Sendable {
         default: break
         }
         var shown: [String] = []
-        member.metrics = Self.metrics(
-            await finder.metrics(of: dialled, target, timeout: limit(), noteCertificates: { shown = $0 }).map {
-                reader.read($0, peers: peers)
-            })
+        let page: Evidence<[UInt8]> = await finder.metrics(
+            of: dialled, target, timeout: limit(), noteCertificates: { shown = $0 })
+        member.metrics = Self.metrics(page.map { reader.read($0, peers: peers) })
+        let others: [MemberID] = (peers ?? []).filter { $0 != dialled.id }
+        if let page = page.answer, others.count > 1 { member.lostPeers = Self.lostPeers(among: others, in: page) }
         member.list = await .asking { () async throws(EtcdError) in
             try await client.memberList(linearizable: false, timeout: limit()).members.map { listed in
                 ListedMember(
@@ -98,6 +99,14 @@ public struct CheckupObserver: Sendable {
                 endpoint, isPeerPort: true, timeout: limit(), on: finder.engine)
         }
         return member
+    }
+
+    /// The peers without a connection; one that was never reached has no series.
+    static func lostPeers(among peers: [MemberID], in page: [UInt8]) -> [MemberID] {
+        let series: [MetricSeries] = peers.map { MetricSeries("etcd_network_active_peers", ["Remote": [$0.text]]) }
+        let reading: MetricReading = MetricsReader(MetricSelection(series)).read(page)
+        guard series.contains(where: { reading[$0] != nil }) else { return [] }
+        return zip(peers, series).filter { reading[$1] ?? 0 < 1 }.map(\.0)
     }
 
     /// Rejects a whole page with an impossible value, because its other values prove nothing.

@@ -53,6 +53,7 @@ public struct HealthObserver: Sendable {
             observation.quota = await quotas.smallest(
                 of: own, target, named: name, timeout: min(timeout / 3, deadline - ContinuousClock.now))
         }
+        (observation.separateEndpoints, observation.unusedEndpoints) = (membership.separate, membership.unused)
         observation.removedMembers = membership.removed
         observation.areEndpointsOutdated = membership.areEndpointsOutdated
         (observation.startedAt, observation.learners) = (start, learners)

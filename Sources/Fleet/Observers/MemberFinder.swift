@@ -19,6 +19,10 @@ public final class MemberFinder: Sendable {
         public var removed: [String] = []
         /// Whether no endpoint answers for the cluster or belongs to a member, so that only the last members led to it.
         public var areEndpointsOutdated: Bool = false
+        /// An endpoint, and after it those that have its cluster ID and are separate clusters; none if there is no such one.
+        public var separate: [String] = []
+        /// The endpoints that neither answer nor belong to a member.
+        public var unused: [String] = []
         /// The cluster whose member list this is; nil without a list.
         var clusterID: ClusterID?
     }
@@ -45,6 +49,8 @@ public final class MemberFinder: Sendable {
         var foundAt: ContinuousClock.Instant
         /// Whether an endpoint gave the list, and not only one of the last members.
         let isFromEndpoint: Bool
+        /// The endpoints that did not answer.
+        let silent: [String]
         /// The members with their clients, once they were needed.
         var dialled: Membership?
 
@@ -142,16 +148,27 @@ public final class MemberFinder: Sendable {
         let (given, failure) = await askForLists(at: target.urls, target, timeout: timeout)
         let lists = given.clusterID == nil ? await askLastMembers(after: given, target, timeout: timeout / 2) : given
         guard lists.clusterID == nil else {
-            let list = await locate(lists, of: target, timeout: timeout)
+            let own: [MemberLists.Answer] = lists.answers.filter { $0.clusterID == lists.clusterID }
+            let separate: [String] = await SeparateClusters.endpoints(among: own, timeout: timeout / 2) {
+                try? client(for: $0, of: target)
+            }
+            // One ID must not stand for the members of several clusters in turn.
+            let single: MemberLists = MemberLists(
+                answers: lists.answers.filter { !separate.contains($0.endpoint) || $0.memberID != own.first?.memberID },
+                silent: lists.silent, expected: lists.expected)
+            let list = await locate(single, of: target, timeout: timeout)
             let found = KnownList(
                 target: target, list: list, clusterID: lists.clusterID, foundAt: now,
-                isFromEndpoint: given.clusterID != nil)
+                isFromEndpoint: given.clusterID != nil, silent: given.silent)
             // Lists that disagree are read again at the next observation.
-            state.withLock { $0.lists[name] = lists.isSettled ? found : found.outdated(by: listLifetime) }
+            state.withLock {
+                $0.lists[name] = lists.isSettled && separate.isEmpty ? found : found.outdated(by: listLifetime)
+            }
             closeAbandoned(named: name, for: target, found.list)
             var result = membership(found)
             state.withLock { [result] in if $0.lists[name]?.foundAt == now { $0.lists[name]?.dialled = result } }
             result.problem = lists.problem
+            result.separate = separate.isEmpty ? [] : own.prefix(1).map(\.endpoint) + separate
             // A member that now belongs to another cluster is reported by its own Status.
             result.strangers = Self.strangers(in: lists, except: result.members.map(\.endpoint))
             return result
@@ -337,6 +354,9 @@ public final class MemberFinder: Sendable {
             members: members, learners: all.filter(isLasting), problem: nil, removed: removed.map(\.name),
             areEndpointsOutdated: !known.isFromEndpoint
                 && !all.contains { known.target.endpoints.contains($0.endpoint) },
+            unused: known.silent.filter { url in
+                known.target.endpoints.contains(url) && !all.contains { $0.endpoint == url }
+            },
             clusterID: known.clusterID)
     }
 

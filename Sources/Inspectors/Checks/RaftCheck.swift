@@ -7,6 +7,8 @@ extension FindingCode {
     static let proposalsPending: FindingCode = "ProposalsPending"
     /// Writes fail although the members know a leader.
     static let proposalsFailed: FindingCode = "ProposalsFailed"
+    /// Two members that run have no connection to each other, so the loss of the leader can stop the cluster.
+    static let peerLinkBroken: FindingCode = "PeerLinkBroken"
 }
 
 /// Finds unexpected elections, and writes that wait or fail.
@@ -14,8 +16,8 @@ extension FindingCode {
 /// The health inspection reports a missing leader, and the consistency inspection members that lag.
 struct RaftCheck: Check {
     let name = "raft"
-    let summary = "repeated changes of the leader, and writes that wait or fail"
-    let causedByWork: Set<FindingCode> = [.leaderChanges, .proposalsPending, .proposalsFailed]
+    let summary = "repeated changes of the leader, broken links between members, and writes that wait or fail"
+    let causedByWork: Set<FindingCode> = [.leaderChanges, .proposalsPending, .proposalsFailed, .peerLinkBroken]
     let limits = [
         CheckLimit("leaderChanges", 4, 1...1000, "a warning from this number of changes in 15 minutes"),
         CheckLimit(
@@ -44,7 +46,7 @@ struct RaftCheck: Check {
         }
         let changes = evidence.past.leaderChanges.count + Self.uncounted(evidence)
         let pending = readings.compactMap { $0[Self.pending] }.max() ?? 0
-        var findings: [Finding] = []
+        var findings: [Finding] = Self.brokenLinks(evidence)
         if Double(changes) >= evidence.edge(limits["leaderChanges"], of: .leaderChanges) {
             // The leader that cannot send heartbeats in time causes the elections, not the member that counts them.
             let late = readings.filter { $0.growth(of: Self.heartbeatFailures) ?? 0 > 0 }.map(\.name)
@@ -82,6 +84,31 @@ struct RaftCheck: Check {
         return CheckOpinion(
             "\(Self.describe(changes, evidence)), \(pending.whole) writes wait"
                 + (lag > 0 ? ", the slowest member is \(lag) entries behind" : ""), findings)
+    }
+
+    /// The finding for pairs of members that both know a leader; the health inspection reports the others.
+    private static func brokenLinks(_ evidence: CheckupEvidence) -> [Finding] {
+        // A member that has just started is still connecting.
+        let members: [CheckupMember] = evidence.readings.filter {
+            $0[hasLeader] == 1 && abs(evidence.uptime(of: $0) ?? .infinity) > 5
+        }.map(\.member)
+        let links: Set<[String]> = Set(
+            members.flatMap { member in
+                members.filter { other in member.lostPeers.contains { $0 == other.id } }.map {
+                    [member.name, $0.name].sorted()
+                }
+            })
+        guard !links.isEmpty else { return [] }
+        let names: [String] = Set(links.joined()).sorted()
+        return [
+            Finding(
+                .peerLinkBroken, .warning, members: names,
+                "the link between \(links.map(\.listed).sorted().joined(separator: ", and that between ")) is broken; "
+                    + "if the leader fails, the cluster can lose its quorum",
+                remedy:
+                    "Do not stop the leader. Check the firewall, the routes and the peer certificates of \(names.listed). "
+                    + "Their peer URLs are in \(evidence.remedies.listMembers).")
+        ]
     }
 
     /// The changes of the leader that a member has seen since its start, without the first election.

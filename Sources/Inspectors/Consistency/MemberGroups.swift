@@ -20,7 +20,7 @@ struct MemberGroups {
             // One voter is no better witness than its learner.
             return Self.groups(of: opponents, pairs).contains { $0.count >= max(2, observation.quorum) }
         }
-        let isDecided: Bool = pairs.allSatisfy { !$0.isDisjoint(with: named) }
+        let isDecided: Bool = !observation.isSplit && pairs.allSatisfy { !$0.isDisjoint(with: named) }
         outvoted = isDecided ? Set(named) : []
         undecided = isDecided ? [] : Self.groups(of: involved, pairs).sorted { $0.count > $1.count }
     }

@@ -29,6 +29,8 @@ public struct CheckupMember: Sendable, Equatable {
     public var status: Evidence<StatusSample> = .notAsked
     /// The selected series of `/metrics`.
     public var metrics: Evidence<MetricReading> = .notAsked
+    /// The other voters to which it has no connection, as far as its metrics show that.
+    public var lostPeers: [MemberID] = []
     /// The member list as this member knows it.
     public var list: Evidence<[ListedMember]> = .notAsked
     /// What the process reports about itself at `/debug/vars`.

@@ -12,6 +12,8 @@ public struct ConsistencyObservation: Sendable, Equatable {
     public var members: [ConsistencyMember]
     /// The reason why the list of members may be incomplete; nil if it is complete.
     public var membershipProblem: EvidenceFailure?
+    /// Whether the endpoints are separate clusters with one ID; each can have writes of its own.
+    public var isSplit: Bool = false
     /// The comparisons of linearizable revisions; a second one confirms a difference found by the first.
     public var brackets: [RevisionBracket]
     /// The members that a majority has outvoted by their revisions; they have no revision in common with it.

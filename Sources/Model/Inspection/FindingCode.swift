@@ -12,6 +12,8 @@ public struct FindingCode: OpenName {
     /// The list of members may be incomplete.
     public static let membershipUncertain: FindingCode = "MembershipUncertain"
     /// No endpoint of an Imported cluster answers or belongs to a member; the controller uses the members it last saw.
+    ///
+    /// It is a note if that is true of only some endpoints.
     public static let endpointsOutdated: FindingCode = "EndpointsOutdated"
 
     // MARK: Health of a member

@@ -24,6 +24,10 @@ public struct HealthObservation: Sendable, Equatable {
     public var removedMembers: [String] = []
     /// Whether the members were found although no endpoint of the record answers or belongs to one of them.
     public var areEndpointsOutdated: Bool = false
+    /// An endpoint, and after it those that have its cluster ID and are separate clusters.
+    public var separateEndpoints: [String] = []
+    /// The given endpoints that neither answer nor belong to a member.
+    public var unusedEndpoints: [String] = []
     /// The member IDs of freezes by migrations that have a record here; nil if they were not read.
     public var knownFreezes: Set<MemberID>?
 

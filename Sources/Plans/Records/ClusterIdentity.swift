@@ -12,7 +12,9 @@ package struct ClusterIdentity {
         // Members of different clusters have a finding of their own. A cluster that did not answer is not accepted
         // either.
         guard let id = health.clusterID, health.clusterIDs.contains(id) else { return false }
-        if health.expectedClusterID == nil, !health.strangers.isEmpty { return false }
+        if health.expectedClusterID == nil, !health.strangers.isEmpty || !health.separateEndpoints.isEmpty {
+            return false
+        }
         let text = id.text
         let isAccepted = cluster.metadata.annotations[EtcdCluster.acceptedClusterID] == text
         if cluster.status.clusterID.isEmpty || isAccepted { cluster.status.clusterID = text }

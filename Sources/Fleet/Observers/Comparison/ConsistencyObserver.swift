@@ -38,6 +38,10 @@ public struct ConsistencyObserver: Sendable {
                 member.peerURLs = $0.peerURLs
                 return member
             }, membershipProblem: membership.problem)
+        if !membership.separate.isEmpty {
+            observation.isSplit = true
+            observation.membershipProblem = EvidenceFailure(.other, "the endpoints are separate clusters")
+        }
         var order: ComparisonOrder = order
         order.hasRoom = finder.snapshots.hasRoom
         let learners: Probe = Probe(
