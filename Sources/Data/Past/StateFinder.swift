@@ -35,7 +35,7 @@ struct StateFinder {
             return try await state(from: base, at: revision, of: point)
         }
         try await session.list()
-        guard !catalog.backups.isEmpty else {
+        guard !catalog.backups.isEmpty || point.backup != nil && !session.memory.withdrawn.isEmpty else {
             if let error = session.rejected.first?.error { throw error }
             let other = await otherIncarnations()
             throw KeyReadingError(
@@ -72,6 +72,11 @@ struct StateFinder {
 
     private func state(from chosen: Base, at revision: Int64, time: Timestamp? = nil) async throws -> PastState {
         let base: BackupManifest = chosen.backup
+        guard !base.isWithdrawn || revision <= base.content.revision else {
+            throw KeyReadingError(
+                .compacted,
+                "the change log does not continue the backup \(place.name(of: base)), which was \(base.doubt)")
+        }
         if opensBackup { await session.prepare(base) }
         guard let segments = catalog.chain(from: base.content.revision, through: revision) else {
             throw KeyReadingError(.compacted, "the change log does not reach revision \(revision)")
