@@ -50,9 +50,10 @@ quick-build:
 test: setup
 	@scripts/test
 
-# The tutorial and the features, with the optimised build.
+# All end-to-end tests, with the optimised build.
 test-release: setup release
-	@LODESTONE_OPTIMISED=$(BUILT) scripts/test --filter '\.FeatureTests/|\.ManualTests/tutorial'
+	@scripts/code-sizes release
+	@LODESTONE_OPTIMISED=$(BUILT) scripts/test --filter '^EndToEndTests\.'
 
 # The checks to run before each commit.
 check: setup

@@ -12,12 +12,24 @@ permissions:
 
 jobs:
   test:
+    name: ${{ matrix.name }}
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - name: suites
+            command: .ci/run
+          - name: optimised
+            command: make test-release
+          - name: newest etcd
+            command: make setup && scripts/fetch-companions newest-etcd && make test
     runs-on: ubuntu-24.04
     timeout-minutes: 150
     container:
       image: swift:6.3-bookworm
-      # The tests make network and mount namespaces, and need a first process that reaps orphans.
-      options: --privileged --init
+      # The tests make network and mount namespaces, and need a first process that reaps orphans. Their members keep
+      # their data in /dev/shm.
+      options: --privileged --init --shm-size 8g
     defaults:
       run:
         shell: bash
@@ -38,10 +50,10 @@ jobs:
       - name: Compare the tag with the version
         if: github.ref_type == 'tag'
         run: grep -F "\"${GITHUB_REF_NAME#v}\"" Sources/Base/Build/Version.swift
-      - run: .ci/run
-      - if: github.ref_type == 'tag'
+      - run: ${{ matrix.command }}
+      - if: github.ref_type == 'tag' && matrix.name == 'optimised'
         run: make dist DIST="$RUNNER_TEMP/dist" && mv "$RUNNER_TEMP/dist" dist
-      - if: github.ref_type == 'tag'
+      - if: github.ref_type == 'tag' && matrix.name == 'optimised'
         uses: actions/upload-artifact@v4
         with:
           name: dist
