@@ -20,7 +20,7 @@ struct BackupOrigin {
 /// Chooses the members from which the data of a cluster is read.
 struct BackupOrigins: Sendable {
     let store: RecordStore
-    let access: ClusterAccess
+    @Box var access: ClusterAccess
     let finder: MemberFinder
     let observer: HealthObserver
     let observations: ObservationBoard

@@ -16,7 +16,7 @@ struct ClusterParts: Sendable {
     let installed: InstalledEtcd
     let finder: MemberFinder
     let membership: MembershipReader
-    let observer: ClusterObserver
+    @Box var observer: ClusterObserver
     let probes: QuietProbes
     let budget: DisruptionKeeper
 
@@ -26,17 +26,17 @@ struct ClusterParts: Sendable {
     let actuator: @Sendable (EtcdCluster, ClusterAction) -> ClusterActuator
     let checker: @Sendable (EtcdCluster, _ before: Int64?, _ versions: [String]) -> RolloutChecker
 
-    let creation: ClusterCreator
-    let succession: SuccessionExecutor
-    let restorer: RestoreExecutor
-    let recovery: ClusterRecovery
+    @Box var creation: ClusterCreator
+    @Box var succession: SuccessionExecutor
+    @Box var restorer: RestoreExecutor
+    @Box var recovery: ClusterRecovery
     let drills: DrillExecutor
-    let backups: BackupScheduler
-    let maps: RestoreMapKeeper
-    let copies: CopyKeeper
-    let sealing: SealingKeeper
-    let certificates: CertificateKeeper
-    let users: UserKeeper
-    let oldClients: OldClientWatch
+    @Box var backups: BackupScheduler
+    @Box var maps: RestoreMapKeeper
+    @Box var copies: CopyKeeper
+    @Box var sealing: SealingKeeper
+    @Box var certificates: CertificateKeeper
+    @Box var users: UserKeeper
+    @Box var oldClients: OldClientWatch
     let autopilot: AutopilotReader
 }

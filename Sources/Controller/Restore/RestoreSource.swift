@@ -61,9 +61,9 @@ struct RestoreSource {
 /// Finds the backups that records name.
 struct RestoreSources: Sendable {
     let store: RecordStore
-    let access: ClusterAccess
+    @Box var access: ClusterAccess
     let reach: ReachControl
-    let archives: BackupArchives
+    @Box var archives: BackupArchives
     let events: EventRecorder
 
     /// Finds the backup that a record names, in its storage or in a copy.

@@ -14,7 +14,7 @@ struct LogMerging: Job {
     let order: MergeOrder
     let map: RestoreMapStatus
     let cluster: EtcdCluster
-    let keeper: RestoreMapKeeper
+    @Box var keeper: RestoreMapKeeper
 
     var name: String { map.mergeJob }
     var retries: Backoff { Backoff(first: RestoreMapStatus.interval, cap: .seconds(6 * 3600)) }

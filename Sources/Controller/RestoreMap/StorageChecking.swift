@@ -21,7 +21,7 @@ struct StorageChecking: Job {
 
     let order: CheckOrder
     let cluster: EtcdCluster
-    let keeper: RestoreMapKeeper
+    @Box var keeper: RestoreMapKeeper
 
     var name: String { order.former.job }
     var resource: String { order.former.storage.place }

@@ -4,7 +4,7 @@ import Model
 struct RestoreDraft {
     var step: Step<EtcdCluster, RestoreEffect>
     /// The next status of the restore; ``finished(_:)`` puts it into the record.
-    @Box var restore: ClusterRestoreStatus
+    var restore: ClusterRestoreStatus
     @Box private(set) var facts: RestoreFacts
     let now: Timestamp
 

@@ -66,12 +66,12 @@ struct QueuedMigrationJob: Job {
 struct MigrationWork: Sendable {
     let id: MigrationJobID
     let migration: EtcdMigration
-    let ends: MigrationEnds
+    @Box var ends: MigrationEnds
     let board: MigrationBoard
     let spools: MigrationSpools
     /// A directory for temporary files.
     let scratch: String
-    let gateways: MigrationGatewayAccess
+    @Box var gateways: MigrationGatewayAccess
     let clock: any JobClock
 
     func source() async throws -> MigrationEnd { try await ends.source(of: migration) }
