@@ -132,6 +132,7 @@ struct CheckupSituations {
             }
             member.metrics = trouble.hasMetrics ? .answered(reading) : .failed(EvidenceFailure(.other, "it failed"))
             member.list = .answered(list)
+            member.lostPeers = trouble.slow == "round_trip" && number == 2 ? [3] : []
             member.v2Store = .answered(trouble.version == "3.4.23" ? .keys(below: "/service") : .noKeys)
             member.process = .answered(ProcessReport(arguments: ["etcd"] + trouble.flags))
             return member

@@ -77,6 +77,50 @@ struct DivergenceTests {
         }
     }
 
+    @Test("A leader that has lost writes is named behind a compaction, and a restore has the writes of the majority")
+    func wrongLeader() async throws {
+        try await withRealEtcd(members: 3) { etcd in
+            try await ControllerFixture.run { fixture, _ in
+                try await etcd.etcdctl("put", "first", "v")
+                try await etcd.stop(2)
+                try skipEntries(8, in: etcd.members[2].dataDirectory + "/member/snap/db")
+                let engine = HTTPEngine(name: "writer")
+                defer { engine.shutdown() }
+                let clients = try etcd.endpoints.map { EtcdClient(engine: engine, endpoint: try Endpoint(url: $0)) }
+                let (good, wrong) = (clients[0], clients[2])
+                for index in 0..<20 { try await Self.insist { _ = try await good.put("key-\(index)", "v") } }
+                try await etcd.restart(2)
+                // The first backup and the log come from the follower with the last name.
+                let policy = "backup: {interval: 1h, log: {interval: 1s}}\n  "
+                try await fixture.apply(
+                    Self.imported(etcd, more: "  " + policy + "inspections: {consistency: {enabled: false}}"))
+                let first = try await fixture.wait(for: EtcdCluster.self, "orders", until: "is logged") {
+                    $0.status.backup?.log?.revision != nil
+                }
+                let name = try #require(first.status.backup?.lastBackup)
+                #expect(try await fixture.record(EtcdBackup.self, name)?.status.member == "m2")
+                try await good.compact(at: try await good.put("logged", "v").header.revision)
+                let id = try await wrong.status().header.memberID
+                try await Self.insist { try await etcd.etcdctl("move-leader", id.text) }
+
+                try await fixture.apply(
+                    Self.imported(
+                        etcd, more: "  " + policy + "inspections: {consistency: {enabled: true, interval: 3s}}"))
+                try await fixture.wait(for: EtcdInspection.self, "orders-consistency", until: "names the leader") {
+                    $0.status.evidence.map(\.verdict) == [.consistent, .consistent, .diverged]
+                }
+                try await fixture.wait(for: EtcdBackup.self, name, until: "is withdrawn") { $0.isWithdrawn }
+                let last = try await good.put("last", "v").header.revision
+                try await fixture.wait(for: EtcdCluster.self, "orders", until: "restores the last write") {
+                    $0.restoreMap?.spans.last?.lastRevision == last
+                }
+                try await fixture.succeed(
+                    "restore", "copy", "--source-cluster", "orders", "--latest", "--size", "1", timeout: .seconds(180))
+                #expect(try await fixture.waitForCluster("copy").status.restore?.keys == 23)
+            }
+        }
+    }
+
     @Test("If two members differ, no member is accused, and backups show the doubt")
     func noMajority() async throws {
         try await withRealEtcd(members: 2) { etcd in

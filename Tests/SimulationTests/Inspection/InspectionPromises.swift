@@ -37,6 +37,11 @@ final class InspectionPromises: Activity {
         for member in status.evidence where member.verdict == .diverged {
             life.require(diverged[cluster] != nil, .freshEvidence, "\(name) accuses \(member.member) without a reason")
         }
+        for member in status.evidence.outvoted {
+            life.require(
+                diverged[cluster]?.contains(member.member) ?? false, .freshEvidence,
+                "\(name) names the sound \(member.member)")
+        }
         guard isGreen else { return }
         life.require(
             wholeTimes[cluster]?.contains(time) ?? false, .freshEvidence,

@@ -4,18 +4,23 @@ import Glibc
 ///
 /// A running etcd sees the change at once, because it maps its database into memory.
 public func damage(_ path: String, at text: String) throws -> Int {
+    try replace(Array(text.utf8), in: path) { [$0[$0.startIndex] ^ 1] }
+}
+
+/// Overwrites each occurrence of some bytes with what `change` makes of the file from there on.
+private func replace(_ needle: [UInt8], in path: String, _ change: (ArraySlice<UInt8>) -> [UInt8]) throws -> Int {
     let descriptor = open(path, O_RDWR | O_CLOEXEC)
     guard descriptor >= 0 else { throw TestSupportError(call: "open(\(path))", code: errno) }
     defer { close(descriptor) }
     let size = Int(lseek(descriptor, 0, SEEK_END))
     var bytes = [UInt8](repeating: 0, count: size)
     guard pread(descriptor, &bytes, size, 0) == size else { throw TestSupportError(call: "read(\(path))", code: errno) }
-    let needle = Array(text.utf8)
+
     guard let first = needle.first else { return 0 }
     var found = 0
     for index in places(of: first, in: bytes) where bytes[index...].starts(with: needle) {
-        var changed = bytes[index] ^ 1
-        guard pwrite(descriptor, &changed, 1, off_t(index)) == 1 else {
+        let changed = change(bytes[index...])
+        guard pwrite(descriptor, changed, changed.count, off_t(index)) == changed.count else {
             throw TestSupportError(call: "write(\(path))", code: errno)
         }
         found += 1
@@ -34,4 +39,16 @@ private func places(of byte: UInt8, in bytes: [UInt8]) -> [Int] {
         }
         return offsets
     }
+}
+
+/// Raises the applied index in the database of a stopped member, so that it skips the next raft entries.
+///
+/// etcd 3.5.0 to 3.5.2 did that after a crash.
+public func skipEntries(_ count: UInt64, in path: String) throws {
+    let name = Array("consistent_index".utf8)
+    let found = try replace(name, in: path) { bytes in
+        let index = bytes.dropFirst(name.count).prefix(8).reduce(0) { $0 << 8 | UInt64($1) }
+        return name + withUnsafeBytes(of: (index &+ count).bigEndian, Array.init)
+    }
+    guard found > 0 else { throw TestSupportError("\(path) has no applied index.") }
 }

@@ -1,0 +1,94 @@
+import Model
+import Testing
+
+@testable import Plans
+
+/// What follows for backups and migrations from the verdict on the members.
+struct MemberDoubtTests {
+    private let now = Timestamp(secondsSinceEpoch: 1_800_000_000)
+
+    /// The members a, b and so on: "=" agrees, "x" is outvoted, and a digit is a group.
+    private func inspection(_ standings: String) -> EtcdInspection {
+        var inspection = EtcdInspection()
+        inspection.spec.type = .consistency
+        inspection.status.evidence = zip("abcde", standings).map { name, standing in
+            MemberEvidence(
+                member: "\(name)", id: MemberID(text: "\(name)"), endpoint: "",
+                verdict: standing == "=" ? .consistent : .diverged,
+                figures: standing.isNumber ? ["group": "\(standing)"] : [:], message: "")
+        }
+        return inspection
+    }
+
+    @Test(
+        "A member is doubted until it agrees, or for an hour after it has left",
+        arguments: [
+            (["==x"], "c"), (["xx="], ""), (["212"], "ac"), (["12", "x=="], "a"), (["==x", "==="], ""),
+            (["==x", "==", "=="], "c"), (["==x", "==", "==", "=="], ""),
+        ])
+    func list(runs: [String], expected: String) {
+        var cluster = EtcdCluster()
+        for (number, run) in runs.enumerated() {
+            _ = MemberDoubts.update(
+                &cluster, by: [inspection(run)], HealthObservation(takenAt: now + .seconds(2000 * number), members: []))
+        }
+        #expect(cluster.status.doubtedMembers.map(\.name).joined() == expected)
+    }
+
+    @Test("Each group gets one backup, from a member that serves")
+    func groups() {
+        var cluster = EtcdCluster()
+        cluster.spec.backup = BackupPolicy()
+        cluster.status.members = ["b", "c", "d"].map { id in
+            var member = MemberStatus()
+            (member.id, member.phase) = (id, .running)
+            return member
+        }
+        let evidence = inspection("1122").status.evidence
+        var due = GroupBackups.due(of: cluster, by: evidence, besides: [], at: now)
+        #expect(due.map { $0.metadata.annotations[EtcdBackup.memberAnnotation] } == ["b", "c"])
+        for index in due.indices { due[index].metadata.creationTimestamp = now }
+        due[0].status.phase = .failed
+        #expect(
+            [1, 600].map { GroupBackups.due(of: cluster, by: evidence, besides: due, at: now + .seconds($0)).count }
+                == [0, 1])
+    }
+
+    @Test("A copy is refilled once for an outvoted member; without a majority it only waits, and a failover never does")
+    func migration() {
+        var (step, facts, member) = (
+            Step<EtcdMigration, MigrationEffect>(EtcdMigration()), MigrationFacts(), DoubtedMember()
+        )
+        (step.record.status.phase, member.id, member.isOutvoted) = (.ready, "c", false)
+        func decision() -> String {
+            facts.doubtedMembers = [member]
+            let doubt = SourceDoubt(of: step.record, facts)
+            let decision = doubt.overruling(.freeze) ?? .freeze
+            doubt.note(decision, in: &step)
+            return String("\(decision)".prefix { $0 != "(" })
+        }
+        #expect(decision() == "wait")
+        member.isOutvoted = true
+        #expect([decision(), decision()] == ["refill", "freeze"])
+        (member.id, step.record.spec.goal) = ("d", .failedOver)
+        #expect(decision() == "freeze" && step.events.isEmpty)
+        (step.record.status.phase, step.record.status.completionTime) = (.completed, now)
+        _ = [decision(), decision()]
+        #expect(step.events.map(\.reason) == ["SourceDiffered"])
+    }
+
+    @Test("The map shows what is withdrawn and not filled again, and no revision that only the wrong member had")
+    func map() {
+        var contents = StorageContents()
+        contents.backups = [10, 40].map { StorageContents.Backup("b\($0)", revision: $0, started: now, finished: now) }
+        contents.segments = [.init(after: 10, through: 20), .init(after: 35, through: 50)]
+        let listed = [
+            RestoreGap(.notRecorded, "", after: 20, through: 90),
+            RestoreGap(.notRecorded, "", ofBackup: "wrong", revision: 80),
+        ]
+        contents.faults = WithdrawnParts(listed, beside: contents).faults
+        let (spans, gaps) = RestoreMap(contents).parts
+        #expect(spans.map { [$0.firstRevision, $0.lastRevision] } == [[10, 20], [40, 50]])
+        #expect(gaps.map { $0.message.hasSuffix("withdrawn") } == [true])
+    }
+}
