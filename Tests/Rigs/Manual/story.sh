@@ -178,7 +178,7 @@ after_monitoring_prometheus() {
         --oauth2-bearer "$(</etc/prometheus/lodestone.token)" https://127.0.0.1:7420/metrics
 }
 
-before_slow_do_the_members_hold_the_same_data() { export KUBECONFIG=/var/lib/lodestone/kubeconfig; }
+before_comparison_do_the_members_hold_the_same_data() { export KUBECONFIG=/var/lib/lodestone/kubeconfig; }
 
 before_slow_read_etcd_s_logs() { install -D "$scratch/etcd.log" /var/log/pods/kube-system_etcd-cp1_0a1b/etcd/0.log; }
 
