@@ -40,6 +40,11 @@ struct WithdrawalTests {
             for _ in 0..<2 { #expect(try await withdraw() == base) }
             var plan = try await states.plan(at: PastPoint())
             #expect(plan.backup == good && plan.revision == base + 1 && plan.warning?.contains("withdrawn") == true)
+            member.isCleared = true
+            _ = try await withdraw()
+            #expect(try await source.log.reach(behind: base) == base + 2)
+            member.isCleared = false
+            _ = try await withdraw()
             var point = PastPoint()
             point.backup = wrong.name
             plan = try await states.plan(at: point)

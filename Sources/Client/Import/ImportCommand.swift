@@ -213,13 +213,15 @@ struct ImportCommand: Command {
         let isDenied: Bool =
             health.clusterIDs.isEmpty
             && health.members.contains { $0.id != nil && ReadOnlyImport.isStatusDenied(by: $0) }
-        guard !readable.isEmpty && health.clusterID != nil || isDenied, health.strangers.isEmpty else {
+        guard !readable.isEmpty && health.clusterID != nil || isDenied, health.strangers.isEmpty,
+            health.separateEndpoints.isEmpty
+        else {
             let judgement = HealthInspector(thresholds: InspectionThresholds()).inspect(health)
             let failures = health.members.compactMap { member in
                 [member.status.failure, member.linearizableRead.failure, member.serializableRead.failure]
                     .compactMap(\.self).first.map { "\(member.endpoint.inert): \($0.message)" }
             }
-            let isMixed = !health.strangers.isEmpty || health.clusterIDs.count > 1
+            let isMixed = !health.strangers.isEmpty || health.clusterIDs.count > 1 || !health.separateEndpoints.isEmpty
             let lines = isMixed || failures.isEmpty ? [judgement.message] : failures
             let remedy: String? = isMixed ? nil : await PublishedPorts(health, target, finder)?.remedy
             let outside = kubernetes.place == nil || isMixed || isDryRun ? nil : KubernetesEtcd.remedy(for: failures)
@@ -232,6 +234,9 @@ struct ImportCommand: Command {
                 ? "found etcd" : "found etcd \(Self.version(health).inert), cluster \(health.clusterID?.text ?? "")")
                 + ": \(ServingCount(health))",
             besides: isDryRun ? .yaml : output)
+        for url in health.unusedEndpoints {
+            try session.warnOnce("\(url.inert) does not answer, and no member has that URL")
+        }
         let onlyReads: Bool = await finder.lacksRoot(target, in: health)
         if onlyReads { try session.warnOnce(ReadOnlyImport.warning(health)) }
         return (health, onlyReads)

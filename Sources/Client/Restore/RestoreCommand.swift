@@ -198,7 +198,7 @@ struct RestoreCommand: Command {
         var query: RecordQuery = RecordQuery.events(about: EtcdCluster.kind, named: cluster, in: connection.namespace)
         query.fieldSelector? += ",involvedObject.uid=\(record.metadata.uid)"
         let events: [Event] = (try? await connection.client.records(query)) ?? []
-        return events.filter { $0.reason == "BackupChosen" }.map(\.message)
+        return events.filter { ["BackupChosen", "BackupInDoubt"].contains($0.reason) }.map(\.message)
     }
 
     /// Returns the record when it has settled, or after 15 seconds.

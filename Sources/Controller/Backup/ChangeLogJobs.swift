@@ -208,7 +208,7 @@ struct ChangeLogRecording: Job {
                         unstored: course.unstored, willStore: start.confirm,
                         reopen: { try await open(policy(of: start.record)) })
                 }
-                try await record(feed, after: revision, of: start.record, with: recorder, course, handle)
+                try await record(feed, after: revision, with: recorder, course, handle)
             }
         }
     }
@@ -241,17 +241,16 @@ struct ChangeLogRecording: Job {
     }
 
     private func record(
-        _ feed: ChangeFeed, after: Int64, of cluster: EtcdCluster, with recorder: ChangeLogRecorder, _ course: Course,
+        _ feed: ChangeFeed, after: Int64, with recorder: ChangeLogRecorder, _ course: Course,
         _ handle: Handle
     ) async throws {
         let segmentEnds: Mutex<[Int64]> = Mutex([after])
-        // Only a listing shows whether a name belongs to a withdrawn segment.
-        let recent: Int = cluster.status.doubtedMembers.isEmpty ? Self.recentSegments : 0
+
         let unreported: Int64 = Self.unreported(upTo: after, since: course.live.progress)
         try await recorder.run(feed, after: after) { stored in
             var progress = ChangeLogPlan.Progress(revision: stored.revision, time: stored.time, problem: stored.problem)
             progress.segmentEnds = segmentEnds.withLock { ends in
-                if stored.revision > ends.last ?? 0 { ends = ends.suffix(recent) + [stored.revision] }
+                if stored.revision > ends.last ?? 0 { ends = ends.suffix(Self.recentSegments) + [stored.revision] }
                 return ends
             }
             if stored.isIdle { idleTimes.note(stored.revision, at: stored.time, in: key) }

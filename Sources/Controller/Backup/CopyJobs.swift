@@ -159,7 +159,8 @@ struct LogCopying: Job {
         let recent: [Int64] = recording?.progress?.segmentEnds.filter { $0 <= order.through } ?? []
         let form: StoredForm = StoredForm(
             compression: ends.cluster.spec.backup?.compression ?? .zstd, key: try? await ends.keys()?.current())
-        return try await ends.log().copy(
-            after: order.after, recent: recent.last == order.through ? recent : [], form: form)
+        // Only a listing shows whether a name belongs to a withdrawn segment.
+        let areNamed: Bool = recent.last == order.through && ends.cluster.status.doubtedMembers.isEmpty
+        return try await ends.log().copy(after: order.after, recent: areNamed ? recent : [], form: form)
     }
 }

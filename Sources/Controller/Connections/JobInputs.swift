@@ -17,7 +17,7 @@ struct JobInputs: Equatable, Sendable {
             target.expectedClusterID = full.expectedClusterID
             target.holdLimit = full.holdLimit
             members = Set(cluster.status.members.map(\.endpoint))
-            doubted = cluster.status.doubtedMembers.filter { $0.leftTime == nil }.map(\.id)
+            doubted = cluster.status.doubtedMembers.filter { !$0.isCleared }.map { "\($0.id) \($0.endTime == nil)" }
         }
     }
 
@@ -54,6 +54,8 @@ struct JobSource<Object: Resource>: Sendable {
 extension JobSource where Object == EtcdCluster {
     /// For a job that copies or removes what a cluster has stored, and reads the Secrets for each action.
     static func upkeep(of cluster: EtcdCluster) -> JobSource {
-        JobSource(record: cluster) { [$0.spec.backup?.encoded ?? .null, .bool($0.spec.paused)] }
+        JobSource(record: cluster) {
+            [$0.spec.backup?.encoded ?? .null, .bool($0.spec.paused), $0.status.doubtedMembers.map(\.id).encoded]
+        }
     }
 }

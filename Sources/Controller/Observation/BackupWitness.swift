@@ -14,6 +14,7 @@ final class BackupWitness: Sendable {
         /// The history and the etcd cluster that the snapshot belongs to.
         let history: String
         let member: String
+        let memberID: MemberID
         let prints: RecordPrints
     }
 
@@ -43,7 +44,11 @@ final class BackupWitness: Sendable {
             !rule.allows(.hash(bytesInUse: Int64(summary.bytesInUse)))
         else { return nil }
         let (name, history) = (cluster.displayName, "\(cluster.backupIncarnation) \(origin.clusterID.text)")
-        let last: Last? = entries.withLock { $0[name]?.last }.flatMap { $0.history == history ? $0 : nil }
+        let last: Last? = entries.withLock { $0[name]?.last }.flatMap {
+            last in
+            last.history == history && !cluster.status.doubtedMembers.contains { $0.id == last.memberID.text }
+                ? last : nil
+        }
         let prints: RecordPrints? = try? RecordPrints(of: outline, summary, after: last?.prints, scratch: scratch)
         let difference: String? = prints?.firstDifference.map {
             "the backups from \(last?.member ?? "") and \(origin.memberName) differ in the write of revision \($0)"
@@ -54,7 +59,10 @@ final class BackupWitness: Sendable {
             entry.evidence.difference = difference ?? entry.evidence.difference
             // Either of two snapshots that differ may be wrong, so neither judges the next one.
             entry.last =
-                difference == nil ? prints.map { Last(history: history, member: origin.memberName, prints: $0) } : nil
+                difference == nil
+                ? prints.map {
+                    Last(history: history, member: origin.memberName, memberID: origin.memberID, prints: $0)
+                } : nil
             if entry.last != nil {
                 entry.evidence.agreeing[origin.memberID] = .init(revision: summary.revision, time: time)
             }

@@ -68,7 +68,10 @@ struct ClusterObserver: Sendable {
                 if let record = Self.inspection(type, of: key) { wakeups.wake(record) }
             }
         }
-        if before.doubt == nil, after.doubt != nil { await wakeComparisons(of: key) }
+        if before.doubt == nil, after.doubt != nil {
+            consistency.hurry(seen.members)
+            await wakeComparisons(of: key)
+        }
         // The migration whose record does not mention this freeze lifts it.
         for owner in freezes.compactMap(noteFreeze) { wakeups.wake(owner) }
         return seen

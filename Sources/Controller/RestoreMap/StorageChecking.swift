@@ -84,7 +84,7 @@ struct StorageChecking: Job {
             try await refill(hole, in: place)
             return .done
         case .list:
-            if order.withdraws { try await keeper.origins.withdraw(id, of: cluster, in: place.storage) }
+            try await keeper.origins.withdraw(id, of: cluster, in: place.storage)
             let listing: BackupListing = try await archive.backups(of: id)
             (place.manifests, place.segments) = (listing.backups, listing.segments(of: id))
             var found: StorageCheck.Listing = StorageCheck.Listing(listing, place.segments, keys: place.keys)

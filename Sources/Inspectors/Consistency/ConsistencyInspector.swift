@@ -179,6 +179,7 @@ public struct ConsistencyInspector: Inspector {
             figures["raftAppliedIndex"] = String(sample.raftAppliedIndex)
         }
         figures[MemberEvidence.groupFigure] = majority.groups.firstIndex { $0.contains(index) }.map { String($0 + 1) }
+        if majority.outvoted.contains(index) { figures[MemberEvidence.outvotedFigure] = "true" }
         let own = findings.filter { $0.members.contains(member.name) }
         let verdict: Verdict =
             if own.contains(where: { $0.severity == .critical }) {

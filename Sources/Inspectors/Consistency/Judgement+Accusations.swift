@@ -25,9 +25,12 @@ extension Judgement {
         let outvoted: [MemberEvidence] = evidence.outvoted
         let excused: Set<String> = excused(by: outvoted)
         for (index, new) in result.evidence.enumerated() where new.group != nil && !excused.isEmpty {
-            if excused.contains(new.member) { result.evidence[index].verdict = .unknown }
-            if excused.contains(new.member) || outvoted.contains(where: new.isOf) {
-                result.evidence[index].figures[MemberEvidence.groupFigure] = nil
+            if excused.contains(new.member) {
+                (result.evidence[index].verdict, result.evidence[index].figures[MemberEvidence.groupFigure]) = (
+                    .unknown, nil
+                )
+            } else if outvoted.contains(where: new.isOf) {
+                result.evidence[index].outvote()
             }
         }
         // A majority that agrees ends the groups, also for their members that are away.
@@ -42,7 +45,8 @@ extension Judgement {
             if !old.id.isEmpty { result.evidence[index].id = old.id }
             result.evidence[index].verdict = .diverged
             result.evidence[index].figures[MemberEvidence.groupFigure] =
-                outvoted.contains(old) ? nil : String(old.group ?? 1)
+                String(old.group ?? 1)
+            if outvoted.contains(old) { result.evidence[index].outvote() }
             result.evidence[index].message = "held different data; \(Self.unsettled): \(new.message)"
         }
         guard !open.isEmpty else { return result }

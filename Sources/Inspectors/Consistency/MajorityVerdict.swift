@@ -6,7 +6,7 @@ struct MajorityVerdict {
     let trusted: Set<Int>
     /// The groups that differ without a majority; the first one is not behind another one.
     let groups: [[Int]]
-    private let outvoted: Set<Int>
+    let outvoted: Set<Int>
     private let disagreements: [Disagreement]
     private let observation: ConsistencyObservation
 

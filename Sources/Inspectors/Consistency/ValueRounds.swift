@@ -37,7 +37,10 @@ package struct ValueRounds: Sendable {
 
     /// Takes a round that began at a time; returns whether another one follows.
     mutating func take(_ result: TimedRound, since start: Timestamp) -> Bool {
-        (cost, attempts, isRoutine) = (cost + result.longest, attempts - 1, false)
+        // The pauses of a paced snapshot must not delay an urgent comparison.
+        (cost, attempts, isRoutine) = (
+            isRoutine && source == .snapshots ? cost : cost + result.longest, attempts - 1, false
+        )
         fastest = [fastest, result.fastest].compactMap(\.self).min()
         if result.round.wasOvertaken {
             isNewest = result.hasKeptHash

@@ -8,7 +8,9 @@ public struct DoubtedMember: Structure {
     public var agreedRevision: Int64?
     public var agreedTime: Timestamp?
     public var foundRevision: Int64 = 0
-    public var leftTime: Timestamp?
+    public var endTime: Timestamp?
+    public var followed: [String] = []
+    public var isCleared: Bool = false
 
     public init() {}
 
@@ -20,16 +22,20 @@ public struct DoubtedMember: Structure {
             "agreedRevision", \.agreedRevision, "The revision at which it last agreed with a majority, if it ever did."),
         Field("agreedTime", \.agreedTime, "The time of that comparison."),
         Field("foundRevision", \.foundRevision, "The highest revision of any member when the difference was found."),
-        Field("leftTime", \.leftTime, "Since when the comparison no longer lists it."),
+        Field("endTime", \.endTime, "When it was found to have left, or to agree again; it stays listed for an hour."),
+        Field("followed", \.followed, "Without a majority, the IDs of the members that work follows instead."),
+        Field("cleared", \.isCleared, "Whether it has turned out to be right, so that its changes count again."),
     ]
 
     /// Whether a snapshot of a member may have its wrong data.
     package func taints(snapshotOf member: String, revision: Int64, finished: Timestamp) -> Bool {
-        member == id && (revision > agreedRevision ?? 0 || finished >= agreedTime ?? finished)
+        member == id && !isCleared && finished <= endTime ?? finished
+            && (revision > agreedRevision ?? 0 || finished >= agreedTime ?? finished)
     }
 
     /// Whether a change that a member has sent may be wrong; releases up to 1.1 have not noted the sender.
-    package func taints(change revision: Int64, from member: MemberID?) -> Bool {
+    package func taints(change revision: Int64, from member: MemberID?, at time: Timestamp? = nil) -> Bool {
+        if isCleared || time.map({ $0 > endTime ?? $0 }) ?? false { return false }
         guard let member else { return revision > agreedRevision ?? .max }
         return revision > agreedRevision ?? 0 && member.text == id
     }
@@ -42,5 +48,7 @@ public struct DoubtedMember: Structure {
 
 extension EtcdClusterStatus {
     /// Whether work must not read the data of a member.
-    package func doubts(_ member: MemberID?) -> Bool { doubtedMembers.contains { $0.id == member?.text } }
+    package func doubts(_ member: MemberID?) -> Bool {
+        doubtedMembers.contains { $0.id == member?.text && $0.endTime == nil }
+    }
 }

@@ -1,9 +1,14 @@
 /// Where a comparison leaves a member. These facts are figures, because released commands reject unknown fields.
 extension MemberEvidence {
     package static let groupFigure: String = "group"
+    /// Marks a member that a majority has named.
+    package static let outvotedFigure: String = "outvoted"
 
     /// The number of its group, from 1, if the members differ without a majority; otherwise nil.
     package var group: Int? { figures[Self.groupFigure].flatMap { Int($0) } }
+
+    /// Notes that a majority has named the member.
+    package mutating func outvote() { (figures[Self.groupFigure], figures[Self.outvotedFigure]) = (nil, "true") }
 
     /// The last comparison in which the member agreed with a majority; nil if none is known.
     package var agreement: (revision: Int64, time: Timestamp)? {
@@ -25,9 +30,11 @@ extension MemberEvidence {
 extension [MemberEvidence] {
     /// The members that a majority has named as wrong.
     package var outvoted: [MemberEvidence] {
-        let named: [MemberEvidence] = filter { $0.verdict == .diverged && $0.group == nil }
-        // Releases up to 1.1 have stored accusations of a majority.
-        return named.count * 2 > count ? [] : named
+        // Releases up to 1.1 have stored accusations without that figure, and also without a majority.
+        let isBacked: Bool = count(where: { $0.verdict == .consistent }) * 2 > count
+        return filter {
+            $0.verdict == .diverged && $0.group == nil && (isBacked || $0.figures[MemberEvidence.outvotedFigure] != nil)
+        }
     }
 
     /// Whether a majority is known to agree; only its members get the verdict Consistent.

@@ -120,7 +120,10 @@ package struct ScheduleStep {
         return ScheduleStep(
             step: step, nextTime: need == .again ? min(later ?? restart, restart) : later,
             retention: cluster.spec.paused || cluster.isUnconfirmed
-                ? nil : RetentionFacts(plan: current, retention: policy.retention, place: place, prunesLog: !wentBack))
+                ? nil
+                : RetentionFacts(
+                    plan: current, retention: policy.retention, place: place,
+                    prunesLog: !wentBack && cluster.status.doubtedMembers.allSatisfy(\.followed.isEmpty)))
     }
 
     /// Whether no backup has the encryption that a policy asks for, so that the next one must not wait for its time.

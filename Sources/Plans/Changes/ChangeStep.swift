@@ -129,7 +129,11 @@ struct ChangeStep {
             \.status.findings
         )
         .filter { $0.severity == .critical }.compactMap(\.since).min()
-        situation.isUndecided = situation.voters.count > 1 && situation.voters.contains(where: suspicion.isUndecided)
+        // A cluster that shrinks before its majority is proven could keep just the wrong member.
+        let isAtRisk: Bool = suspicion.doubt != nil && situation.voters.count > situation.size
+        situation.isUndecided =
+            situation.voters.count > 1
+            && situation.voters.contains { isAtRisk ? suspicion.accuses($0) : suspicion.isUndecided($0) }
         situation.isAlarmRefuted = AgreementProof.exists(
             among: observed.inspections, for: situation.voters, of: cluster)
         (situation.upgrade, situation.oldClients) = (facts.upgrade, facts.oldClients)

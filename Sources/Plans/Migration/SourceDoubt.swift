@@ -33,7 +33,7 @@ struct SourceDoubt {
         }
         if let news, migration.spec.method != .snapshot { return .refill("the copy may have data of \(news.reason)") }
         guard [.freeze, .advance(.opening)].contains(planned),
-            members.contains(where: { !$0.isOutvoted && $0.leftTime == nil })
+            members.contains(where: { !$0.isOutvoted && $0.endTime == nil })
         else { return nil }
         return .wait("no cut-over begins while the members of the source differ without a majority")
     }

@@ -4,8 +4,8 @@ import Model
 ///
 /// Without a majority, work follows the first group, so that nothing joins the data of two groups.
 enum MemberDoubts {
-    /// How long a member stays listed after it has left, so that all work and all storages can act on it.
-    private static let afterLeaving: Duration = .seconds(3600)
+    /// How long a member stays listed after it has left or agrees again, so that all work and all storages can act on it.
+    private static let afterEnd: Duration = .seconds(3600)
 
     /// Updates the list; returns the members that are new in it.
     static func update(_ cluster: inout EtcdCluster, by inspections: [EtcdInspection], _ health: HealthObservation)
@@ -13,29 +13,60 @@ enum MemberDoubts {
     {
         let evidence: [MemberEvidence] = inspections.first { $0.spec.type == .consistency }?.status.evidence ?? []
         let known: [DoubtedMember] = cluster.status.doubtedMembers
-        let differing: [MemberEvidence] = (evidence.outvoted + evidence.filter { $0.group ?? 0 > 1 }).filter {
+        let isSplit: Bool = evidence.contains { $0.group ?? 0 > 1 }
+        // A member that is away can belong to any group.
+        let differing: [MemberEvidence] = evidence.filter {
             !$0.id.isEmpty
+                && (evidence.outvoted.contains($0)
+                    || isSplit && $0.group != 1 && ($0.group != nil || $0.agreement != nil))
         }
         guard !known.isEmpty || !differing.isEmpty else { return [] }
         let samples: [StatusSample] = health.members.compactMap { $0.status.answer?.answer }
         let present: [DoubtedMember] = differing.map { member in
             var doubted: DoubtedMember = DoubtedMember()
-            (doubted.name, doubted.id, doubted.isOutvoted) = (member.member, member.id, member.group == nil)
+            (doubted.name, doubted.id, doubted.isOutvoted) = (
+                member.member, member.id, evidence.outvoted.contains(member)
+            )
+            doubted.followed = doubted.isOutvoted ? [] : evidence.filter { $0.group == 1 }.map(\.id)
             (doubted.agreedRevision, doubted.agreedTime) = (member.agreement?.revision, member.agreement?.time)
             doubted.foundRevision =
-                known.first { $0.id == member.id }?.foundRevision
+                known.first { $0.id == member.id && $0.endTime == nil }?.foundRevision
                 ?? samples.map(\.revision).reduce(cluster.status.backup?.log?.revision ?? 0, max)
             return doubted
         }
-        let gone: [DoubtedMember] = known.filter { old in !evidence.contains { $0.id == old.id } }.compactMap { old in
-            var member: DoubtedMember = old
-            let left: Timestamp = min(old.leftTime ?? health.takenAt.wholeSeconds, health.takenAt.wholeSeconds)
-            member.leftTime = left
-            let isChecked: Bool = (cluster.status.backup?.maps ?? []).allSatisfy { $0.checkedTime ?? left > left }
-            return isChecked && health.takenAt - left > afterLeaving ? nil : member
+        var all: [DoubtedMember] = present
+        let now: Timestamp = health.takenAt.wholeSeconds
+        for member in known.flatMap({ ending($0, by: evidence, at: now) })
+        where !all.contains(where: { $0.id == member.id }) {
+            let end: Timestamp = member.endTime ?? now
+            let isChecked: Bool = (cluster.status.backup?.maps ?? []).allSatisfy { $0.checkedTime ?? end > end }
+            if !isChecked || now - end <= afterEnd { all.append(member) }
         }
-        cluster.status.doubtedMembers = (present + gone).sorted { $0.id < $1.id }
-        return present.filter { new in !known.contains { $0.id == new.id } }
+        cluster.status.doubtedMembers = all.sorted { $0.id < $1.id }
+        return all.filter { new in !known.contains { $0.id == new.id && ($0.endTime == nil || new.endTime != nil) } }
+    }
+
+    /// What becomes of a listed member if it no longer differs, and of the members that work has followed instead.
+    private static func ending(_ listed: DoubtedMember, by evidence: [MemberEvidence], at now: Timestamp)
+        -> [DoubtedMember]
+    {
+        var member: DoubtedMember = listed
+        member.endTime = listed.endTime ?? now
+        guard !listed.followed.isEmpty, evidence.contains(where: { $0.id == listed.id && $0.verdict == .consistent })
+        else { return [member] }
+        let followed: [MemberEvidence] = evidence.filter { listed.followed.contains($0.id) }
+        if followed.contains(where: { $0.verdict == .consistent }) { member.followed = [] }
+        guard followed.allSatisfy({ $0.verdict == .diverged }) else { return [member] }
+        // A majority has outvoted the followed group, or a user has removed it.
+        member.followed = []
+        let wrong: [DoubtedMember] = listed.followed.map { id in
+            var other: DoubtedMember = member
+            (other.id, other.name, other.isOutvoted, other.endTime) = (id, "member \(id)", true, now)
+            other.foundRevision = max(member.foundRevision, evidence.compactMap(\.agreement?.revision).max() ?? 0)
+            return other
+        }
+        member.isCleared = true
+        return [member] + wrong
     }
 
     /// Forgets a highest revision that only the backup of a wrong member has shown; it would look like a loss later.

@@ -64,6 +64,8 @@ package struct RecoveryEvidence: Equatable, Sendable {
     var unrecorded: [Loss] = []
     /// The hosts that could not be asked.
     var silentHosts: [String] = []
+    /// The names of the members that a majority had outvoted; their revisions belong to another history.
+    var outvoted: [String] = []
     var voters: Int = 3
     /// The members of `spec.learners`; no write waits for their logs.
     var learners: [MemberStatus] = []
@@ -74,9 +76,11 @@ package struct RecoveryEvidence: Equatable, Sendable {
     /// How many keys of the best survivor were changed after a revision.
     package var changedKeys: [Int64: Int64] = [:]
 
-    /// The survivors, the one with the newest log first: the order in which raft would elect them.
+    /// The survivors that are not outvoted, the one with the newest log first: the order in which raft would elect them.
     var ranked: [Survivor] {
-        survivors.sorted { ($1.data.term, $1.data.index, $0.name) < ($0.data.term, $0.data.index, $1.name) }
+        survivors.filter { !outvoted.contains($0.name) }.sorted {
+            ($1.data.term, $1.data.index, $0.name) < ($0.data.term, $0.data.index, $1.name)
+        }
     }
 
     /// The survivor with the most changes: the one that raft would elect, or a database that is ahead of it.
@@ -101,7 +105,7 @@ package struct RecoveryEvidence: Equatable, Sendable {
     ///
     /// Each such write is in the logs of a majority, so one of these logs is left if the lost ones are no majority.
     private var isComplete: Bool {
-        let logs = survivors.count { !$0.data.isLogDamaged && $0.quarantineTime == nil && learner($0.name) == nil }
+        let logs = ranked.count { !$0.data.isLogDamaged && $0.quarantineTime == nil && learner($0.name) == nil }
         return voters - logs <= voters / 2 && fullest?.data.revision == newestRevision && unrecorded.isEmpty
             && silentHosts.isEmpty
     }
@@ -126,7 +130,14 @@ package struct RecoveryEvidence: Equatable, Sendable {
         let sorted = usable.enumerated().sorted {
             (distance($0.element), $0.offset) < (distance($1.element), $1.offset)
         }.map(\.element)
-        return sorted
+        let wrong: [RecoveryChoice] = survivors.filter { outvoted.contains($0.name) }.map { survivor in
+            var choice: RecoveryChoice = choice(survivor)
+            (choice.loss, choice.lostRevisions, choice.lostKeys) = (.unknown, nil, nil)
+            choice.message =
+                "its data differed from that of the majority" + (choice.message.isEmpty ? "" : "; \(choice.message)")
+            return choice
+        }
+        return sorted + wrong
             + (losses + unrecorded).sorted { $0.name < $1.name }.map { loss in
                 var choice = RecoveryChoice()
                 (choice.name, choice.message) = (loss.name, loss.reason)
@@ -200,6 +211,7 @@ extension RecoveryEvidence {
     ///
     /// `found` has the homes with the name of the cluster; it is not needed after its members were given up.
     package init(of cluster: EtcdCluster, _ findings: [Finding], found: [FoundHome], silentHosts: [String]) {
+        outvoted = cluster.status.doubtedMembers.filter { $0.isOutvoted && $0.endTime == nil }.map(\.name)
         for finding in findings {
             switch finding {
             case .survivor(let survivor): survivors.append(survivor)

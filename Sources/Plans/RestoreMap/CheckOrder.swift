@@ -27,8 +27,6 @@ package struct CheckOrder: Sendable, Equatable {
     var donors: [BackupStorageSpec] = []
     /// Whether holes are also filled from etcd's history.
     var refills: Bool = false
-    /// Whether what doubted members have sent is withdrawn first.
-    package var withdraws: Bool = false
 
     /// Whether it is the turn of an object to be read completely.
     ///

@@ -153,7 +153,7 @@ struct MapPlan {
             return "\(record.storedName) \(status.phase == .lost) \(status.verifiedTime?.secondsSinceEpoch ?? 0) "
                 + (reason == "Found" ? "" : reason ?? "")
         }
-        parts += map.holes.map(\.revisionText) + cluster.status.doubtedMembers.map(\.id)
+        parts += map.holes.map(\.revisionText) + cluster.status.doubtedMembers.map { "\($0.id) \($0.endTime == nil)" }
         if let copy { parts += [copy.lastBackup, "\(copy.kept ?? 0)"] + copy.damaged.keys.sorted() }
         parts += [version.map { "\($0.major).\($0.minor)" } ?? "", "\(log == nil)", "\(cluster.spec.paused)"]
         parts += donors.map(\.location) + [failedDrill?.completionTime?.description ?? ""]
@@ -182,7 +182,6 @@ struct MapPlan {
         (order.recordedRevision, order.recordedTime) = (
             log?.revision ?? copy?.revision, log?.time ?? copy?.recoverableTo
         )
-        order.withdraws = isChanged || map.failures > 0 || log != nil && !isFollowing
         guard !cluster.spec.paused, map.role != .other else { return order }
         order.donors = donors
         // A refill that has failed is not repeated by each regular check.
@@ -318,6 +317,14 @@ struct MapPlan {
             step.effects.append(.verify(asking))
         }
         guard let index = step.record.status.backup?.copies.firstIndex(where: { $0.name == map.copy }) else { return }
+        let end: Int64 = (found.segments.map(\.through) + found.backups.map(\.revision)).max() ?? 0
+        if var copy, let claimed = copy.logRevision, claimed > end,
+            check.listing.withdrawn.contains(where: { $0.throughRevision >= claimed })
+        {
+            // The copy continues before the withdrawn changes.
+            (copy.logRevision, copy.revision, copy.recoverableTo, copy.nextTime) = (end, end, map.spans.last?.to, nil)
+            step.record.status.backup?.copies[index] = copy
+        }
         let damaged: [RestoreGap] = news.filter {
             !$0.backup.isEmpty && $0.cause.isLoss && copy?.damaged[$0.backup] == nil
         }

@@ -59,6 +59,7 @@ package struct MergeOrder: Sendable, Equatable {
     package static func isAllowed(in cluster: EtcdCluster) -> Bool {
         cluster.spec.backup?.suspend == false && !cluster.spec.paused && !cluster.isUnconfirmed
             && cluster.metadata.deletionTimestamp == nil && SealingStage.request(of: cluster) == nil
+            && cluster.status.doubtedMembers.isEmpty
     }
 
     /// The consecutive small segments between two backups, the newest group first.

@@ -21,10 +21,11 @@ struct MemberDoubtTests {
     }
 
     @Test(
-        "A member is doubted until it agrees, or for an hour after it has left",
+        "A member stays listed for an hour after its doubt has ended (.), and is cleared (+) if the other group was wrong",
         arguments: [
-            (["==x"], "c"), (["xx="], ""), (["212"], "ac"), (["12", "x=="], "a"), (["==x", "==="], ""),
-            (["==x", "==", "=="], "c"), (["==x", "==", "==", "=="], ""),
+            (["==x"], "c"), (["xx="], ""), (["=x"], ""), (["212"], "ac"), (["12", "x=="], "ab+"),
+            (["21", "="], "a+b."), (["12", "="], "b."),
+            (["==x", "==="], "c."), (["==x", "==", "=="], "c."), (["==x", "==", "==", "=="], ""),
         ])
     func list(runs: [String], expected: String) {
         var cluster = EtcdCluster()
@@ -32,7 +33,20 @@ struct MemberDoubtTests {
             _ = MemberDoubts.update(
                 &cluster, by: [inspection(run)], HealthObservation(takenAt: now + .seconds(2000 * number), members: []))
         }
-        #expect(cluster.status.doubtedMembers.map(\.name).joined() == expected)
+        let shown = cluster.status.doubtedMembers.map { "\($0.id)\($0.isCleared ? "+" : $0.endTime == nil ? "" : ".")" }
+        #expect(shown.joined() == expected)
+    }
+
+    @Test("A recovery offers an outvoted member last, however far ahead it is")
+    func recovery() {
+        var evidence = RecoveryEvidence()
+        evidence.survivors = [("a", 90), ("b", 50)].map { (name: String, revision: Int64) in
+            var data = SurvivingData()
+            data.revision = revision
+            return RecoveryEvidence.Survivor(name: name, data: data)
+        }
+        evidence.outvoted = ["a"]
+        #expect(evidence.choices.map(\.name) == ["b", "a"] && evidence.newestRevision == 50)
     }
 
     @Test("Each group gets one backup, from a member that serves")

@@ -121,7 +121,7 @@ extension RestoreMapStage: ModelledStage {
     static func isRoutine(_ effect: RestoreMapEffect) -> Bool {
         switch effect {
         case .check, .end, .merge, .endMerge: true
-        case .verify, .create: false
+        case .verify, .create, .withdraw: false
         }
     }
 }

@@ -315,6 +315,7 @@ public struct BackupArchive: Sendable {
                 }
             }
             try Task.checkCancellation()
+            listing.clearFalseReplacements()
             listing.backups.sort { $1.isOlder(than: $0) }
             return listing
         }

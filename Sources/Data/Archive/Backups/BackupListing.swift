@@ -38,6 +38,20 @@ public struct BackupListing: Sendable, Equatable {
         return LogListing(objects.lazy.filter { $0.key.directory.elementsEqual(place) })
     }
 
+    /// Corrects the backups that took the higher revisions of a wrong member for a sign that the data was replaced.
+    mutating func clearFalseReplacements() {
+        for (index, backup) in backups.enumerated() {
+            guard var replaced = backup.replaced else { continue }
+            if withdrawn.contains(where: { $0.cluster == backup.cluster && $0.content.revision == replaced.backups }) {
+                replaced.backups = nil
+            }
+            if log(of: backup.id.cluster).marks.contains(where: { $0.name.through == replaced.log }) {
+                replaced.log = nil
+            }
+            backups[index].replaced = replaced.newer(than: backup.content.revision)
+        }
+    }
+
     /// What follows "has no backup" if there are only withdrawn ones.
     package var withdrawalNote: String {
         withdrawn.last.map { " that is trusted; \($0.name) was \($0.doubt), and is restored only by its name" } ?? ""

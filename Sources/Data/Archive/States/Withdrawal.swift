@@ -4,7 +4,7 @@ import Threads
 
 /// Takes out of a cluster's history what doubted members have sent since they last agreed with a majority.
 ///
-/// It only adds marks, which every reader of the storage sees without a controller. No byte is changed or deleted.
+/// It only sets marks, which every reader of the storage sees without a controller. No byte is changed or deleted.
 package struct Withdrawal: Sendable {
     /// The name of the mark in the directory of a backup.
     static let backupMark: String = "withdrawn"
@@ -50,7 +50,24 @@ package struct Withdrawal: Sendable {
                 break
             }
         }
+        if members.contains(where: \.isCleared) { try await reinstate(listing.log(of: log.cluster).withdrawn) }
         return remaining.max()
+    }
+
+    /// Removes the marks of the segments that only cleared members have sent.
+    private func reinstate(_ segments: [LogListing.Segment]) async throws {
+        let cleared: [String?] = members.filter(\.isCleared).map(\.id)
+        for (name, object) in segments {
+            do {
+                let entries: [LogSegment.Entry] = try await log.read(name, at: object.key, selecting: .times).entries
+                guard entries.allSatisfy({ cleared.contains($0.member?.text) }) else { continue }
+                try await BlockingTask.run {
+                    try await storage.delete(try log.place().appending(LogListing.mark(of: object.key)))
+                }
+            } catch let error as ArchiveError where !error.isRetryable {
+                // Under a lock, the segment stays withdrawn.
+            }
+        }
     }
 
     /// The doubted member that has sent a part of a segment; nil if none has.
@@ -58,7 +75,7 @@ package struct Withdrawal: Sendable {
         do {
             let entries: [LogSegment.Entry] = try await log.read(name, at: key, selecting: .times).entries
             return members.first { member in
-                entries.contains { member.taints(change: $0.change.revision, from: $0.member) }
+                entries.contains { member.taints(change: $0.change.revision, from: $0.member, at: $0.time) }
             }
         } catch let error as ArchiveError where !error.isRetryable {
             // A segment that cannot be read now may be readable at a restore, unless it is lost.

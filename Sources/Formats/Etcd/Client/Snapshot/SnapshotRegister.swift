@@ -30,7 +30,8 @@ package final class SnapshotRegister: Sendable {
 
         /// Whether more urgent work waits, so that a scheduled read must not pause.
         var isPressed: Bool {
-            register.entries.withLock { $0.contains { !$0.isOpen && $0.purpose != .scheduled } }
+            register.hurriedUntil.withLock { .now < $0 }
+                || register.entries.withLock { $0.contains { !$0.isOpen && $0.purpose != .scheduled } }
         }
 
         /// Returns when the work may begin; one task may call it, also repeatedly.
@@ -65,12 +66,21 @@ package final class SnapshotRegister: Sendable {
     }
 
     private let limit: Int
+    private let hurriedUntil: Mutex<ContinuousClock.Instant> = Mutex(.now)
     private let entries: Mutex<[Entry]> = Mutex([])
 
     /// Creates a register with room for `limit` snapshots that are scheduled or needed.
     package init(limit: Int = 4) { self.limit = limit }
 
     package var hasRoom: Bool { entries.withLock { $0.count { $0.isOpen && $0.purpose.isLimited } < limit } }
+
+    /// Ends all pauses for some minutes if one of these members is being read, so that its next comparison can begin.
+    package func hurry(_ members: [String]) {
+        guard entries.withLock({ $0.contains { $0.purpose == .scheduled && members.contains($0.member) } }) else {
+            return
+        }
+        hurriedUntil.withLock { $0 = .now + ReadingPace.longestDelay }
+    }
 
     /// Announces work at the member with a client URL, or at one that is not chosen yet.
     package func turn(_ purpose: Purpose, at member: String = "") -> Turn {
