@@ -31,10 +31,11 @@ class Clients:
 
     def find_endpoints(self):
         """Reads them again from time to time, and sooner after errors."""
-        name, began = self.life.current, time.time()
-        if fresh := self.life.access(name):
+        name, detour, began = self.life.current, self.life.detour, time.time()
+        if fresh := detour or self.life.access(name):
             self.way = (name, fresh)
-        within(20, lambda: name != self.life.current or min(time.time() - began, time.time() - self.last) > 3, 0.3)
+        within(20, lambda: (name, detour) != (self.life.current, self.life.detour)
+               or min(time.time() - began, time.time() - self.last) > 3, 0.3)
 
     def session(self, work, turns):
         """Runs a generator with one connection, until it fails or the endpoints change."""

@@ -161,5 +161,8 @@ class Etcd:
                  'peer': first(member, 3, b'').decode()}
                 for member in map(decode, self.call('Cluster/MemberList').get(2, []))]
 
+    def leader(self):
+        return first(self.call('Maintenance/Status'), 4)
+
     def version(self):
         return first(self.call('Maintenance/Status'), 2).decode()

@@ -47,11 +47,14 @@ class ImportedCluster:
     def peer(number):
         return f'http://127.0.0.1:{13000 + number}'
 
+    def directory(self, number):
+        return f'{self.folder}/members/default/a/a-{number}'
+
     def access(self):
         return [self.url(number) for number in list(self.services)], self.folder
 
     def start(self, number, members, state):
-        flags = {'name': f'a-{number}', 'data-dir': f'{self.folder}/members/default/a/a-{number}',
+        flags = {'name': f'a-{number}', 'data-dir': self.directory(number),
                  'listen-client-urls': self.url(number), 'advertise-client-urls': self.url(number),
                  'listen-peer-urls': self.peer(number), 'initial-advertise-peer-urls': self.peer(number),
                  'initial-cluster': ','.join(f'a-{member}={self.peer(member)}' for member in members),

@@ -25,6 +25,8 @@ class Life:
         self.current = 'a'  # The cluster that the clients use.
         self.step = 'first'
         self.migration = self.imported = None
+        self.damaged = set()  # The names of members with wrong data.
+        self.detour = None  # The endpoints and certificates with which the clients avoid them.
         self.storages = []
         self.complaints, self.notes, self.judged = {}, [], collections.Counter()
         self.history = []  # Edits that the user may revert.
@@ -147,5 +149,5 @@ class Life:
                 facts = dict(member, revision=etcd.revision(), version=etcd.version(), certificates=certificates)
                 listed = etcd.members()
                 serving[member['name']] = dict(facts, listed=len(listed))
-        names = sorted(member['name'] for member in listed if not member['learner'])
-        return [serving[name] for name in names] if set(names) <= set(serving) else []
+        ids = {member['name']: member['id'] for member in listed if not member['learner']}
+        return [dict(serving[name], id=ids[name]) for name in sorted(ids)] if set(ids) <= set(serving) else []

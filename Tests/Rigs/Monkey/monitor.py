@@ -33,17 +33,23 @@ def check_outage(life):
         life.complain('outage', f'{OUTAGE_LIMIT} s without a write or a fault: {clients.error}')
 
 
-def hash_counts(member, certificates):
-    """How many hashes a large member has computed, and how many its clients have asked for; otherwise None."""
+def metrics(member, certificates, *names):
+    """The sum of each metric; zeros if the member does not answer."""
+    page = ''
     url = member.get('listen-metrics-urls', member['url']).split(',')[0]
     with contextlib.suppress(OSError, http.client.HTTPException):
         context = tls_context(certificates) if url.startswith('https') else None
         with urllib.request.urlopen(f'{url}/metrics', timeout=2, context=context) as answer:
             page = answer.read().decode()
-        size, computed, asked = (sum(map(float, re.findall(f'\n{name}\\S* (\\S+)', page))) for name in (
-            'etcd_mvcc_db_total_size_in_use_in_bytes', 'etcd_mvcc_hash_rev_duration_seconds_count',
-            'grpc_server_started_total{grpc_method="HashKV"'))
-        return (computed, asked) if size > LARGEST_HASH else None
+    return [sum(map(float, re.findall(f'\n{name}\\S* (\\S+)', page))) for name in names]
+
+
+def hash_counts(member, certificates):
+    """How many hashes a large member has computed, and how many its clients have asked for; otherwise None."""
+    size, computed, asked = metrics(
+        member, certificates, 'etcd_mvcc_db_total_size_in_use_in_bytes', 'etcd_mvcc_hash_rev_duration_seconds_count',
+        'grpc_server_started_total{grpc_method="HashKV"')
+    return (computed, asked) if size > LARGEST_HASH else None
 
 
 def check_holds(life, former):

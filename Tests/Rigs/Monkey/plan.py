@@ -7,7 +7,7 @@ FEATURES = {'tls': 0.4, 'users': 0.3, 'log': 0.8, 'gateway': 0.4, 'standby': 0.1
             'key': 0.4, 'lock': 0.3, 'large': 0.35, 'often': 0.5}
 EVERYWHERE = {'field': 12, 'backup': 3, 'restore_time': 3, 'restore_keys': 3, 'operation': 7, 'new_key': 3,
               'short_lease': 2, 'kill': 7, 'stop': 5, 'block': 5, 'kill_controller': 9, 'power_cut': 2,
-              'storage_fails': 5, 'storage_loses': 5, 'merge': 3}
+              'storage_fails': 5, 'storage_loses': 5, 'merge': 3, 'diverge': 5}
 LOCAL = {'scale': 8, 'upgrade': 6, 'setting': 5, 'bad_setting': 2, 'switch_users': 4, 'revert': 5, 'migrate': 9,
          'hibernate': 3, 'delete': 3, 'wipe': 6, 'lose_majority': 4, 'kill_gateway': 2}
 MACHINES = {**LOCAL, 'lose_machine': 8, 'drain': 4}

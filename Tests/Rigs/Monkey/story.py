@@ -2,7 +2,9 @@
 import random
 import time
 
+import accusations
 import clients
+import divergence
 import faults
 import fields
 import imported
@@ -18,7 +20,8 @@ from lab import SetUpFailed
 from system import within
 
 STEPS = {name.removeprefix('step_'): step
-         for module in (clients, faults, fields, imported, merging, migration, operations, restores, storages)
+         for module in (clients, divergence, faults, fields, imported, merging, migration, operations, restores,
+                        storages)
          for name, step in vars(module).items() if name.startswith('step_')}
 
 
@@ -80,6 +83,7 @@ def begin(life):
         raise SetUpFailed(life.clients.error)
     life.repeat(1, monitor.check_services, life)
     life.repeat(2, monitor.check_outage, life)
+    life.repeat(2, accusations.check_accusations, life)
     life.repeat(1.5, lambda: (move := life.migration) and move.follow())
     if 'large' in features:
         life.repeat(4, monitor.check_holds, life, {})

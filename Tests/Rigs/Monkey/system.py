@@ -49,8 +49,8 @@ def listening_ports():
         return {int(row[1].split(':')[1], 16) for row in map(str.split, table) if row[3] == '0A'}
 
 
-def block(ports):
-    rules = ''.join(f'tcp dport {port} drop; ' for port in ports)
+def block(ports, verdict='drop'):
+    rules = ''.join(f'tcp dport {port} {verdict}; ' for port in ports)
     shell('nft', '-f', '-', text='table inet monkey { chain in { type filter hook input priority 0; %s}; }' % rules)
 
 
