@@ -54,7 +54,8 @@ struct WithdrawalTests {
             plan = try await states.plan(at: PastPoint())
             #expect(plan.backup == good && plan.revision == base + 2 && plan.warning == nil)
             point.revision = base + 2
-            await #expect(throws: ArchiveError.self) { [point] in try await states.plan(at: point) }
+            let joined = point
+            await #expect(throws: ArchiveError.self) { try await states.plan(at: joined) }
             // Two segments, the withdrawn one and its mark.
             #expect(try await source.log.remove(through: .max) == 4)
         }

@@ -138,7 +138,8 @@ struct AbsencePlanTests {
             $0.spec.maintenance = ClusterMaintenance()
             $0.spec.maintenance?.compaction = CompactionRule()
             $0.status.maintenance = ClusterMaintenanceStatus()
-            $0.status.maintenance?.revisions = [RevisionSample(60, at: $0.now - .seconds(4000))]
+            let now = $0.now
+            $0.status.maintenance?.revisions = [RevisionSample(60, at: now - .seconds(4000))]
         }
         #expect(maintained == "Compact 60 Maintenance")
     }
@@ -356,7 +357,8 @@ struct AbsencePlanTests {
                 situation.status.members[0].formerSettings = situation.status.members[0].settings
                 situation.status.members[0].settings?.args = ["heartbeat-interval": "900"]
                 situation.status.rollout = ClusterRolloutStatus()
-                situation.status.rollout?.memberTime = situation.now - time
+                let now = situation.now
+                situation.status.rollout?.memberTime = now - time
             }
         }
         #expect(down(1, .settingsRefused, for: .seconds(5)) == "revert m-0 SettingsRefused")
@@ -374,7 +376,8 @@ struct AbsencePlanTests {
         let next = Self.next {
             $0.status.members[1].formerSettings = $0.status.members[1].settings
             $0.status.rollout = ClusterRolloutStatus()
-            $0.status.rollout?.memberTime = $0.now - .seconds(200)
+            let now = $0.now
+            $0.status.rollout?.memberTime = now - .seconds(200)
             $0.processes["m-1"] = ProcessView(newRestarts: 0, message: "", isUnknown: true)
             Plan.observe("m-1", in: &$0, serving: serves)
         }

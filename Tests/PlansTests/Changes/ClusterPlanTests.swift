@@ -243,7 +243,8 @@ struct ClusterPlanTests {
         func late(after duration: Duration) -> ClusterPlan.Decision {
             changed {
                 $0.status.rollout = ClusterRolloutStatus()
-                $0.status.rollout?.memberTime = $0.now - duration
+                let now = $0.now
+                $0.status.rollout?.memberTime = now - duration
                 Self.observe("m-1", in: &$0, serving: false)
             }
         }

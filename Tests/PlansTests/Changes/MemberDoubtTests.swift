@@ -41,8 +41,7 @@ struct MemberDoubtTests {
     func recovery() {
         var evidence = RecoveryEvidence()
         evidence.survivors = [("a", 90), ("b", 50)].map { (name: String, revision: Int64) in
-            var data = SurvivingData()
-            data.revision = revision
+            let data = SurvivingData(term: 2, index: UInt64(revision), revision: revision, keys: 1, hashKV: 7)
             return RecoveryEvidence.Survivor(name: name, data: data)
         }
         evidence.outvoted = ["a"]

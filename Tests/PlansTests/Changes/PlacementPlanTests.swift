@@ -34,7 +34,8 @@ struct PlacementPlanTests {
     }
 
     private static func silence(_ index: Int, for time: Duration, in situation: inout ClusterSituation) {
-        situation.placement?.hosts[index].silentSince = situation.now - time
+        let now = situation.now
+        situation.placement?.hosts[index].silentSince = now - time
         let name = "m-\(index)"
         situation.processes[name] = ProcessView(newRestarts: 0, message: "", isUnknown: true)
         ClusterPlanTests.observe(name, in: &situation, serving: false)
@@ -218,7 +219,11 @@ struct PlacementPlanTests {
                 change(&situation)
             }
         }
-        guard case .act(let removal) = crowded({ $0.placement?.hosts[1].silentSince = $0.now }) else {
+        let decision = crowded { situation in
+            let now = situation.now
+            situation.placement?.hosts[1].silentSince = now
+        }
+        guard case .act(let removal) = decision else {
             Issue.record("no member leaves")
             return
         }
@@ -245,7 +250,8 @@ struct PlacementPlanTests {
             joining { situation in
                 situation.placement?.dataSize = 1 << 40
                 situation.placement?.hosts[3].freeDisk = 1
-                for index in [1, 3] { situation.placement?.hosts[index].silentSince = situation.now }
+                let now = situation.now
+                for index in [1, 3] { situation.placement?.hosts[index].silentSince = now }
             } == "Promote m-3 Size")
         #expect(joining { $0.placement?.hosts[1].isDrained = false } == "Remove m-3 Size")
         #expect(joining { $0.placement?.hosts[3].isDrained = true } == "Remove m-3 Size")

@@ -10,10 +10,13 @@ struct SettingsPlanTests {
         let situation = ClusterPlanTests.situation { situation in
             situation.spec.args = ["heartbeat-interval": "200"]
             situation.status.members[1].formerSettings = situation.status.members[1].settings
-            situation.status.members[1].settings?.args = situation.spec.args
+            let args = situation.spec.args
+            situation.status.members[1].settings?.args = args
             situation.status.rollout = ClusterRolloutStatus()
-            situation.status.rollout?.generation = situation.generation
-            situation.status.rollout?.memberTime = situation.now - .seconds(200)
+            let generation = situation.generation
+            situation.status.rollout?.generation = generation
+            let now = situation.now
+            situation.status.rollout?.memberTime = now - .seconds(200)
             ClusterPlanTests.observe("m-1", in: &situation, serving: false)
             change(&situation)
         }
@@ -86,7 +89,8 @@ struct SettingsPlanTests {
     func crashes() {
         func crashed(_ times: Int) -> ClusterPlan.Decision {
             Self.changing {
-                $0.status.rollout?.memberTime = $0.now
+                let now = $0.now
+                $0.status.rollout?.memberTime = now
                 $0.processes["m-1"] = ProcessView(
                     phase: .failed, newRestarts: Int64(times), message: "it ended", trouble: .crashing(times))
             }
@@ -112,7 +116,8 @@ struct SettingsPlanTests {
                 situation.status.tls = ClusterTLSStatus()
                 situation.status.tls?.trust = trust
                 situation.status.rollout = ClusterRolloutStatus()
-                situation.status.rollout?.generation = situation.generation
+                let generation = situation.generation
+                situation.status.rollout?.generation = generation
                 situation.status.rollout?.stopReason = "SettingsRefused"
                 situation.status.rollout?.failedTrust = failed
             }

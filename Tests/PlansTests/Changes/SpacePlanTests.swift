@@ -63,10 +63,11 @@ struct SpacePlanTests {
             Self.full([(64, 63), (64, 63), (64, used)]) { situation in
                 situation.status.maintenance = ClusterMaintenanceStatus()
                 situation.status.maintenance?.compactedRevision = removed
-                situation.status.maintenance?.compactionTime = situation.now - age
+                let now = situation.now
+                situation.status.maintenance?.compactionTime = now - age
                 situation.status.maintenance?.revisions = [
-                    RevisionSample(300, at: situation.now - .seconds(4000)),
-                    RevisionSample(700, at: situation.now - .seconds(1000)),
+                    RevisionSample(300, at: now - .seconds(4000)),
+                    RevisionSample(700, at: now - .seconds(1000)),
                 ]
             }
         }
@@ -104,7 +105,8 @@ struct SpacePlanTests {
         let stopped = Self.full([(64, 63), (64, 63), (64, 63)]) { situation in
             situation.spec.storage.quota = .mebibytes(128)
             situation.status.rollout = ClusterRolloutStatus()
-            situation.status.rollout?.generation = situation.generation
+            let generation = situation.generation
+            situation.status.rollout?.generation = generation
             situation.status.rollout?.stopReason = "SettingsRefused"
         }
         #expect(stopped == "Compact 900 Space")
@@ -115,12 +117,14 @@ struct SpacePlanTests {
         let decision = Self.next { situation in
             situation.spec.args = ["heartbeat-interval": "900"]
             situation.status.rollout = ClusterRolloutStatus()
-            situation.status.rollout?.generation = situation.generation
+            let generation = situation.generation
+            situation.status.rollout?.generation = generation
             situation.status.rollout?.stopReason = "SettingsRefused"
             situation.spec.maintenance = ClusterMaintenance()
             situation.spec.maintenance?.compaction = CompactionRule()
             situation.status.maintenance = ClusterMaintenanceStatus()
-            situation.status.maintenance?.revisions = [RevisionSample(60, at: situation.now - .seconds(4000))]
+            let now = situation.now
+            situation.status.maintenance?.revisions = [RevisionSample(60, at: now - .seconds(4000))]
         }
         #expect(decision == "Compact 60 Maintenance")
     }

@@ -74,7 +74,8 @@ struct DisruptionPlanTests {
         let memory: Change = { situation in
             situation.spec.resources = ClusterResources()
             situation.spec.resources?.memory = .mebibytes(128)
-            for index in 0..<3 { situation.status.members[index].settings?.resources = situation.spec.resources }
+            let resources = situation.spec.resources
+            for index in 0..<3 { situation.status.members[index].settings?.resources = resources }
             situation.spec.resources?.memory = .mebibytes(256)
         }
         #expect(Self.need(Self.plan(memory)) == "m-1 Settings b B")
@@ -130,7 +131,8 @@ struct DisruptionPlanTests {
         let failed: Change = { situation in
             situation.status.action = ClusterAction(.restart, "m-1", id: "2", for: .settings, because: "")
             situation.status.action?.failures = 1
-            situation.status.action?.retryTime = situation.now + .seconds(2)
+            let now = situation.now
+            situation.status.action?.retryTime = now + .seconds(2)
         }
         #expect(lasts(.settings, Self.plan(Self.configured)))
         #expect(lasts(.settings, Self.plan(Self.configured, { $0.processes["m-1"]?.isOutdated = false })))

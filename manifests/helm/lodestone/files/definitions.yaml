@@ -1034,7 +1034,7 @@ spec:
                           - quota: how much of its quota a database uses, and when the quota will be reached. Limits: warningHours 24 (1 to 8760), criticalHours 4 (1 to 8760), usedPercent 80 (1 to 100).
                           - fragmentation: whether a database file near its quota is mostly free space. Limits: freePercent 50 (1 to 100), quotaPercent 70 (1 to 100).
                           - compaction: old revisions that nothing removes, or that two owners remove. Limits: revisions 10000 (1 to 1000000000), hours 26 (0 to 8760).
-                          - raft: repeated changes of the leader, and writes that wait or fail. Limits: leaderChanges 4 (1 to 1000), pendingProposals 10 (1 to 1000000), failedProposals 5 (1 to 1000000).
+                          - raft: repeated changes of the leader, broken links between members, and writes that wait or fail. Limits: leaderChanges 4 (1 to 1000), pendingProposals 10 (1 to 1000000), failedProposals 5 (1 to 1000000).
                           - latency: slow disks, a slow network between members and busy CPUs; names the layer at fault. Limits: fsyncMilliseconds 128 (1 to 8192), commitMilliseconds 256 (1 to 8192), roundTripMilliseconds 50 (1 to 3276).
                           - requests: members that fail to answer requests, frequent password logins, and the prefixes that are written most. Limits: failedPercent 5 (1 to 100), writesPerSecond 1000 (1 to 10000000), watchMinutes 60 (0 to 10080), loginsPerMinute 200 (1 to 10000000).
                           - certificates: certificates of members and clients that expire soon. Limits: warningDays 21 (0 to 3650), criticalDays 7 (0 to 3650), authorityDays 90 (0 to 3650).
@@ -1365,7 +1365,7 @@ spec:
                   - quota: how much of its quota a database uses, and when the quota will be reached. Limits: warningHours 24 (1 to 8760), criticalHours 4 (1 to 8760), usedPercent 80 (1 to 100).
                   - fragmentation: whether a database file near its quota is mostly free space. Limits: freePercent 50 (1 to 100), quotaPercent 70 (1 to 100).
                   - compaction: old revisions that nothing removes, or that two owners remove. Limits: revisions 10000 (1 to 1000000000), hours 26 (0 to 8760).
-                  - raft: repeated changes of the leader, and writes that wait or fail. Limits: leaderChanges 4 (1 to 1000), pendingProposals 10 (1 to 1000000), failedProposals 5 (1 to 1000000).
+                  - raft: repeated changes of the leader, broken links between members, and writes that wait or fail. Limits: leaderChanges 4 (1 to 1000), pendingProposals 10 (1 to 1000000), failedProposals 5 (1 to 1000000).
                   - latency: slow disks, a slow network between members and busy CPUs; names the layer at fault. Limits: fsyncMilliseconds 128 (1 to 8192), commitMilliseconds 256 (1 to 8192), roundTripMilliseconds 50 (1 to 3276).
                   - requests: members that fail to answer requests, frequent password logins, and the prefixes that are written most. Limits: failedPercent 5 (1 to 100), writesPerSecond 1000 (1 to 10000000), watchMinutes 60 (0 to 10080), loginsPerMinute 200 (1 to 10000000).
                   - certificates: certificates of members and clients that expire soon. Limits: warningDays 21 (0 to 3650), criticalDays 7 (0 to 3650), authorityDays 90 (0 to 3650).
