@@ -118,20 +118,3 @@ public struct LearnerJudge {
             + "\(metadata.command("logs \(metadata.name) \(name)"))."
     }
 }
-
-extension Comparison {
-    /// The findings on members of `spec.learners` that have another number of keys than all voting members.
-    ///
-    /// etcd answers no HashKV at a learner.
-    func findings(onLearnersIn round: ComparisonRound?, of cluster: EtcdCluster?) -> [Finding] {
-        let counts: Set<Int64> = Set(round?.keys.compactMap(\.answer) ?? [])
-        guard let round, counts.count == 1, let keys = counts.first, let metadata = cluster?.metadata else { return [] }
-        return round.learnerKeys.filter { $0.value != keys }.sorted { $0.key < $1.key }.map { name, own in
-            Finding(
-                .learnerDiffers, .warning, members: [name],
-                "\(name) holds different data: it has \(own) keys at revision \(round.revision), but the voting members have \(keys)",
-                remedy: "The controller replaces its data, unless spec.repair is Manual. To do so now, run "
-                    + "\(metadata.command("remove-member \(metadata.name) \(name)")).")
-        }
-    }
-}

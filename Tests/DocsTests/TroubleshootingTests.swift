@@ -5,7 +5,7 @@ import Testing
 struct TroubleshootingTests {
     /// Codes whose severity is computed beside that of a critical finding, but is at most a warning.
     private static let neverCritical: Set<Substring> = [
-        "DrillOverdue", "HeartbeatUnfit", "NetworkSlow", "VersionDefective",
+        "DrillOverdue", "HeartbeatUnfit", "LearnerDiffers", "NetworkSlow", "VersionDefective",
     ]
 
     @Test("Each finding that can be critical has an entry with causes and steps")
@@ -38,8 +38,10 @@ struct TroubleshootingTests {
     ///
     /// Where the code is a variable, all codes of the file count.
     private static func graveCodes(in source: String, among codes: [Substring: Substring]) -> [Substring] {
-        guard source.contains(".critical") else { return [] }
         func named(in text: Substring) -> [Substring] { text.matches(of: /\.(\w+)/).compactMap { codes[$0.1] } }
+        // `MajorityVerdict` makes a critical finding of each confirmed disagreement.
+        if source.contains("return Disagreement(") { return named(in: source[...]) }
+        guard source.contains(".critical") else { return [] }
         var grave: [Substring] = []
         for call in source.matches(of: /[^A-Za-z]Finding\(\s*(?:\/\/.*\s*)*([^,\n]+),\s*([^,\n]+)/) {
             let (_, code, severity) = call.output

@@ -200,7 +200,7 @@ struct MajorityTests {
         #expect(minutes == [0, 1, 2, 4, 8, 16, 32, 62, 92])
     }
 
-    @Test("The accusation of a majority that an earlier release has stored replaces nobody")
+    @Test("The accusation of a majority that an earlier release has stored replaces no member")
     func storedAccusation() {
         var cluster = Cluster(held: [Held(), Held(), Held(.behind)])
         let found = cluster.judge()

@@ -44,7 +44,7 @@ struct WholeClusterTests {
                 })
             let snapshot = "\(etcd.scratchDirectory)/saved.db"
             try await etcd.etcdctl("snapshot", "save", snapshot, endpoint: 0)
-            try await etcd.stopAll()
+            for index in 0..<2 { try await etcd.stop(index) }
             for (index, member) in etcd.members.enumerated() {
                 _ = try await ChildProcess.run("/bin/rm", ["-r", member.dataDirectory])
                 try await etcd.etcdctl("snapshot", "restore", snapshot, "--data-dir", member.dataDirectory, endpoint: 0)

@@ -222,7 +222,7 @@ struct RestoreFetch {
         }
         try await local.staging.requireRestoreTool(for: cluster)
         let subject = "the snapshot of \(origin.description.memberName) of \(source.displayName)"
-        let staged = try await origin.client.withTurn(.awaited) {
+        let staged = try await SnapshotAccess.withTurn(.awaited, at: origin.client) {
             try await local.staging.stage(
                 .member(
                     origin.client.endpoint, origin.credentials, etcdVersion: origin.description.etcdVersion,

@@ -21,7 +21,7 @@ public struct ComparisonOrder: Sendable {
     /// Whether backups are frequent enough to read every member in turn.
     public var hasBackups: Bool = false
     public var backups: BackupEvidence = BackupEvidence()
-    /// Whether the register of open snapshots has room for those of a comparison that nobody waits for.
+    /// Whether the register of open snapshots has room for those of a scheduled comparison.
     public var hasRoom: Bool = true
 
     /// A comparison of the present values.

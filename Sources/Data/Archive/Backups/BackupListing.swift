@@ -48,7 +48,7 @@ public struct BackupListing: Sendable, Equatable {
             if log(of: backup.id.cluster).marks.contains(where: { $0.name.through == replaced.log }) {
                 replaced.log = nil
             }
-            backups[index].replaced = replaced.newer(than: backup.content.revision)
+            backups[index].replaced = replaced == BackupManifest.Replaced() ? nil : replaced
         }
     }
 

@@ -34,7 +34,7 @@ public struct DeferredSnapshot: AsyncSequence, Sendable {
     private let member: EtcdClient
     private let turn: SnapshotRegister.Turn?
 
-    public init(of member: EtcdClient) { (self.member, turn) = (member, member.snapshotTurn()) }
+    public init(of member: EtcdClient) { (self.member, turn) = (member, SnapshotAccess.turn(at: member)) }
 
     /// Waits for the turn in the client's register, before the reader begins to count the member's silence.
     package func admitted() async throws -> DeferredSnapshot {

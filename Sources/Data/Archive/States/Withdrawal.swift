@@ -94,13 +94,3 @@ package struct Withdrawal: Sendable {
         }
     }
 }
-
-extension BackupManifest {
-    /// Takes the mark of a backup from a listing of its objects.
-    mutating func noteWithdrawal(among sizes: [ObjectKey: Int]) throws(ArchiveError) {
-        isWithdrawn = sizes[try id.key(of: Withdrawal.backupMark)] != nil
-        if isWithdrawn, doubt.isEmpty {
-            doubt = "taken from \(member.name), which was then found to hold different data"
-        }
-    }
-}

@@ -45,7 +45,7 @@ package struct ClusterActuator: Job {
             return try await drain.covering { try await change($0, handle.clock) }
         }
         guard action.type == .defragment else { return try await perform() }
-        return try await connect().1.withTurn(.defragmentation, perform)
+        return try await SnapshotAccess.withTurn(.defragmentation, at: connect().1, perform)
     }
 
     private func change(_ drain: GatewayDrain, _ clock: any JobClock) async throws -> ChangeResult {

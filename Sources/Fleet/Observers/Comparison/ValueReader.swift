@@ -73,7 +73,9 @@ struct ValueReader: Sendable {
         let order: [Int] = serving.filter { !observation.members[$0].isLearner }
         var liveHashes: [Int: UInt32] = [:]
         for (position, index) in order.enumerated() {
-            let turn: SnapshotRegister.Turn? = probe.members[index].client?.reading(as: purpose).snapshotTurn()
+            let turn: SnapshotRegister.Turn? = probe.members[index].client.flatMap {
+                SnapshotAccess.turn(at: $0.reading(as: purpose))
+            }
             defer { turn?.end() }
             do { try await turn?.wait() } catch { break }
             let start: ContinuousClock.Instant = .now

@@ -96,7 +96,7 @@ struct DestinationSpace: Sendable {
             // A member that does not answer raises its own alarm later.
             guard let status = try? await member.status(), status.databaseSizeInUse < status.databaseSize / 20 * 19
             else { continue }
-            let turn: SnapshotRegister.Turn? = member.reading(as: .defragmentation).snapshotTurn()
+            let turn: SnapshotRegister.Turn? = SnapshotAccess.turn(at: member.reading(as: .defragmentation))
             defer { turn?.end() }
             do { try await turn?.wait() } catch { return }
             try await member.defragment(timeout: .seconds(60 + status.databaseSize >> 24))

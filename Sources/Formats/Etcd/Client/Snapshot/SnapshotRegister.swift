@@ -122,6 +122,21 @@ package struct SnapshotAccess: Sendable {
     package var turn: SnapshotRegister.Turn?
 
     package init(_ register: SnapshotRegister) { self.register = register }
+
+    /// The turn of a member's next snapshot; nil without a register.
+    package static func turn(at member: EtcdClient) -> SnapshotRegister.Turn? {
+        member.snapshots.map { $0.turn ?? $0.register.turn($0.purpose, at: member.endpoint.url) }
+    }
+
+    /// Does work in a turn at a member, such as a defragmentation or a snapshot that another machine reads.
+    package static func withTurn<Result>(
+        _ purpose: SnapshotRegister.Purpose, at member: EtcdClient, _ work: () async throws -> Result
+    ) async throws -> Result {
+        let turn: SnapshotRegister.Turn? = turn(at: member.reading(as: purpose))
+        defer { turn?.end() }
+        try await turn?.wait()
+        return try await work()
+    }
 }
 
 extension EtcdClient {
@@ -130,20 +145,5 @@ extension EtcdClient {
         var client: EtcdClient = self
         client.snapshots?.purpose = purpose
         return client
-    }
-
-    /// The turn of the next snapshot; nil without a register.
-    package func snapshotTurn() -> SnapshotRegister.Turn? {
-        snapshots.map { $0.turn ?? $0.register.turn($0.purpose, at: endpoint.url) }
-    }
-
-    /// Does work in a turn at this member, such as a defragmentation or a snapshot that another machine reads.
-    package func withTurn<Result>(_ purpose: SnapshotRegister.Purpose, _ work: () async throws -> Result) async throws
-        -> Result
-    {
-        let turn: SnapshotRegister.Turn? = reading(as: purpose).snapshotTurn()
-        defer { turn?.end() }
-        try await turn?.wait()
-        return try await work()
     }
 }
