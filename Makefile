@@ -28,8 +28,9 @@ setup:
 build: setup
 	$(SWIFT) build $(STRICT)
 
+# The compiler says twice for each module that it compiles the module as a whole.
 build-tests:
-	@$(SWIFT) build --build-tests -q $(STRICT)
+	@set -o pipefail; $(SWIFT) build --build-tests -q $(STRICT) 2>&1 | sed -Eu '/^(warning|remark): .*whole.module.optimization/d'
 
 typecheck:
 	@scripts/typecheck

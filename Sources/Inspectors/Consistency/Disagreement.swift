@@ -1,6 +1,8 @@
 import Model
 
-/// What one kind of evidence shows: which members differ from each other. It does not say who is wrong.
+/// What one kind of evidence shows: which members differ from each other.
+///
+/// It does not say who is wrong.
 struct Disagreement {
     /// Two members by their indices, in either order.
     typealias Pair = Set<Int>

@@ -1,4 +1,6 @@
-/// The 64-bit hash FNV-1a. Unlike Swift's own hashes, it is the same in every process, so names and files can depend on it.
+/// The 64-bit hash FNV-1a.
+///
+/// Unlike Swift's own hashes, it is the same in every process, so names and files can depend on it.
 public struct StableHash: Sendable {
     public var value: UInt64
 
