@@ -101,6 +101,19 @@ public struct CertificateAuthority: Sendable, Equatable {
         try issue(CertificateTemplate(commonName: commonName, organizations: organizations, validity: validity))
     }
 
+    /// Issues a certificate with a new key for the holder of another one, whose name and hosts pass through `renamed`.
+    package func reissue(_ former: Certificate, lifetime: Duration, renamed: (String) -> String) throws(CryptoError)
+        -> IssuedCertificate
+    {
+        let old: OpenSSLCertificate = try OpenSSLCertificate(pem: former.pem)
+        let (fields, hosts): ([(String, String)], [String]) = (old.subjectFields, try old.hosts())
+        return try issue(
+            CertificateTemplate(
+                commonName: renamed(fields.first { $0.0 == "CN" }?.1 ?? ""),
+                organizations: fields.filter { $0.0 == "O" }.map(\.1), hosts: hosts.map(renamed),
+                servesClients: !hosts.isEmpty, validity: .lasting(lifetime)))
+    }
+
     private func issue(_ template: CertificateTemplate) throws(CryptoError) -> IssuedCertificate {
         let key = try OpenSSLKey.makeP256()
         return IssuedCertificate(certificatePEM: try issue(template, for: key), privateKeyPEM: try key.pem())

@@ -201,6 +201,34 @@ final class OpenSSLCertificate {
         }
     }
 
+    /// The DNS names and IP addresses among the alternative names.
+    func hosts() throws(CryptoError) -> [String] {
+        guard let names = X509_get_ext(pointer, X509_get_ext_by_NID(pointer, NID_subject_alt_name, -1)) else {
+            return []
+        }
+        let text: MemoryBIO = try MemoryBIO()
+        X509V3_EXT_print(text.pointer, names, 0, 0)
+        return text.contents.split(separator: ", ").compactMap { name in
+            ["DNS:", "IP Address:"].first(where: name.hasPrefix).map {
+                name.dropFirst($0.count).filter { !$0.isWhitespace }
+            }
+        }
+    }
+
+    /// The fields of the subject by their short names, in their order.
+    var subjectFields: [(String, String)] {
+        let name: OpaquePointer? = X509_get_subject_name(pointer)
+        return (0..<X509_NAME_entry_count(name)).compactMap { index in
+            let entry: OpaquePointer? = X509_NAME_get_entry(name, index)
+            guard let field = OBJ_nid2sn(OBJ_obj2nid(X509_NAME_ENTRY_get_object(entry))),
+                let value = X509_NAME_ENTRY_get_data(entry)
+            else { return nil }
+            let bytes: UnsafeBufferPointer<UInt8> = .init(
+                start: ASN1_STRING_get0_data(value), count: Int(ASN1_STRING_length(value)))
+            return (String(cString: field), String(decoding: bytes, as: UTF8.self))
+        }
+    }
+
     func covers(host: String) -> Bool {
         X509_check_ip_asc(pointer, host, 0) == 1
             || X509_check_host(pointer, host, 0, UInt32(X509_CHECK_FLAG_NEVER_CHECK_SUBJECT), nil) == 1

@@ -32,7 +32,7 @@ struct EtcdctlVariables: Sendable {
             }
             let isSecure = try flag("INSECURE_TRANSPORT") == false
             let usesTLS = isSecure || options.usesTLS || ["CACERT", "CERT", "KEY"].contains { value($0) != nil }
-            let given = DistributionEtcd.list(take("ENDPOINTS"))
+            let given = NodeDescription.list(take("ENDPOINTS"))
             options.endpoints = (given.isEmpty ? [Self.usual] : given).map {
                 $0.contains("://") ? $0 : (usesTLS ? "https://" : "http://") + $0
             }
@@ -65,7 +65,7 @@ struct EtcdctlVariables: Sendable {
         func places(_ urls: [String]) -> Set<Substring> {
             Set(urls.compactMap { $0.split(separator: "/").last })
         }
-        let own = places(DistributionEtcd.list(value("ENDPOINTS")))
+        let own = places(NodeDescription.list(value("ENDPOINTS")))
         return own.isEmpty || !own.isDisjoint(with: places(endpoints))
     }
 

@@ -93,7 +93,7 @@ struct ImportCommand: Command {
     static let exitCodes: [ExitCode] = [.unreachable, .timedOut]
 
     func complaint() -> String? {
-        if keepsNodeFiles, !members.distribution.isGiven {
+        if keepsNodeFiles, !members.distribution.isGiven, !members.endpoints.isEmpty || kubernetes.place != nil {
             return "\"--keep-node-files\" needs one of \"--kubeadm\", \"--k3s\" and \"--rke2\""
         }
         return members.complaint() ?? kubernetes.complaint(besides: members.distribution)

@@ -29,7 +29,7 @@ public struct MemberOptions: Sendable {
     /// The distribution whose files name the members.
     var distribution: DistributionOptions = DistributionOptions()
     /// What these files say, once they are read.
-    private(set) var installed: DistributionEtcd?
+    private(set) var installed: NodeDescription?
 
     /// The environment variable with the password for `--user`.
     static let passwordVariable: String = "LODESTONE_ETCD_PASSWORD"
@@ -115,7 +115,20 @@ public struct MemberOptions: Sendable {
         } catch {
             throw UsageError(error.message, command: command)
         }
-        if options.endpoints.isEmpty, let machine { try options.search(machine, in: session) }
+        if let machine, endpoints.isEmpty {
+            let reader: NodeReader = NodeReader(files: machine)
+            if !options.endpoints.isEmpty {
+                // The variables are enough for a client, also if the files of the node cannot be read.
+                if let own = try? reader.read(), own.isReached(at: options.endpoints) { options.installed = own }
+            } else if let name = reader.distribution() {
+                try session.console.note("this machine is a node of \(name), so --\(name) applies")
+                options.distribution.choose(name)
+                options.distribution.root = machine.root.isEmpty ? nil : machine.root
+                return try options.resolved(in: session, command: command, searching: nil)
+            } else {
+                try options.search(machine, in: session)
+            }
+        }
         guard !options.endpoints.isEmpty else {
             throw UsageError(
                 (machine == nil ? "" : "no etcd runs on this machine, and it has no etcd.service\n")
@@ -132,13 +145,19 @@ public struct MemberOptions: Sendable {
         try complete(from: etcd)
         if session.environment[Self.passwordVariable] == nil { password = session.environment["ETCDCTL_PASSWORD"] }
         (etcd.endpoints, etcd.authority) = (endpoints, authority)
-        if let certificate, let key { etcd.client = DistributionEtcd.KeyPair(certificate: certificate, key: key) }
+        if let certificate, let key { etcd.client = NodeDescription.KeyPair(certificate: certificate, key: key) }
         try session.console.note(
             "using the etcd of \(etcd.file.inert), with its data in \(etcd.dataDirectory?.inert ?? ""): \(etcd.options)"
         )
     }
 
-    private mutating func complete(from etcd: DistributionEtcd) throws(CommandFailure) {
+    /// Where the files of this node are; nil if the options name no member on it.
+    func layout(in session: Session) -> NodeLayout? {
+        distribution.layout(in: session)
+            ?? installed?.distribution.map { NodeLayout(distribution: $0, files: session.machine ?? NodeFiles()) }
+    }
+
+    private mutating func complete(from etcd: NodeDescription) throws(CommandFailure) {
         installed = etcd
         if endpoints.isEmpty { endpoints = etcd.endpoints.map { endpointMap[$0] ?? $0 } }
         authority = authority ?? etcd.authority

@@ -1,3 +1,4 @@
+import Glibc
 import Archive
 import Model
 
@@ -14,8 +15,14 @@ struct NodeFileImport {
     ///
     /// - Throws: `CommandFailure` if the backups would not be encrypted, or if a file cannot be read.
     init(_ command: ImportCommand, _ members: MemberOptions, existing: BackupPolicy?, in session: Session) throws {
-        layout = members.distribution.layout(in: session)
-        let isImplied: Bool = command.protection.location != nil && members.distribution.isGiven
+        layout = members.layout(in: session)
+        // Only root can read all files of a service.
+        let isImplied: Bool =
+            command.protection.location != nil && (members.distribution.isGiven || layout != nil && geteuid() == 0)
+        guard layout != nil || !command.keepsNodeFiles else {
+            throw CommandFailure(
+                "\"--keep-node-files\": no files of kubeadm, k3s, RKE2 or systemd describe this etcd", code: .usage)
+        }
         wish = session.givenOptions.contains("keep-node-files") ? command.keepsNodeFiles : isImplied ? true : nil
         secretName = existing?.nodeFiles?.secretRef.name ?? "\(command.cluster)-node-files"
         guard wish ?? (existing?.nodeFiles != nil), let layout, let etcd = members.installed else {
@@ -60,10 +67,11 @@ struct NodeFileImport {
                     + "the backups, add --to, or --keep-node-files and --encryption-secret")
         }
         try session.console.note("backups will contain \(set.files.count) files of the node \(set.node.inert)")
+        if !set.omitted.isEmpty { try session.console.note("not kept: \(set.omitted.joined(separator: "; ").inert)") }
         let unusual: [String] = layout.unusual(among: set.files.map(\.path))
         guard !unusual.isEmpty else { return }
         try session.console.note(
-            "some are outside the directories of \(layout.distribution), so a restore will need "
+            "some are outside the directories of \(layout.distribution), so \"restore member\" will need "
                 + "\(NodeFileOptions.allowing(unusual))")
     }
 }

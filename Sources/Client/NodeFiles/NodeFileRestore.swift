@@ -7,7 +7,7 @@ struct NodeFileRestore: Sendable {
     let layout: NodeLayout
     private let options: NodeFileOptions
     /// What the files on this machine said about etcd before the restore; nil if it had none.
-    let installed: DistributionEtcd?
+    let installed: NodeDescription?
 
     /// The data directory that the restore writes; nil if it writes none.
     var target: String?
@@ -19,7 +19,7 @@ struct NodeFileRestore: Sendable {
     ///
     /// - Throws: `CommandFailure` if they are those of another distribution; the errors of `feed`.
     init?(
-        _ feed: StatePart.Feed, _ layout: NodeLayout, _ options: NodeFileOptions, installed: DistributionEtcd?,
+        _ feed: StatePart.Feed, _ layout: NodeLayout, _ options: NodeFileOptions, installed: NodeDescription?,
         in session: Session
     ) async throws {
         var (note, found): (NodeFileNote?, [NodeFileSet]) = (nil, [])
@@ -44,10 +44,15 @@ struct NodeFileRestore: Sendable {
         (self.layout, self.options, self.installed) = (layout, options, installed)
         guard !sets.isEmpty else {
             throw CommandFailure(
-                "the node files of the backup are not those of \(layout.distribution); use --\(first.distribution.inert)"
+                "the node files of the backup are not those of \(layout.distribution); use "
+                    + (first.distribution == NodeLayout.systemd
+                        ? "`lodestone recover`" : "--\(first.distribution.inert)")
             )
         }
     }
+
+    /// The member that ran on a machine with this host name, or else that name.
+    var ownName: String { sets.first { $0.host == NodeFiles.hostName }?.node ?? NodeFiles.hostName }
 
     /// The options with which another member gets its files.
     var arguments: [String] { ["--\(layout.distribution)"] + options.allowed.flatMap { ["--allow-path", $0] } }
@@ -56,7 +61,7 @@ struct NodeFileRestore: Sendable {
     ///
     /// - Throws: `CommandFailure` if it is in an unusual place, which the user must name.
     func dataDirectory(of member: String?) throws(CommandFailure) -> String? {
-        let own: NodeFileSet? = sets.first { $0.node == member ?? NodeFiles.hostName }
+        let own: NodeFileSet? = sets.first { $0.node == member ?? ownName }
         guard let path = own?.dataDirectory ?? sets.compactMap(\.dataDirectory).first else { return nil }
         let place: String = layout.files.path(path)
         guard layout.unusual(among: [path], allowed: options.allowed).isEmpty else {
@@ -74,7 +79,9 @@ struct NodeFileRestore: Sendable {
     /// - Throws: `CommandFailure`.
     func writer(for member: String, needs: NodeFileNeeds) throws -> NodeFileWriter? {
         let members: [NodeFileSet] = sets.filter { $0.dataDirectory != nil }
-        let own: NodeFileSet? = sets.first { $0.node == member }
+        // Earlier releases gave the files of a node with etcd as a service the name of its host.
+        let own: NodeFileSet? =
+            sets.first { $0.node == member } ?? sets.first { $0.node == NodeFiles.hostName && $0.dataDirectory == nil }
         guard let set = own ?? members.first(where: { needs.lack(of: $0) == nil }) ?? members.first else { return nil }
         return try NodeFileWriter(set, isOwn: own != nil, layout, options, startsPods: startsPods(of: set))
     }
@@ -90,7 +97,7 @@ struct NodeFileRestore: Sendable {
     ///
     /// - Throws: `CommandFailure` if the node is unknown.
     func writer(named name: String?) throws -> NodeFileWriter {
-        let node: String = name ?? (sets.count == 1 ? sets[0].node : NodeFiles.hostName)
+        let node: String = name ?? (sets.count == 1 ? sets[0].node : ownName)
         guard name != nil || sets.contains(where: { $0.node == node }),
             let writer = try writer(for: node, needs: NodeFileNeeds())
         else {

@@ -12,6 +12,8 @@ struct NodeFileWriter: Sendable {
     let isOwn: Bool
     let plan: NodeFilePlan
     private let layout: NodeLayout
+    /// The missing directories and links above the files.
+    private let folders: [NodeFileSet.Entry]
 
     /// Plans the files, and changes nothing.
     ///
@@ -25,7 +27,12 @@ struct NodeFileWriter: Sendable {
             compared.append((entry, isSame ? .same : FormerFile.exists(place) ? .different : .missing))
         }
         plan = NodeFilePlan(compared, replaces: options.mode == .replace, startsPods: startsPods)
-        let unusual: [String] = layout.unusual(among: plan.writes.map(\.path), allowed: options.allowed)
+        let paths: [String] = plan.writes.map(\.path)
+        folders = set.folders.filter { folder in
+            paths.contains { $0.hasPrefix(folder.path + "/") } && !FormerFile.exists(layout.files.path(folder.path))
+        }
+        let targets: [String] = folders.filter { !$0.content.isEmpty }.map { String(decoding: $0.bytes, as: UTF8.self) }
+        let unusual: [String] = layout.unusual(among: paths + targets, allowed: options.allowed)
         guard unusual.isEmpty else {
             throw CommandFailure(
                 "the backup has node files outside the directories of \(layout.distribution); nothing was restored; "
@@ -52,6 +59,7 @@ struct NodeFileWriter: Sendable {
         var former: [String] = []
         for entry in plan.writes {
             do throws(FileError) {
+                for folder in folders where entry.path.hasPrefix(folder.path + "/") { try create(folder) }
                 if let kept = try write(entry, at: now) { former.append(kept) }
             } catch {
                 throw CommandFailure(
@@ -61,8 +69,29 @@ struct NodeFileWriter: Sendable {
         return former
     }
 
+    private func create(_ folder: NodeFileSet.Entry) throws(FileError) {
+        let place: String = layout.files.path(folder.path)
+        guard !FormerFile.exists(place) else { return }
+        // On a mounted node, a link would lead to this machine's own files.
+        let target: String =
+            folder.content.isEmpty || !layout.files.root.isEmpty ? place : String(decoding: folder.bytes, as: UTF8.self)
+        if !File.isDirectory(target) {
+            try Files<FileError>.makeDirectory(target)
+            try Self.giveAttributes(of: folder, to: target)
+        }
+        guard target == place || symlink(target, place) == 0 else { throw FileError(place, errno: errno) }
+    }
+
+    /// A file whose owner this machine does not have stays with the user of the command.
+    private static func giveAttributes(of entry: NodeFileSet.Entry, to path: String) throws(FileError) {
+        if geteuid() == 0 { try entry.owner.flatMap(FileOwner.init(argument:))?.give(path) }
+        guard chmod(path, mode_t(entry.mode & 0o777)) == 0 else { throw FileError(path, errno: errno) }
+    }
+
     private func write(_ entry: NodeFileSet.Entry, at now: Timestamp) throws(FileError) -> String? {
         let place: String = layout.place(of: entry.path)
+        // Through a link, a file has two paths.
+        guard (try? layout.files.read(place)) != entry.bytes else { return nil }
         let draft: String = FormerFile.hidden(place) + ".restoring"
         try Files<FileError>.makeDirectory(File.parent(place))
         unlink(draft)
@@ -72,7 +101,8 @@ struct NodeFileWriter: Sendable {
         try Files<FileError>.write(entry.bytes, to: descriptor, draft)
         // k3s does not start if a file differs from its copy in etcd and is newer.
         let time: timespec = timespec(tv_sec: entry.modified, tv_nsec: 0)
-        guard fchmod(descriptor, mode_t(entry.mode & 0o777)) == 0, futimens(descriptor, [time, time]) == 0 else {
+        try Self.giveAttributes(of: entry, to: draft)
+        guard futimens(descriptor, [time, time]) == 0 else {
             throw FileError(draft, errno: errno)
         }
         try Files<FileError>.sync(descriptor, draft)

@@ -129,7 +129,7 @@ struct ImportProtection {
     /// A controller on another machine gets them only on request, because it would run what this node sends.
     ///
     /// - Returns: Whether the controller got them; a failure is only a warning, because backups need no etcd.
-    func takeEtcd(_ etcd: DistributionEtcd?, version: String, isOnNode: Bool, with client: APIClient) async throws
+    func takeEtcd(_ etcd: NodeDescription?, version: String, isOnNode: Bool, with client: APIClient) async throws
         -> Bool
     {
         let isImplied: Bool = destination != nil && isOnNode && etcd?.dataDirectory != nil

@@ -166,6 +166,13 @@ struct FileOwner: OptionValue, Equatable {
 
     var argument: String { "\(user):\(group)" }
 
+    /// The same with names, whose numbers differ from machine to machine.
+    var names: String {
+        let names: [UnsafeMutablePointer<CChar>?] = [getpwuid(user)?.pointee.pw_name, getgrgid(group)?.pointee.gr_name]
+        return zip(names, [user, group]).map { name, number in name.map { String(cString: $0) } ?? "\(number)" }.joined(
+            separator: ":")
+    }
+
     /// Gives a directory and its content to this owner.
     ///
     /// The directory comes last, so that its new owner cannot replace the content meanwhile.

@@ -64,7 +64,10 @@ struct MemberRestoreReport {
     }
 
     private var unusedFiles: String {
-        guard plan.backup.nodeFiles != nil, !command.distribution.isGiven else { return "" }
+        guard plan.backup.nodeFiles != nil, command.nodeFiles.mode != .skip else { return "" }
+        guard !command.distribution.isGiven else {
+            return "not written; for them, add --only-node-files and --member with the name of their node"
+        }
         return "not written; for them, run the command with --only-node-files and --kubeadm, --k3s or --rke2"
     }
 

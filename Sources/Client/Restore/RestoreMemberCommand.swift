@@ -147,14 +147,15 @@ struct RestoreMemberCommand: Command {
             if owner == nil, !File.isDirectory(found) { owner = FileOwner(of: File.parent(found)) }
         }
         let layout: NodeLayout? = nodeFiles.mode == .skip ? nil : distribution.layout(in: session)
-        let reading: Result<DistributionEtcd?, any Error> = Result { try installedEtcd(in: session) }
+        let reading: Result<NodeDescription?, any Error> = Result { try distribution.read(in: session) }
         if layout == nil && dataDirectory == nil || distribution.manifest != nil { _ = try reading.get() }
-        let installed: DistributionEtcd? = try? reading.get()
+        let installed: NodeDescription? = try? reading.get()
         let state: OpenState = try await open(engine, session, withNodeFiles: layout != nil)
         if let layout, let feed = state.nodeFiles {
             files = try await NodeFileRestore(feed, layout, nodeFiles, installed: installed, in: session)
         }
-        (member, peerURLs) = (member ?? installed?.name, installed?.peerURLs ?? [])
+        let former: String? = files?.sets.first { $0.host == NodeFiles.hostName && $0.unit != nil }?.node
+        (member, peerURLs) = (member ?? installed?.name ?? former, installed?.peerURLs ?? [])
         guard !nodeFiles.isOnly else { return try restoreNodeFiles(session) }
         if files == nil, layout != nil, case .failure(let error) = reading {
             throw CommandFailure(
@@ -176,7 +177,7 @@ struct RestoreMemberCommand: Command {
     private func server(in session: Session) -> RancherServer? {
         // The server does not run an external etcd, and the printed commands for other members may name only the
         // directory.
-        let installed: DistributionEtcd? = try? installedEtcd(in: session)
+        let installed: NodeDescription? = try? distribution.read(in: session)
         return (installed?.dataDirectory == nil ? nil : installed?.server)
             ?? RancherServer.owning(session.path(dataDirectory ?? ""))
     }
@@ -191,17 +192,6 @@ struct RestoreMemberCommand: Command {
         try report.list(isDryRun: isDryRun, in: session)
         if !isDryRun { try session.console.print("node files: \(report.summary)") }
         try report.warn(in: session)
-    }
-
-    /// Reads the files of the distribution; a static pod is stopped by moving its manifest, usually one directory up.
-    private func installedEtcd(in session: Session) throws -> DistributionEtcd? {
-        var options = distribution
-        let directory = (options.root.map(session.path) ?? "") + "/etc/kubernetes"
-        if options.isKubeadm, options.manifest == nil {
-            options.manifest = ["manifests/etcd.yaml", "etcd.yaml"].map { "\(directory)/\($0)" }.first(
-                where: InputFile.exists)
-        }
-        return try options.read(in: session)
     }
 
     private func restore(_ feed: StatePart.Feed?, _ record: EtcdCluster?, _ session: Session) async throws {

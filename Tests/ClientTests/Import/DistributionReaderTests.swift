@@ -63,7 +63,7 @@ struct DistributionReaderTests {
         }
     }
 
-    private func refusal(_ read: () throws -> DistributionEtcd) -> String {
+    private func refusal(_ read: () throws -> NodeDescription) -> String {
         do {
             return "found \(try read())"
         } catch {
@@ -78,7 +78,7 @@ struct DistributionReaderTests {
         let found = try KubeadmReader(files: node(texts, pairs: [check])).read(manifest: nil)
         #expect(
             found
-                == DistributionEtcd(
+                == NodeDescription(
                     file: Self.etcdPod, endpoints: ["https://10.0.0.5:2379"], name: "cp1",
                     dataDirectory: "/host/data/etcd", peerURLs: ["https://10.0.0.5:2380"],
                     authority: "\(Self.pki)/etcd/ca.crt",
@@ -164,7 +164,7 @@ struct DistributionReaderTests {
 
     @Test("k3s without its own etcd names the database that it has, but no password")
     func otherDatabases() throws {
-        func read(_ files: NodeFiles) throws -> DistributionEtcd {
+        func read(_ files: NodeFiles) throws -> NodeDescription {
             try RancherReader(program: "k3s", files: files).read(manifest: nil)
         }
         let (settings, database) = ("/host/etc/rancher/k3s/config.yaml", "/host/var/lib/rancher/k3s/server/db")

@@ -102,7 +102,7 @@ struct EtcdSearchTests {
             ([Self.process(7, "etcd"), ["/proc/7/root/etcd": ""]], "runs in a container"),
             ([Self.process(7, "etcd", variables: nil)], "with sudo"),
             ([Self.process(7, "etcd --config-file /gone")], "/gone, which does not exist"),
-            ([second, ["/etc/kubernetes/manifests/etcd.yaml": ""]], "add --kubeadm"),
+
         ]
         for (texts, advice) in cases { #expect(try search([Self.debian] + texts).contains(advice)) }
     }

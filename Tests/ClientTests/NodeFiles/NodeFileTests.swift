@@ -85,7 +85,7 @@ struct NodeFileTests {
         let settings = "kube-apiserver-arg: [encryption-provider-config=/srv/enc.yaml, audit-log-path=/srv/log]"
         try Self.write(
             [Self.server: pod, "/etc/rancher/rke2/config.yaml": settings, "/srv/log": ""], in: directory.path, all)
-        let etcd = DistributionEtcd(file: "", endpoints: [])
+        let etcd = NodeDescription(file: "", endpoints: [])
         #expect(throws: CommandFailure.self) { try NodeFileCollector.collect(layout, etcd: etcd) }
         let providers = "{kms: {apiVersion: v2, name: vault}}, {aesgcm: {keys: [{name: a}]}}, {identity: {}}"
         try Self.write(
@@ -115,7 +115,7 @@ struct NodeFileTests {
         #expect(warning?.contains("--cluster-reset-restore-path") == true)
         try Self.write(texts, in: directory.path, NodeFileOptions(allowed: ["/"]))
         let set = try NodeFileCollector.collect(
-            NodeLayout(distribution: "rke2", files: files), etcd: DistributionEtcd(file: "", endpoints: []))
+            NodeLayout(distribution: "rke2", files: files), etcd: NodeDescription(file: "", endpoints: []))
         #expect(set.files.map(\.path) == texts.keys.sorted())
         #expect(set.files.filter(\.isShared).map(\.path) == shared)
         #expect(warning == nil)

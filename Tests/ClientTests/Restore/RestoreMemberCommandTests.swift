@@ -38,22 +38,32 @@ struct RestoreMemberCommandTests {
     }
 
     private static let debianUnit = [
-        "/lib/systemd/system/etcd.service": "Environment=ETCD_DATA_DIR=/var/lib/etcd/default"
+        "/lib/systemd/system/etcd.service":
+            "[Service]\nEnvironment=ETCD_DATA_DIR=/var/lib/etcd/default\nEnvironmentFile=-/etc/default/%p\nExecStart=etcd $ARGS"
     ]
     private static let parkedPod = [
-        "/etc/kubernetes/etcd.yaml": "{kind: Pod, spec: {containers: [{command: [etcd, --data-dir=/srv/kube]}]}}"
+        "/etc/kubernetes/etcd.yaml":
+            "{kind: Pod, spec: {containers: [{command: [etcd, --data-dir=/srv/kube, '--advertise-client-urls=http://a:1']}]}}"
     ]
     private static let variables = ["/etc/default/etcd": "\u{FEFF}ETCD_DATA_DIR=\"/srv/a/\"\r\n# ETCD_DATA_DIR=/b\r\n"]
 
     @Test(
-        "The data directory is the one with data, or else the one that the files of the machine name",
+        "The data directory is the one that the files of the machine name, whichever other one has data",
         arguments: [
             ([debianUnit], [], "/var/lib/etcd/default"), ([], ["/var/lib/etcd"], "/var/lib/etcd"),
             ([debianUnit, variables], [], "/srv/a"),
-            ([["/etc/systemd/system/etcd.service": "ExecStart=etcd \\\n  --data-dir /srv/b"]], [], "/srv/b"),
+            ([["/etc/systemd/system/etcd.service": "[Service]\nExecStart=etcd \\\n  --data-dir /srv/b"]], [], "/srv/b"),
             ([debianUnit, parkedPod], ["/srv/kube"], "/srv/kube"),
             ([], ["/var/lib/rancher/k3s/server/db/etcd"], "/var/lib/rancher/k3s/server/db/etcd"),
-            ([debianUnit, parkedPod], [], nil), ([], ["/var/lib/etcd", "/var/lib/etcd/default"], nil),
+            ([debianUnit, parkedPod], ["/var/lib/etcd/default"], "/srv/kube"),
+            ([debianUnit, variables], ["/var/lib/etcd/default"], "/srv/a"),
+            (
+                [debianUnit, ["/etc/systemd/system/etcd.service.d/a.conf": "[Service]\nEnvironment=ETCD_DATA_DIR=/d"]],
+                [], "/d"
+            ),
+            ([debianUnit, ["/etc/default/etcd": "ARGS=--config-file=/c", "/c": "data-dir: /d"]], [], "/d"),
+            ([["/etc/systemd/system/etcd.service": "[Service]\nExecStart=docker run a"]], ["/var/lib/etcd"], nil),
+            ([], ["/var/lib/etcd", "/var/lib/etcd/default"], nil),
             ([["/etc/etcd.env": "ETCD_DATA_DIR=/srv/${NAME}"]], [], nil),
         ] as [([[String: String]], [String], String?)])
     func search(texts: [[String: String]], data: [String], found: String?) throws {

@@ -13,7 +13,7 @@ struct ServiceAddresses: Sendable, Equatable {
         let port: Int
 
         static func list(_ text: String?) -> [FlagURL] {
-            DistributionEtcd.list(text).compactMap { url in
+            NodeDescription.list(text).compactMap { url in
                 guard let start = url.firstRange(of: "://"), let colon = url.lastIndex(of: ":"),
                     colon >= start.upperBound, let port = Int(url[colon...].dropFirst().prefix(while: \.isNumber))
                 else { return nil }
@@ -74,7 +74,7 @@ struct ServiceAddresses: Sendable, Equatable {
         endpoints = endpoints.distinct.sorted()
         if flags["listen-client-http-urls"] != nil {
             metricsURLs = MetricsAddresses.urls(
-                like: DistributionEtcd.list(flags["listen-metrics-urls"]), for: endpoints, isOnNode: false)
+                like: NodeDescription.list(flags["listen-metrics-urls"]), for: endpoints, isOnNode: false)
         }
         if endpoints.isEmpty {
             let outer = service.isHeadless ? inner : chosen?.number ?? inner

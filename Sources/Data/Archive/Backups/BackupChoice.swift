@@ -1,3 +1,4 @@
+import Etcd
 package import Model
 
 /// Chooses the backup from which a state of a cluster is built.
@@ -64,6 +65,21 @@ package enum BackupChoice {
         unusable.last {
             $0.id.cluster.incarnation != chosen && !$0.id.cluster.incarnation.hasSuffix(EtcdCluster.unacceptedSuffix)
         }
+    }
+
+    /// The incarnation that continues all others; nil if a person must choose, as after members have started empty.
+    package static func lastIncarnation(among backups: [BackupManifest]) -> String? {
+        let accepted: [BackupManifest] = backups.filter {
+            !$0.cluster.incarnation.hasSuffix(EtcdCluster.unacceptedSuffix)
+        }
+        let ids: Set<ClusterID> = Set(accepted.compactMap { ClusterID(text: $0.cluster.id) })
+        let ends: [BackupManifest] = accepted.filter { backup in
+            !ids.contains { RestoredCluster.isRestored($0, from: ClusterID(text: backup.cluster.id) ?? 0) }
+        }
+        guard let newest = ends.max(by: { $0.finished < $1.finished }),
+            ends.allSatisfy({ $0.cluster.id == newest.cluster.id || $0.content.revision < newest.content.revision })
+        else { return nil }
+        return newest.cluster.incarnation
     }
 
     /// The incarnation in which a point lies; nil if a person must choose it.

@@ -97,7 +97,9 @@ package struct NodeFileNeeds: Sendable, Equatable {
                 let name: String = words.count == 5 ? " \"\(words[4])\" (\(words[2]))" : ""
                 return "the encryption key\(name.inert) of \(count) \(count == 1 ? "object" : "objects")"
             }
-        if !tokenKeys.isEmpty, set.distribution != "kubeadm", tokenKeys.isDisjoint(with: set.tokenKeys) {
+        if !tokenKeys.isEmpty, !["kubeadm", "systemd"].contains(set.distribution),
+            tokenKeys.isDisjoint(with: set.tokenKeys)
+        {
             parts.append("the server token of the data")
         }
         if !authorities.isEmpty, authorities.isDisjoint(with: set.authorities) {

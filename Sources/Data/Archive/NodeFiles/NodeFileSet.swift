@@ -10,18 +10,34 @@ package struct NodeFileSet: Structure {
     package var tokenKeys: [String] = []
     package var authorities: [String] = []
     package var files: [Entry] = []
+    package var folders: [Entry] = []
+    package var host: String?
+    package var unit: String?
+    package var clusterID: String?
+    package var clientURLs: [String] = []
+    package var etcdVersion: String?
+    package var omitted: [String] = []
 
     package init() {}
 
     package static let fields: [Field<NodeFileSet>] = [
         Field("formatVersion", \.formatVersion, "The format of this document.", required: true),
         Field("node", \.node, "The name of the node's member, or its host name if it runs none.", required: true),
-        Field("distribution", \.distribution, "kubeadm, k3s or rke2.", required: true),
+        Field(
+            "distribution", \.distribution, "kubeadm, k3s, rke2, or systemd for an etcd without Kubernetes.",
+            required: true),
         Field("dataDirectory", \.dataDirectory, "The data directory of the node's member."),
         Field("encryptionPrefixes", \.encryptionPrefixes, "How the values begin that the node's keys decrypt."),
         Field("tokenKeys", \.tokenKeys, "The keys below /bootstrap/ that the server can decrypt."),
         Field("authorities", \.authorities, "The SHA-256 of each certificate authority of Kubernetes."),
         Field("files", \.files, "The files.", required: true),
+        Field("folders", \.folders, "The directories above the files; one with a content is a link to that path."),
+        Field("host", \.host, "The host name of the node."),
+        Field("unit", \.unit, "The service of systemd that runs the member."),
+        Field("clusterID", \.clusterID, "The ID of the cluster in the member's write-ahead log."),
+        Field("clientURLs", \.clientURLs, "The client URLs that the member advertises."),
+        Field("etcdVersion", \.etcdVersion, "The version of the member."),
+        Field("omitted", \.omitted, "What the node also needs, and the backup does not contain."),
     ]
 
     /// One file.
@@ -31,6 +47,7 @@ package struct NodeFileSet: Structure {
         package var modified: Int = 0
         package var isShared: Bool = false
         package var content: String = ""
+        package var owner: String?
 
         package init() {}
 
@@ -40,6 +57,7 @@ package struct NodeFileSet: Structure {
             Field("modified", \.modified, "The time of the last change, in seconds since 1970."),
             Field("shared", \.isShared, "Whether all control-plane nodes have the same file."),
             Field("content", \.content, "The bytes, in base64."),
+            Field("owner", \.owner, "The user and the group, as USER:GROUP; missing for root."),
         ]
 
         package var bytes: [UInt8] { Base64.decode(content) ?? [] }
@@ -51,7 +69,7 @@ package struct NodeFileSet: Structure {
     package init?(stored document: Value) {
         var decoding: Decoding = Decoding.ignoringUnknownFields
         guard let set = Self.decode(document, &decoding), decoding.problems.isEmpty, set.formatVersion == 1,
-            set.files.allSatisfy({ Self.isPlain($0.path) && Base64.decode($0.content) != nil }),
+            (set.files + set.folders).allSatisfy({ Self.isPlain($0.path) && Base64.decode($0.content) != nil }),
             set.dataDirectory.map(Self.isPlain) ?? true
         else { return nil }
         self = set

@@ -7,6 +7,8 @@ package struct StatePlan: Structure {
     package var revision: Int64 = 0
     package var highestRevision: Int64 = 0
     package var lockedUntil: Timestamp?
+    /// When the cluster had this state; released commands do not know it, so the controller does not send it.
+    package var time: Timestamp?
     /// What else the user must know about the choice; nil if there is nothing.
     package var note: String?
 

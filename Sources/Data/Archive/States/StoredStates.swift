@@ -1,3 +1,4 @@
+import Etcd
 package import Model
 import Threads
 
@@ -15,6 +16,8 @@ package struct StoredStates: Sendable {
     package var seenRevision: Int64 = 0
     /// Whether the node files of the backup follow the plan.
     package var sendsNodeFiles: Bool = false
+    /// Whether the plan gets the time of its state, which costs the read of a segment.
+    package var readsTime: Bool = false
     /// Whether the plan may have a note.
     package var sendsNotes: Bool = true
     /// What the note says about the storage; nil if it is the expected one.
@@ -82,10 +85,21 @@ package struct StoredStates: Sendable {
         plan.location = try archive.location(of: plan.backup.id)
         let segments: [LogSegmentName: ObjectKey] = search.segments
         let logged: [Int64] = segments.keys.map(\.through)
+        if readsTime { plan.time = await time(of: plan, segments) }
         // A state can be read although its lock is unknown.
         plan.lockedUntil = try? await lock(of: plan, segments)
         plan.highestRevision = (listing.manifests.map(\.reached) + logged + [seenRevision]).max() ?? 0
         return plan
+    }
+
+    /// When the last change of a state was recorded; nil if its segment cannot be read, which the restore reports.
+    private func time(of plan: StatePlan, _ segments: [LogSegmentName: ObjectKey]) async -> Timestamp? {
+        guard plan.revision > plan.backup.content.revision,
+            let last = LogSegmentName.chain(
+                segments.keys.sorted(), from: plan.backup.content.revision, through: plan.revision)?.last
+        else { return plan.backup.finished }
+        let segment: LogSegment? = try? await log(of: plan.backup).times(in: last, listedAs: segments[last])
+        return segment?.entries.last { $0.change.revision <= plan.revision }?.time
     }
 
     /// The first end of a lock among the backup and both ends of its changes; the locks between them end in order.

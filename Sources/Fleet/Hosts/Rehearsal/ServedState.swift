@@ -41,19 +41,10 @@ extension IsolatedEtcd {
     }
 
     private func members() throws -> [EtcdMember] {
-        let text: String = try page("/members", at: .peer)
-        // An ID has more bits than a number of `Value`.
-        let ids: [UInt64] = text.ranges(of: #"{"id":"#).compactMap {
-            UInt64(text[$0.upperBound...].prefix(while: \.isNumber))
-        }
-        guard let documents = try Value(json: Array(text.utf8)).array, documents.count == ids.count else {
+        guard let members = PeerMemberList.members(in: try page("/members", at: .peer)) else {
             throw RehearsalError("etcd reports no list of members of the copy")
         }
-        return zip(ids, documents).map { id, document in
-            EtcdMember(
-                id: MemberID(id), name: document["name"]?.string ?? "",
-                peerURLs: document["peerURLs"]?.array?.compactMap(\.string).sorted() ?? [],
-                isLearner: document["isLearner"]?.bool ?? false)
-        }
+        // The copy publishes a client URL of its own.
+        return members.map { EtcdMember(id: $0.id, name: $0.name, peerURLs: $0.peerURLs, isLearner: $0.isLearner) }
     }
 }

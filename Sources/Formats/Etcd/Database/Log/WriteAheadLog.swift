@@ -127,7 +127,7 @@ public struct WriteAheadLog: Sendable, Equatable {
         return (end, file[min(end, file.count)...].prefix(8).allSatisfy { $0 == 0 })
     }
 
-    private static func content(of path: String) throws(DatabaseError) -> [UInt8] {
+    static func content(of path: String) throws(DatabaseError) -> [UInt8] {
         let descriptor = open(path, O_RDONLY | O_CLOEXEC)
         guard descriptor >= 0 else { throw .unreadable(path: path, doing: "opening the file", errno: errno) }
         defer { close(descriptor) }

@@ -9,6 +9,8 @@ import System
 package struct FirstRaftState {
     private let cluster: RestoredCluster
     private let member: MemberID
+    /// Committed entries that etcd applies at its start: requests, and then the addition of a member.
+    var sequel: (requests: [[UInt8]], added: EtcdMember)?
 
     /// The size to which etcd extends each file of its log.
     private static let logSize: off_t = 64_000_000
@@ -49,8 +51,11 @@ package struct FirstRaftState {
         let logFile = "\(directory)/wal/\(name(0, 0)).wal"
         do throws(SystemError) {
             try File.makeDirectory("\(directory)/wal")
+            let log: [UInt8] = log
             try File.append(log, to: logFile)
-            guard truncate(logFile, Self.logSize) == 0 else { throw .failed("truncate", logFile) }
+            guard truncate(logFile, max(Self.logSize, off_t(log.count))) == 0 else {
+                throw .failed("truncate", logFile)
+            }
             try File.append(snapshot, to: "\(directory)/snap/\(name(1, index)).snap")
         } catch {
             throw .unreadable(path: error.path, doing: "writing the file", errno: error.code)
@@ -69,16 +74,28 @@ package struct FirstRaftState {
         add(LogRecord.metadata, [member.rawValue, cluster.id.rawValue])
         add(LogRecord.snapshot, [0, 0])
         for (place, added) in cluster.members.enumerated() {
-            var change = ProtobufWriter()  // `raftpb.ConfChange` of the type AddNode
-            change.uint64(1, 0, isRequired: true)
-            change.uint64(2, 0, isRequired: true)
-            change.uint64(3, added.id.rawValue)
-            change.bytes(4, json(of: added))
-            add(LogRecord.entry, [1, 1, UInt64(place + 1)], followedBy: change.bytes)  // Type, term and index.
+            add(LogRecord.entry, [1, 1, UInt64(place + 1)], followedBy: addition(of: added))  // Type, term and index.
         }
         add(LogRecord.state, [1, cluster.members.first?.id.rawValue ?? 0, index])  // Term, vote and committed index.
         add(LogRecord.snapshot, [index, 1], followedBy: voters)
+        guard let sequel else { return bytes }
+        for (place, request) in zip((index + 1)..., sequel.requests) {
+            add(LogRecord.entry, [0, 1, place], followedBy: request)
+        }
+        let last: UInt64 = index + UInt64(sequel.requests.count) + 1
+        add(LogRecord.entry, [1, 1, last], followedBy: addition(of: sequel.added))
+        add(LogRecord.state, [1, member.rawValue, last])
         return bytes
+    }
+
+    /// `raftpb.ConfChange` of the type AddNode.
+    private func addition(of added: EtcdMember) -> [UInt8] {
+        var change: ProtobufWriter = ProtobufWriter()
+        change.uint64(1, 0, isRequired: true)
+        change.uint64(2, 0, isRequired: true)
+        change.uint64(3, added.id.rawValue)
+        change.bytes(4, json(of: added))
+        return change.bytes
     }
 
     /// `raftpb.ConfState`.

@@ -10,28 +10,29 @@ struct EtcdSearch {
     /// A paragraph for the help of the commands that search.
     static let discussion: String = """
         If neither options nor variables name a member, the command finds the etcd of this machine, with its certificates.
-        It reads the settings of the running process, or else those of etcd.service. This usually needs root.
+        It reads the files of kubeadm, k3s or RKE2, or else the settings of the running process, or else those of
+        etcd.service. This usually needs root.
         """
-    /// The files by which a node shows that it has an option of its own, which also finds its keys and its token.
-    private static let distributions: [(name: String, file: String)] = [
-        ("kubeadm", "\(NodeLayout.manifests)/etcd.yaml"), ("k3s", "/var/lib/rancher/k3s/server"),
-        ("rke2", "/var/lib/rancher/rke2/server"),
-    ]
-
     /// The only etcd; nil if the machine has none.
     ///
     /// The process comes first, because the files may have changed since its start.
     ///
     /// - Throws: `CommandFailure` with the options to use, if the user must choose or a file cannot be read.
-    func find() throws(CommandFailure) -> DistributionEtcd? {
-        if let name = Self.distributions.first(where: { InputFile.exists(files.path($0.file)) })?.name {
-            throw CommandFailure(
-                "this machine is a node of \(name); add --\(name), or name another etcd with --endpoints URL",
-                code: .usage)
-        }
+    func find() throws(CommandFailure) -> NodeDescription? {
         let running: [EtcdProcess] = EtcdProcess.all(in: files)
         guard let first = running.first else { return try EtcdUnit(files: files).launch()?.member() }
-        if running.count == 1, obstacle(first) == nil { return try first.launch().member() }
+        if running.count == 1, obstacle(first) == nil {
+            var etcd: NodeDescription = try first.launch().member()
+            // A client needs no more than the process shows.
+            if let service = try? NodeReader(files: files).services().first(where: {
+                $0.dataDirectory == etcd.dataDirectory
+            }) {
+                (etcd.distribution, etcd.starter, etcd.settingsFiles) = (
+                    service.distribution, service.starter, service.settingsFiles
+                )
+            }
+            return etcd
+        }
         let head: [String] = running.count == 1 ? [] : ["\(running.count) etcd members run on this machine; name one"]
         let lines: [String] = running.map { "etcd (process \($0.id)) \(obstacle($0) ?? choice($0))" }
         throw CommandFailure((head + lines).joined(separator: "\n"), code: .usage)

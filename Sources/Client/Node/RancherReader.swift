@@ -11,8 +11,8 @@ struct RancherReader: Sendable {
     /// - Parameter manifest: The configuration file of etcd, or RKE2's static pod, to read instead.
     /// - Returns: The etcd.
     /// - Throws: `CommandFailure` if the node has no etcd, or if a file cannot be read.
-    func read(manifest: String?) throws(CommandFailure) -> DistributionEtcd {
-        var etcd: DistributionEtcd
+    func read(manifest: String?) throws(CommandFailure) -> NodeDescription {
+        var etcd: NodeDescription
         let settings: RancherSettings?
         if let manifest {
             guard let named = try member(manifest) else {
@@ -24,6 +24,7 @@ struct RancherReader: Sendable {
             let own = try RancherSettings(of: program, files)
             (etcd, settings) = (try find(by: own), own)
         }
+        etcd.distribution = program
         let suffix = RancherServer.etcdDirectory
         let above = etcd.dataDirectory.flatMap { $0.hasSuffix(suffix) ? String($0.dropLast(suffix.count)) : nil }
         etcd.server = (above ?? settings.map { files.path($0.serverDirectory) }).map {
@@ -32,7 +33,7 @@ struct RancherReader: Sendable {
         return etcd
     }
 
-    private func find(by settings: RancherSettings) throws(CommandFailure) -> DistributionEtcd {
+    private func find(by settings: RancherSettings) throws(CommandFailure) -> NodeDescription {
         let database = files.path("\(settings.serverDirectory)/db")
         if let etcd = try member("\(database)/etcd/config") { return etcd }
         if let endpoint = settings["datastore-endpoint"] {
@@ -57,7 +58,7 @@ struct RancherReader: Sendable {
         }
     }
 
-    private func member(_ given: String) throws(CommandFailure) -> DistributionEtcd? {
+    private func member(_ given: String) throws(CommandFailure) -> NodeDescription? {
         guard var document = try files.document(given) else { return nil }
         var file = given
         if let pod = StaticPod(document), let inside = pod.flags["config-file"] {
@@ -67,8 +68,8 @@ struct RancherReader: Sendable {
             }
             document = configuration
         }
-        let flags: [String: String] = DistributionEtcd.flags(inConfiguration: document)
-        var etcd = DistributionEtcd(flags: flags, in: file, path: files.path)
+        let flags: [String: String] = NodeDescription.flags(inConfiguration: document)
+        var etcd = NodeDescription(flags: flags, in: file, path: files.path)
         guard !etcd.endpoints.isEmpty else {
             throw CommandFailure("\(file.inert) is not a configuration file of etcd: it has no listen-client-urls")
         }
@@ -81,17 +82,17 @@ struct RancherReader: Sendable {
     }
 
     private func external(_ endpoint: String, _ settings: RancherSettings, in file: String) throws(CommandFailure)
-        -> DistributionEtcd
+        -> NodeDescription
     {
         // The address of an SQL database contains its password, so no message shows it.
         guard endpoint.hasPrefix("https://") || endpoint.hasPrefix("http://") else {
             throw CommandFailure("\(file.inert): datastore-endpoint names another database than etcd")
         }
         func path(_ name: String) -> String? { settings["datastore-\(name)file"].map { files.path($0.text) } }
-        var etcd = DistributionEtcd(file: file, endpoints: DistributionEtcd.list(endpoint))
+        var etcd = NodeDescription(file: file, endpoints: NodeDescription.list(endpoint))
         etcd.authority = path("ca")
         if let certificate = path("cert"), let key = path("key") {
-            etcd.client = DistributionEtcd.KeyPair(certificate: certificate, key: key)
+            etcd.client = NodeDescription.KeyPair(certificate: certificate, key: key)
         }
         return etcd
     }

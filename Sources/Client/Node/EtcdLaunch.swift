@@ -13,18 +13,26 @@ struct EtcdLaunch: Sendable {
     /// Whether a key may be taken; the settings of a process must not lead to one that is closed to that process.
     var mayTake: @Sendable (String) -> Bool = { _ in true }
 
+    /// The service; nil for a process.
+    var starter: NodeDescription.Starter?
+    /// The unit, its drop-ins and its files of variables.
+    var settingsFiles: [String] = []
+
     static func isEtcd(_ program: String) -> Bool { program.split(separator: "/").last == "etcd" }
 
     /// The member, with the certificates that a client on its machine can use.
     ///
     /// - Throws: `CommandFailure` if its configuration file cannot be read, or if it has no URL for clients.
-    func member() throws(CommandFailure) -> DistributionEtcd {
+    func member() throws(CommandFailure) -> NodeDescription {
         var flags: [String: String] = try flags()
         let name: String = flags["name"] ?? "default"
         let data: String = flags["data-dir"] ?? "\(name).etcd"
         (flags["name"], flags["data-dir"]) = (name, data)
         flags["listen-client-urls"] = flags["listen-client-urls"] ?? "http://localhost:2379"
-        var etcd: DistributionEtcd = DistributionEtcd(flags: flags, in: source, path: path)
+        var etcd: NodeDescription = NodeDescription(flags: flags, in: source, path: path)
+        (etcd.starter, etcd.configurationFile) = (starter, flags["config-file"].map(path))
+        etcd.settingsFiles = settingsFiles + [etcd.configurationFile].compactMap(\.self)
+        if starter != nil { etcd.distribution = NodeLayout.systemd }
         let secure: [String] = etcd.endpoints.filter { $0.hasPrefix("https://") }
         etcd.endpoints = secure.isEmpty ? etcd.endpoints.filter { $0.hasPrefix("http://") } : secure
         guard !etcd.endpoints.isEmpty else {
@@ -49,7 +57,8 @@ struct EtcdLaunch: Sendable {
                 throw CommandFailure(
                     "\(source.inert) names \(path(file).inert), which does not exist; use --endpoints URL instead")
             }
-            flags = DistributionEtcd.flags(inConfiguration: document)
+            flags = NodeDescription.flags(inConfiguration: document)
+            flags["config-file"] = file
         }
         return flags.filter { !$0.value.isEmpty }
     }
@@ -72,21 +81,21 @@ struct EtcdLaunch: Sendable {
     }
 
     /// A certificate that the member accepts: one that was made for clients, or else one of the member itself.
-    private func client(trustedBy authority: String, _ flags: [String: String]) -> DistributionEtcd.KeyPair? {
-        func pair(_ certificate: String?, _ key: String?) -> DistributionEtcd.KeyPair? {
+    private func client(trustedBy authority: String, _ flags: [String: String]) -> NodeDescription.KeyPair? {
+        func pair(_ certificate: String?, _ key: String?) -> NodeDescription.KeyPair? {
             guard let certificate, let key else { return nil }
-            return DistributionEtcd.KeyPair(certificate: path(certificate), key: path(key))
+            return NodeDescription.KeyPair(certificate: path(certificate), key: path(key))
         }
         let place: String = NodeFiles.directory(of: authority)
         // The second is the certificate of kube-apiserver in k0s.
-        let usual: [DistributionEtcd.KeyPair] = [
+        let usual: [NodeDescription.KeyPair] = [
             "\(place)/client", "\(NodeFiles.directory(of: place))/apiserver-etcd-client",
         ].compactMap { try? files.keyPair($0) }
-        let ofEtcdctl: DistributionEtcd.KeyPair? = pair(variables["ETCDCTL_CERT"], variables["ETCDCTL_KEY"])
-        let own: [DistributionEtcd.KeyPair] = ["", "peer-"]
+        let ofEtcdctl: NodeDescription.KeyPair? = pair(variables["ETCDCTL_CERT"], variables["ETCDCTL_KEY"])
+        let own: [NodeDescription.KeyPair] = ["", "peer-"]
             .compactMap { pair(flags["\($0)cert-file"], flags["\($0)key-file"]) }
             .filter { (try? chain($0.certificate)?.first.servesMembers()) ?? true }
-        let all: [DistributionEtcd.KeyPair] = ([ofEtcdctl].compactMap(\.self) + usual + own).filter { mayTake($0.key) }
+        let all: [NodeDescription.KeyPair] = ([ofEtcdctl].compactMap(\.self) + usual + own).filter { mayTake($0.key) }
         guard let trusted = chain(authority) else { return all.first }
         return all.first { chain($0.certificate)?.isTrusted(by: trusted) ?? false }
             ?? all.first { chain($0.certificate) == nil }

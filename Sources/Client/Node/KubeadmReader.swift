@@ -11,14 +11,18 @@ struct KubeadmReader: Sendable {
     /// - Parameter manifest: The manifest to read instead.
     /// - Returns: The etcd.
     /// - Throws: `CommandFailure` if no manifest names an etcd, or if a file cannot be read.
-    func read(manifest: String?) throws(CommandFailure) -> DistributionEtcd {
-        let usual = ["etcd", "kube-apiserver"].map { files.path("\(NodeLayout.manifests)/\($0).yaml") }
+    func read(manifest: String?) throws(CommandFailure) -> NodeDescription {
+        let layout: NodeLayout = NodeLayout(distribution: "kubeadm", files: files)
+        let usual = ["etcd", "kube-apiserver"].map { layout.place(of: "\(NodeLayout.manifests)/\($0).yaml") }
         for file in manifest.map({ [$0] }) ?? usual {
             guard let document = try files.document(file) else { continue }
-            guard let pod = StaticPod(document) else {
+            guard let pod = StaticPod(document), pod.program != nil else {
                 throw CommandFailure("\(file.inert) is not the manifest of a Pod with etcd or kube-apiserver")
             }
-            return pod.program == .etcd ? try member(pod, in: file) : try servers(of: pod, in: file)
+            var etcd: NodeDescription =
+                pod.program == .etcd ? try member(pod, in: file) : withService(try servers(of: pod, in: file))
+            etcd.distribution = layout.distribution
+            return etcd
         }
         if let manifest { throw CommandFailure("\"--manifest\": \(manifest.inert) does not exist") }
         throw CommandFailure(
@@ -26,8 +30,20 @@ struct KubeadmReader: Sendable {
                 + "control-plane node, or name the manifest with --manifest FILE")
     }
 
-    private func member(_ pod: StaticPod, in file: String) throws(CommandFailure) -> DistributionEtcd {
-        var etcd = DistributionEtcd(flags: pod.flags, in: file) { files.path(pod.nodePath($0)) }
+    /// Adds the member that runs as a service beside kube-apiserver, as with Kubespray.
+    private func withService(_ servers: NodeDescription) -> NodeDescription {
+        // The files of kube-apiserver are enough for a client.
+        guard
+            var member = try? NodeReader(files: files).services().first(where: { $0.isReached(at: servers.endpoints) })
+        else { return servers }
+        (member.endpoints, member.authority) = (servers.endpoints, servers.authority ?? member.authority)
+        member.client = servers.client ?? member.client
+        return member
+    }
+
+    private func member(_ pod: StaticPod, in file: String) throws(CommandFailure) -> NodeDescription {
+        var etcd = NodeDescription(flags: pod.flags, in: file) { files.path(pod.nodePath($0)) }
+        (etcd.starter, etcd.version) = (.staticPod, pod.version)
         guard !etcd.endpoints.isEmpty else {
             throw CommandFailure("\(file.inert): etcd has no flag --advertise-client-urls; use --endpoints URL instead")
         }
@@ -42,8 +58,8 @@ struct KubeadmReader: Sendable {
         return etcd
     }
 
-    private func servers(of pod: StaticPod, in file: String) throws(CommandFailure) -> DistributionEtcd {
-        var etcd = DistributionEtcd(file: file, endpoints: DistributionEtcd.list(pod.flags["etcd-servers"]))
+    private func servers(of pod: StaticPod, in file: String) throws(CommandFailure) -> NodeDescription {
+        var etcd = NodeDescription(file: file, endpoints: NodeDescription.list(pod.flags["etcd-servers"]))
         guard !etcd.endpoints.isEmpty else {
             throw CommandFailure(
                 "\(file.inert): kube-apiserver has no flag --etcd-servers; use --endpoints URL instead")
@@ -54,11 +70,11 @@ struct KubeadmReader: Sendable {
         return etcd
     }
 
-    private func client(of server: StaticPod) -> DistributionEtcd.KeyPair? {
+    private func client(of server: StaticPod) -> NodeDescription.KeyPair? {
         guard let certificate = server.flags["etcd-certfile"], let key = server.flags["etcd-keyfile"] else {
             return nil
         }
-        return DistributionEtcd.KeyPair(
+        return NodeDescription.KeyPair(
             certificate: files.path(server.nodePath(certificate)), key: files.path(server.nodePath(key)))
     }
 }

@@ -1,13 +1,21 @@
+import Etcd
 import Model
 
 /// The etcd of a Kubernetes distribution or of a service, as the files on one of its machines describe it.
 ///
 /// All paths are paths on this machine, not in a container.
-struct DistributionEtcd: Sendable, Equatable {
+struct NodeDescription: Sendable, Equatable {
     /// A client certificate with its key.
     struct KeyPair: Sendable, Equatable {
         var certificate: String
         var key: String
+    }
+
+    /// What starts and stops a member.
+    enum Starter: Sendable, Equatable {
+        /// The kubelet, while `file` is in its directory.
+        case staticPod
+        case service(unit: String, program: String, user: String?)
     }
 
     /// The manifest, the configuration file or the process that describes the etcd.
@@ -28,6 +36,42 @@ struct DistributionEtcd: Sendable, Equatable {
     var needsClient: Bool = false
     /// The server of k3s or RKE2 that uses this etcd.
     var server: RancherServer?
+    /// `kubeadm`, `k3s`, `rke2` or `systemd`; nil if only a process describes the etcd.
+    var distribution: String?
+    /// Nil if Lodestone cannot start the member.
+    var starter: Starter?
+    /// The flags of the member, without their dashes and with its own paths.
+    var flags: [String: String] = [:]
+    /// The files that set the flags, in the order in which they apply.
+    var settingsFiles: [String] = []
+    /// The one among them that `--config-file` names.
+    var configurationFile: String?
+    /// The certificates and keys that the flags name, by flag.
+    var namedFiles: [String: String] = [:]
+    /// The directory of `--wal-dir`.
+    var logDirectory: String?
+    /// The version in the name of the member's image.
+    var version: String?
+
+    /// The client URLs of this node's member; `endpoints` may also have those of the others.
+    var clientURLs: [String] { flags["advertise-client-urls"].map(Self.list) ?? endpoints }
+
+    /// The members of `--initial-cluster`.
+    var initialMembers: [EtcdMember] { (try? MemberChoice.members(listed: Self.list(flags["initial-cluster"]))) ?? [] }
+
+    /// The member of this node, without an ID.
+    var member: EtcdMember {
+        EtcdMember(
+            name: name ?? "default", peerURLs: peerURLs.isEmpty ? ["http://localhost:2380"] : peerURLs,
+            clientURLs: clientURLs)
+    }
+
+    /// Whether one of these URLs leads to the member of this node.
+    func isReached(at urls: [String]) -> Bool {
+        let own: [String] =
+            clientURLs + Self.list(flags["listen-client-urls"]).map { $0.replacing("//0.0.0.0:", with: "//127.0.0.1:") }
+        return !Set(ImportPlan.urls(own)).isDisjoint(with: ImportPlan.urls(urls))
+    }
 
     /// The options that name this etcd.
     var options: ShellCommand {
@@ -37,7 +81,7 @@ struct DistributionEtcd: Sendable, Equatable {
     }
 }
 
-extension DistributionEtcd {
+extension NodeDescription {
     /// Describes a member by its flags, without a client certificate.
     ///
     /// - Parameters:
@@ -51,6 +95,12 @@ extension DistributionEtcd {
         let advertised = urls("advertise-client-urls")
         self.init(file: file, endpoints: advertised.isEmpty ? listening : advertised)
         name = flags["name"]
+        (self.flags, settingsFiles) = (flags, [file])
+        namedFiles = flags.filter { $0.key.hasSuffix("-file") && !$0.value.isEmpty }.mapValues(path)
+        for part in Self.list(flags["auth-token"]).compactMap(UnitSyntax.assignment) where part.name.hasSuffix("-key") {
+            namedFiles[part.name] = path(part.value)
+        }
+        logDirectory = flags["wal-dir"].map(path)
         dataDirectory = flags["data-dir"].map(path)
         peerURLs = urls("initial-advertise-peer-urls")
         // With this flag, the client port serves only gRPC.
@@ -62,14 +112,16 @@ extension DistributionEtcd {
         }
     }
 
-    /// The settings of etcd's configuration file that are texts, by the names of their flags.
+    /// The settings of etcd's configuration file that are texts or true, by the names of their flags.
     static func flags(inConfiguration document: Value) -> [String: String] {
         var flags: [String: String] = [:]
         let parts: [(prefix: String, content: Value?)] = [
             ("", document), ("", document["client-transport-security"]), ("peer-", document["peer-transport-security"]),
         ]
         for part in parts {
-            for (name, value) in part.content?.members ?? [:] { flags[part.prefix + name] = value.string }
+            for (name, value) in part.content?.members ?? [:] {
+                flags[part.prefix + name] = value.string ?? (value == true ? "true" : nil)
+            }
         }
         return flags
     }

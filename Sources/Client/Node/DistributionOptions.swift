@@ -22,6 +22,11 @@ struct DistributionOptions: Sendable {
 
     var isGiven: Bool { isKubeadm || isK3s || isRKE2 }
 
+    /// Sets the option of a distribution.
+    mutating func choose(_ name: String) {
+        (isKubeadm, isK3s, isRKE2) = (name == "kubeadm", name == "k3s", name == "rke2")
+    }
+
     /// The problem of a combination; nil if it is valid.
     var complaint: String? {
         let all = "\"--kubeadm\", \"--k3s\" and \"--rke2\""
@@ -40,10 +45,8 @@ struct DistributionOptions: Sendable {
     /// Reads the files of the distribution; nil if none is named.
     ///
     /// - Throws: `CommandFailure` if they name no etcd or cannot be read.
-    func read(in session: Session) throws(CommandFailure) -> DistributionEtcd? {
-        guard let files = layout(in: session)?.files else { return nil }
-        let manifest = manifest.map(session.path)
-        if isKubeadm { return try KubeadmReader(files: files).read(manifest: manifest) }
-        return try RancherReader(program: isK3s ? "k3s" : "rke2", files: files).read(manifest: manifest)
+    func read(in session: Session) throws(CommandFailure) -> NodeDescription? {
+        guard let layout = layout(in: session) else { return nil }
+        return try NodeReader(files: layout.files).read(layout.distribution, manifest: manifest.map(session.path))
     }
 }

@@ -1,6 +1,6 @@
 import Model
 
-/// The container of etcd or kube-apiserver in the manifest of a static pod.
+/// The container of etcd or kube-apiserver, or else the first one, in the manifest of a static pod.
 struct StaticPod: Sendable {
     /// The programs that name an etcd.
     enum Program: String, Sendable, CaseIterable {
@@ -8,14 +8,16 @@ struct StaticPod: Sendable {
         case apiServer = "kube-apiserver"
     }
 
-    /// The program that the container runs.
-    let program: Program
+    /// The program that the container runs; nil for any other one.
+    let program: Program?
+    /// The version in the tag of its image.
+    let version: String?
     /// Its flags, without their dashes; for etcd also those that environment variables set.
     private(set) var flags: [String: String] = [:]
     /// The directories and files of the node in the container, the longest path first.
     private let mounts: [(inside: String, outside: String)]
 
-    /// Reads a manifest; nil if it is not that of a pod with one of the programs.
+    /// Reads a manifest; nil if it is not that of a pod.
     init?(_ document: Value) {
         let containers = document[path: "spec", "containers"]?.array ?? []
         let found = containers.compactMap { container in
@@ -23,8 +25,11 @@ struct StaticPod: Sendable {
             let names = [command, container["name"]?.string].compactMap(\.self)
             return names.compactMap(Program.init(rawValue:)).first.map { (container, $0) }
         }
-        guard document["kind"] == "Pod", let (container, program) = found.first else { return nil }
+        guard document["kind"] == "Pod", let container = found.first?.0 ?? containers.first else { return nil }
+        let program: Program? = found.first?.1
         self.program = program
+        let tag: Substring = container["image"]?.string?.prefix { $0 != "@" }.split(separator: ":").last ?? ""
+        version = EtcdVersion(String(tag.trimmingPrefix("v").prefix { $0 != "-" }))?.description
         let volumes = document[path: "spec", "volumes"]?.array ?? []
         mounts = (container["volumeMounts"]?.array ?? []).compactMap { mount -> (inside: String, outside: String)? in
             let volume = volumes.first { $0["name"] == mount["name"] }
@@ -51,6 +56,9 @@ struct StaticPod: Sendable {
         }
         return flags
     }
+
+    /// The files and directories of the node that the container sees.
+    var mounted: [String] { mounts.map(\.outside) }
 
     /// The path on the node of a path in the container.
     func nodePath(_ path: String) -> String {

@@ -1,3 +1,6 @@
+import System
+import Model
+
 /// Reads from the files of a service how systemd starts etcd.
 struct EtcdUnit {
     let files: NodeFiles
@@ -5,7 +8,7 @@ struct EtcdUnit {
     var name: String = "etcd.service"
 
     /// An earlier directory hides the files of the same name in later ones.
-    private static let directories: [String] = ["/etc", "/run", "/usr/local/lib", "/usr/lib", "/lib"].map {
+    static let directories: [String] = ["/etc", "/run", "/usr/local/lib", "/usr/lib", "/lib"].map {
         "\($0)/systemd/system"
     }
 
@@ -13,9 +16,15 @@ struct EtcdUnit {
     private var prefix: String { String(stem.prefix { $0 != "@" }) }
     private var stem: String { String(name.dropLast(".service".count)) }
 
+    /// Whether the name is a link to the usual unit, as Debian's `etcd2.service` is.
+    var isAlias: Bool {
+        name != "etcd.service"
+            && File.target(ofLink: files.path("\(Self.directories[0])/\(name)"))?.hasSuffix("/etcd.service") == true
+    }
+
     /// The command and the variables; nil if the unit does not exist, is masked, or starts another program.
     func launch() throws(CommandFailure) -> EtcdLaunch? {
-        let paths: [String] = try paths()
+        var paths: [String] = try paths()
         guard let unit = paths.first else { return nil }
         var settings: [String: [String]] = [:]
         for path in paths {
@@ -28,8 +37,10 @@ struct EtcdUnit {
             if let (name, value) = UnitSyntax.assignment(word) { variables[name] = value }
         }
         for file in settings["EnvironmentFile", default: []] {
-            let bytes: [UInt8]? = try files.bytes(files.path(String(file.trimmingPrefix("-"))))
-            variables.merge(UnitSyntax.variables(bytes ?? [])) { $1 }
+            let path: String = files.path(String(file.trimmingPrefix("-")))
+            guard let bytes = try files.bytes(path) else { continue }
+            paths.append(path)
+            variables.merge(UnitSyntax.variables(bytes)) { $1 }
         }
         let line: Substring = (settings["ExecStart"]?.last ?? "").drop { "-+!:@".contains($0) }
         var words: [String] = UnitSyntax.command(String(line), with: variables)
@@ -40,11 +51,22 @@ struct EtcdUnit {
         return EtcdLaunch(
             source: unit, arguments: Array(words.dropFirst()), variables: variables,
             directory: String((settings["WorkingDirectory"]?.last ?? "/").trimmingPrefix("-")),
-            files: files)
+            files: files, starter: .service(unit: name, program: program, user: settings["User"]?.last),
+            settingsFiles: paths)
+    }
+
+    /// The usual unit, and those with a similar name that an administrator has written or enabled.
+    static func all(in files: NodeFiles) throws(CommandFailure) -> [EtcdUnit] {
+        let own: String = files.path(directories[0])
+        let names: [String] = try files.names(in: own) + files.names(in: "\(own)/multi-user.target.wants")
+        return
+            (["etcd.service"]
+            + names.filter { $0.hasPrefix("etcd") && $0.hasSuffix(".service") && !$0.hasSuffix("@.service") })
+            .distinct.map { EtcdUnit(files: files, name: $0) }
     }
 
     /// The unit's file and its drop-ins, in the order in which they apply.
-    private func paths() throws(CommandFailure) -> [String] {
+    func paths() throws(CommandFailure) -> [String] {
         let names: [String] = stem == prefix ? [name] : [name, "\(prefix)@.service"]
         var (unit, dropIns): (String?, [String: String]) = (nil, [:])
         for path in names.flatMap({ name in Self.directories.map { files.path("\($0)/\(name)") } }) {

@@ -31,6 +31,24 @@ struct NodeFiles: Sendable {
         }
     }
 
+    /// Whether a file exists, also if it cannot be read.
+    func exists(_ file: String) -> Bool { InputFile.exists(file) || (try? read(file)) != nil }
+
+    /// The same machine, with these contents in place of its files; nothing is written.
+    func overlaid(with contents: [String: [UInt8]]) -> NodeFiles {
+        var files: NodeFiles = self
+        files.read = { [read] (path) throws(FileError) in
+            if let bytes = contents[path] { bytes } else { try read(path) }
+        }
+        files.list = { [list] (path) throws(FileError) in
+            let added: [String] = contents.keys.filter { Self.directory(of: $0) == path }.map {
+                String($0.dropFirst(path.count + 1))
+            }
+            return Set(try list(path) + added).sorted()
+        }
+        return files
+    }
+
     /// The names of the files in a directory, sorted; none if it does not exist.
     func names(in directory: String) throws(CommandFailure) -> [String] {
         do {
@@ -56,8 +74,8 @@ struct NodeFiles: Sendable {
     }
 
     /// The files `STEM.crt` and `STEM.key`; nil if one of them does not exist.
-    func keyPair(_ stem: String) throws(CommandFailure) -> DistributionEtcd.KeyPair? {
-        let pair = DistributionEtcd.KeyPair(certificate: "\(stem).crt", key: "\(stem).key")
+    func keyPair(_ stem: String) throws(CommandFailure) -> NodeDescription.KeyPair? {
+        let pair = NodeDescription.KeyPair(certificate: "\(stem).crt", key: "\(stem).key")
         guard try bytes(pair.certificate) != nil, try bytes(pair.key) != nil else { return nil }
         return pair
     }

@@ -1,0 +1,100 @@
+import Glibc
+
+/// The requests in a member's write-ahead log that a database does not have yet.
+///
+/// Entries that the member did not know to be committed count too: its leader may have acknowledged them.
+package struct LogTail: Sendable, Equatable {
+    /// Whether records are unreadable or missing, so that the log may have had further requests.
+    package private(set) var isDamaged: Bool = false
+    /// The raft index of the last entry.
+    package private(set) var index: UInt64 = 0
+    /// The raft term of the last entry.
+    package private(set) var term: UInt64 = 0
+    /// The request of each entry after the database's last one; empty for one that changes no data.
+    private var entries: [[UInt8]] = []
+    private let applied: UInt64
+
+    /// The field of `InternalRaftRequest` for alarms, which decide whether later writes succeed.
+    private static let alarm: Int = 10
+
+    /// Reads the entries after the raft index of a database; the files are given in order.
+    package init(files: [String], after applied: UInt64) {
+        self.applied = applied
+        // A name has the number of the file and the index of its first entry.
+        let starts: [UInt64] = files.map { UInt64($0.dropLast(".wal".count).suffix(16), radix: 16) ?? .max }
+        guard applied < .max / 2, let first = starts.lastIndex(where: { $0 <= applied + 1 }) else {
+            isDamaged = true
+            return
+        }
+        index = max(1, starts[first]) - 1
+        for file in files[first...] {
+            guard let bytes = try? WriteAheadLog.content(of: file) else {
+                isDamaged = true
+                continue
+            }
+            bytes.withUnsafeBytes { take($0) }
+        }
+        if index != applied + UInt64(entries.count) { isDamaged = true }
+    }
+
+    /// The requests that change keys, leases, users or alarms, as etcd has encoded them.
+    package var requests: [[UInt8]] { entries.filter { !$0.isEmpty } }
+
+    /// The number of requests that may change data; each adds at most one revision.
+    package var changes: Int { requests.count { $0.withUnsafeBytes(Self.kind) != Self.alarm } }
+
+    private mutating func take(_ file: UnsafeRawBufferPointer) {
+        var (sum, isTorn): (CRC32C, Bool) = (CRC32C(), false)
+        let end: Int = LogRecord.forEach(in: file) { record in
+            // A crash tears only the last record, for which no client has got an answer.
+            if isTorn { isDamaged = true }
+            sum.update(record.data)
+            isTorn = record.type != LogRecord.start && sum.value != record.checksum
+            sum = CRC32C(continuing: record.checksum)
+            if !isTorn { take(record) }
+            return true
+        }
+        guard end + 8 <= file.count, let start = file.baseAddress else { return }
+        let size: Int = Int(
+            UInt64(littleEndian: file.loadUnaligned(fromByteOffset: end, as: UInt64.self)) & 0x00ff_ffff_ffff_ffff)
+        let rest: Int = end + 8 + (size > 16 << 20 ? 0 : size)
+        // etcd fills a file with zeros in advance, so a hole looks like the end.
+        if rest < file.count, file[rest] != 0 || memcmp(start + rest, start + rest + 1, file.count - rest - 1) != 0 {
+            isDamaged = true
+        }
+    }
+
+    private mutating func take(_ record: LogRecord) {
+        let numbers: [UInt64] = record.numbers(3)
+        if record.type == LogRecord.snapshot, numbers[0] > index { (index, term) = (numbers[0], numbers[1]) }
+        guard record.type == LogRecord.entry else { return }
+        (term, index) = (numbers[1], numbers[2])
+        // An entry of a later leader replaces that with the same index, and all after it.
+        guard index > applied else { return entries.removeAll() }
+        guard index - applied <= UInt64(entries.count + 1) else { return }
+        entries.removeLast(entries.count + 1 - Int(index - applied))
+        entries.append(numbers[0] == 0 ? Self.request(in: record.data) : [])
+    }
+
+    private static func request(in entry: UnsafeRawBufferPointer) -> [UInt8] {
+        var reader: ProtobufReader = ProtobufReader(entry)
+        while let field = try? reader.next() {
+            if field.number == 4, let request = try? reader.bytes(field) {
+                // From put to alarm, and the calls for users and roles; 1012 is a login.
+                let kind: Int = kind(of: request)
+                return (4...alarm).contains(kind) || (1000..<1300).contains(kind) && kind != 1012 ? Array(request) : []
+            }
+            guard (try? reader.skip(field)) != nil else { break }
+        }
+        return []
+    }
+
+    /// The first field of a request besides its ID and its header; that of a request of the v2 API is 2.
+    private static func kind(of request: UnsafeRawBufferPointer) -> Int {
+        var reader: ProtobufReader = ProtobufReader(request)
+        while let field = try? reader.next(), (try? reader.skip(field)) != nil {
+            if field.number != 1, field.number != 100 { return field.number }
+        }
+        return 0
+    }
+}

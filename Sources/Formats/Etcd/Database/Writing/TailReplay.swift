@@ -1,0 +1,39 @@
+import Model
+
+/// A member's directory in which etcd applies the tail of a log, whatever its flags are, and serves no client.
+///
+/// The requests are the committed log of a cluster whose second member does not exist. Without a leader, etcd accepts no
+/// write and ends no lease. The last entry adds a third member, so the database shows when all entries are applied.
+package enum TailReplay {
+    private static let last: EtcdMember = EtcdMember(id: 3, name: "replayed", peerURLs: ["http://127.0.0.3:0"])
+
+    /// Prepares a directory that has a copy of the database in `snap/db`.
+    package static func prepare(_ directory: String, with tail: LogTail) throws(DatabaseError) {
+        let members: [EtcdMember] = (1...2).map {
+            EtcdMember(name: "replay-\($0)", peerURLs: ["http://127.0.0.\($0):0"])
+        }
+        let cluster: RestoredCluster = RestoredCluster(members: members, source: 0, revision: 0, data: [])
+        var state: FirstRaftState = FirstRaftState(of: cluster.members[0].id, in: cluster)
+        state.sequel = (tail.requests, last)
+        let path: String = "\(directory)/snap/db"
+        var content: SystemContent = try SystemContent(of: try DatabaseFile(path: path))
+        // A write that an alarm has refused must be refused again.
+        let alarms: [[UInt8]: [UInt8]] = content.buckets["alarm"] ?? [:]
+        state.apply(to: &content)
+        content.buckets["alarm"] = alarms
+        try content.write(into: path)
+        try state.write(into: directory)
+    }
+
+    /// Whether etcd has applied all requests, and has written their result to the database.
+    package static func isFinished(in directory: String) -> Bool {
+        // A file that etcd changes meanwhile is read again later.
+        let stored: StoredMembers? = try? DatabaseFile.storedMembers(ofRunningMemberAt: "\(directory)/snap/db")
+        return stored?.members.contains { $0.id == last.id } ?? false
+    }
+
+    /// Whether these are the members of such a directory.
+    package static func isReplay(_ members: [EtcdMember]) -> Bool {
+        members.contains { $0.peerURLs == ["http://127.0.0.1:0"] }
+    }
+}
