@@ -45,7 +45,7 @@ public struct Judgement: Sendable, Equatable {
 
 extension [String] {
     /// The words as a list in a sentence: `a`, `a and b`, `a, b and c`.
-    var listed: String {
+    package var listed: String {
         guard let last, count > 1 else { return first ?? "" }
         return dropLast().joined(separator: ", ") + " and " + last
     }

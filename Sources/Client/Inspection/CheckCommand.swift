@@ -1,3 +1,4 @@
+import Etcd
 import Archive
 import Inspectors
 import Model
@@ -84,6 +85,23 @@ struct CheckCommand: Command {
             try session.warnOnce(published.warning)
             target.endpointMap.merge(published.map) { given, _ in given }
             seen = await HealthObserver(finder: finder).observe(target, named: "check", timeout: patience)
+        }
+        if seen.clusterIDs.isEmpty, self.members.endpoints.isEmpty, let node = members.installed,
+            let data = node.dataDirectory
+        {
+            var survey: PeerSurvey = PeerSurvey(engine: engine, credentials: target.credentials)
+            survey.identify(as: node, in: NodeFiles())
+            let known: [EtcdMember] =
+                (MemberDisk(data, logDirectory: node.logDirectory).stored?.members ?? []) + node.initialMembers
+            let peers: [String] = await survey.ask(known).filter { $0.cluster != nil }.compactMap(
+                \.member.clientURLs.first
+            ).filter { !target.endpoints.contains($0) }
+            if !peers.isEmpty {
+                try session.console.note(
+                    "the member of this node does not answer, so its peers are asked; `lodestone recover` repairs it")
+                target.endpoints += peers
+                seen = await HealthObserver(finder: finder).observe(target, named: "check", timeout: patience)
+            }
         }
         report.add(seen)
         target.metricsURLs = members.metricsURLs(of: seen.members.map(\.endpoint), isOnNode: true)

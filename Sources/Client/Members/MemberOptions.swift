@@ -230,7 +230,7 @@ public struct MemberOptions: Sendable {
         if let problem = texts.problem { throw CommandFailure(problem) }
     }
 
-    private func credentials(in session: Session, command: String) throws -> EtcdCredentials? {
+    func credentials(in session: Session, command: String) throws -> EtcdCredentials? {
         guard let user else { return nil }
         if let passwordFile {
             let text = try text(of: passwordFile, session)

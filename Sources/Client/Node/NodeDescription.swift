@@ -53,6 +53,8 @@ struct NodeDescription: Sendable, Equatable {
     /// The version in the name of the member's image.
     var version: String?
 
+    static let defaultPeerURL: String = "http://localhost:2380"
+
     /// The client URLs of this node's member; `endpoints` may also have those of the others.
     var clientURLs: [String] { flags["advertise-client-urls"].map(Self.list) ?? endpoints }
 
@@ -62,7 +64,7 @@ struct NodeDescription: Sendable, Equatable {
     /// The member of this node, without an ID.
     var member: EtcdMember {
         EtcdMember(
-            name: name ?? "default", peerURLs: peerURLs.isEmpty ? ["http://localhost:2380"] : peerURLs,
+            name: name ?? "default", peerURLs: peerURLs.isEmpty ? [Self.defaultPeerURL] : peerURLs,
             clientURLs: clientURLs)
     }
 
@@ -100,7 +102,9 @@ extension NodeDescription {
         for part in Self.list(flags["auth-token"]).compactMap(UnitSyntax.assignment) where part.name.hasSuffix("-key") {
             namedFiles[part.name] = path(part.value)
         }
-        logDirectory = flags["wal-dir"].map(path)
+        logDirectory = flags["wal-dir"].map(path).flatMap { [dataDirectory] in
+            $0 == "\(dataDirectory ?? "")/member/wal" ? nil : $0
+        }
         dataDirectory = flags["data-dir"].map(path)
         peerURLs = urls("initial-advertise-peer-urls")
         // With this flag, the client port serves only gRPC.

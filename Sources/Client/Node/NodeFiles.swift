@@ -1,3 +1,4 @@
+import Archive
 import Glibc
 import Manifests
 import Model
@@ -32,7 +33,21 @@ struct NodeFiles: Sendable {
     }
 
     /// Whether a file exists, also if it cannot be read.
-    func exists(_ file: String) -> Bool { InputFile.exists(file) || (try? read(file)) != nil }
+    func exists(_ file: String) -> Bool {
+        do {
+            return try bytes(file) != nil
+        } catch {
+            return InputFile.exists(file)
+        }
+    }
+
+    /// A machine that has only the files of a backup.
+    static func saved(_ set: NodeFileSet, at root: String) -> NodeFiles {
+        NodeFiles(
+            root: root, read: { (path) throws(FileError) in throw FileError(path, errno: ENOENT) }, list: { _ in [] }
+        )
+        .overlaid(with: Dictionary(set.files.map { (root + $0.path, $0.bytes) }) { $1 })
+    }
 
     /// The same machine, with these contents in place of its files; nothing is written.
     func overlaid(with contents: [String: [UInt8]]) -> NodeFiles {

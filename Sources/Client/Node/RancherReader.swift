@@ -24,7 +24,7 @@ struct RancherReader: Sendable {
             let own = try RancherSettings(of: program, files)
             (etcd, settings) = (try find(by: own), own)
         }
-        etcd.distribution = program
+        (etcd.distribution, etcd.configurationFile) = (program, etcd.file)
         let suffix = RancherServer.etcdDirectory
         let above = etcd.dataDirectory.flatMap { $0.hasSuffix(suffix) ? String($0.dropLast(suffix.count)) : nil }
         etcd.server = (above ?? settings.map { files.path($0.serverDirectory) }).map {

@@ -71,7 +71,7 @@ struct RancherServer: Sendable, Equatable {
     }
 
     private var name: String { program == "k3s" ? "k3s" : "RKE2" }
-    private var service: String { program == "k3s" ? "k3s" : "rke2-server" }
+    var service: String { program == "k3s" ? "k3s" : "rke2-server" }
 
     /// The keys whose data the server can decrypt; it encrypts that of old releases, which used no token, again.
     var readableKeys: [String] { tokenKey.map { [$0, Self.key(of: "")] } ?? [] }

@@ -57,6 +57,22 @@ struct StaticPod: Sendable {
         return flags
     }
 
+    /// Whether an etcd is of an earlier minor version than the one that wrote some data.
+    static func isTooOld(_ version: String, for writer: String) -> Bool {
+        guard let own = EtcdVersion(version), let needed = EtcdVersion(writer) else { return false }
+        return (own.major, own.minor) < (needed.major, needed.minor)
+    }
+
+    /// The text of a manifest with another version in the tag of its image, and without the digest of the former one.
+    static func replacing(_ old: String, with new: String, in manifest: String) -> String {
+        guard let tag = manifest.firstRange(of: ":\(old)") ?? manifest.firstRange(of: ":v\(old)") else {
+            return manifest
+        }
+        let rest: Substring = manifest[tag.upperBound...]
+        let end: Substring = rest.drop { !$0.isWhitespace && !"\"',}".contains($0) }
+        return "\(manifest[..<tag.upperBound].dropLast(old.count))\(new)\(rest.first == "-" ? "-0" : "")\(end)"
+    }
+
     /// The files and directories of the node that the container sees.
     var mounted: [String] { mounts.map(\.outside) }
 

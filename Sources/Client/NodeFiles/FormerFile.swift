@@ -8,12 +8,18 @@ enum FormerFile {
     static let mark: String = ".before-"
 
     /// Gives a file a name with the time, and returns it; nil if the file does not exist.
-    static func setAside(_ file: String, at now: Timestamp, isHidden: Bool = false) throws(FileError) -> String? {
+    static func setAside(_ file: String, at now: Timestamp, isHidden: Bool = false, as shown: String? = nil)
+        throws(FileError) -> String?
+    {
         guard exists(file) else { return nil }
-        let name: String = (isHidden ? hidden(file) : file) + mark + now.wholeSeconds.description.filter(\.isNumber)
+        let name: String = name(of: shown ?? (isHidden ? hidden(file) : file), at: now)
         let free: String = (1...).lazy.map { $0 == 1 ? name : "\(name)-\($0)" }.first { !exists($0) } ?? name
         try Files<FileError>.move(file, to: free)
         return free
+    }
+
+    static func name(of file: String, at now: Timestamp) -> String {
+        file + mark + now.wholeSeconds.description.filter(\.isNumber)
     }
 
     /// Whether a name is taken, also by a link that leads nowhere.

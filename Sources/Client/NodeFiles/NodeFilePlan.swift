@@ -44,7 +44,10 @@ struct NodeFilePlan: Sendable {
     /// The file that describes etcd comes last, so that the node still counts as
     /// erased after an interruption.
     private static func rank(of path: String) -> Int {
-        if path == "\(NodeLayout.manifests)/etcd.yaml" || path.hasSuffix("\(RancherServer.etcdDirectory)/config") {
+        if [NodeLayout.etcdManifest, NodeLayout.parkedManifest].contains(path)
+            || path.contains("/system/etcd") && path.hasSuffix(".service")
+            || path.hasSuffix("\(RancherServer.etcdDirectory)/config")
+        {
             return 2
         }
         return NodeLayout.isManifest(path) ? 1 : 0

@@ -15,16 +15,23 @@ struct NodeFileWriter: Sendable {
     /// The missing directories and links above the files.
     private let folders: [NodeFileSet.Entry]
 
-    /// Plans the files, and changes nothing.
+    /// Plans the files, and changes nothing; those of `replacing` are written also if they differ.
     ///
     /// - Throws: `CommandFailure` if a file cannot be read, or would be written to a place that is not allowed.
-    init(_ set: NodeFileSet, isOwn: Bool, _ layout: NodeLayout, _ options: NodeFileOptions, startsPods: Bool) throws {
+    init(
+        _ set: NodeFileSet, isOwn: Bool, _ layout: NodeLayout, _ options: NodeFileOptions, startsPods: Bool,
+        replacing: Set<String> = []
+    ) throws {
         (self.set, self.isOwn, self.layout) = (set, isOwn, layout)
         var compared: [(entry: NodeFileSet.Entry, state: NodeFilePlan.State)] = []
         for entry in set.files where isOwn || entry.isShared {
             let place: String = layout.place(of: entry.path)
             let isSame: Bool = try layout.files.bytes(place) == entry.bytes
-            compared.append((entry, isSame ? .same : FormerFile.exists(place) ? .different : .missing))
+            compared.append(
+                (
+                    entry,
+                    isSame ? .same : FormerFile.exists(place) && !replacing.contains(entry.path) ? .different : .missing
+                ))
         }
         plan = NodeFilePlan(compared, replaces: options.mode == .replace, startsPods: startsPods)
         let paths: [String] = plan.writes.map(\.path)

@@ -10,6 +10,8 @@ struct NodeLayout: Sendable {
     /// The kubelet runs each file in this directory whose name does not begin with a dot.
     static let manifests: String = "\(kubernetes)/manifests"
     static let etcdManifest: String = "\(manifests)/etcd.yaml"
+    /// The manifest of an etcd that is stopped.
+    static let parkedManifest: String = "\(kubernetes)/etcd.yaml"
     static let systemd: String = "systemd"
     /// The files with which a node keeps its import current.
     static let ownDirectory: String = "/var/lib/lodestone-node"

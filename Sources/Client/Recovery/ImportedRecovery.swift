@@ -44,12 +44,17 @@ struct ImportedRecovery {
         _ = try await connection.client.change(query) { (record: inout EtcdCluster) in
             record.metadata.annotations[EtcdCluster.acceptedClusterID] = id
         }
+        return try await confirm(id, until: deadline)
+    }
+
+    /// Waits until the cluster that the record has accepted serves and has a backup.
+    func confirm(_ id: String, until deadline: ContinuousClock.Instant) async throws -> ExitCode {
         guard command.waits else {
             try session.console.state("etcdcluster/\(name): the restored cluster is accepted", besides: command.output)
             return .success
         }
         await observe()
-        record = try await wait(until: deadline) { ImportedProgress.missing(in: $0, accepting: id) }
+        let record: EtcdCluster = try await wait(until: deadline) { ImportedProgress.missing(in: $0, accepting: id) }
         try session.console.state(
             "etcdcluster/\(name): \(ImportedProgress.result(of: record))", besides: command.output)
         return .success

@@ -1,6 +1,8 @@
+import Etcd
+import Glibc
 import Model
 
-/// `lodestone recover`: creates a cluster again whose majority lost its data.
+/// `lodestone recover`: repairs the member of this node, or creates a cluster again whose majority lost its data.
 struct RecoverCommand: Command {
     var cluster = ""
     var source: String?
@@ -13,11 +15,26 @@ struct RecoverCommand: Command {
     var output = OutputFormat.table
     var waits: Bool = true
     var connection = ConnectionOptions()
+    var node: NodeRecoveryOptions = NodeRecoveryOptions()
+
+    /// The name of the record; nil on a node whose user has given none.
+    var named: String? {
+        get { cluster.isEmpty ? nil : cluster }
+        set { cluster = newValue ?? "" }
+    }
 
     static let name = "recover"
-    static let summary = "Create a cluster again after most of its members lost their data"
+    static let summary = "Repair the member on this node, or a cluster that has lost most members"
     static let discussion = """
-        A cluster whose majority lost its data cannot serve again by itself. This command compares what is left: the
+        On a node of an Imported cluster, run the command as root, with --here or without a name. It needs no controller.
+        It asks the other members, this disk and the storage, shows its plan and the loss, and asks before it acts. It
+        stops and starts a static Pod or a service of systemd itself, and prints the steps for k3s and RKE2.
+
+        If a majority serves, this member joins it again. Otherwise, name the lost members with --gone: this member then
+        starts a new cluster from the newest data, and the same command brings each further node in. An erased node gets
+        its files from the backups, also at a new address. Former data is kept. After an interruption, run it again.
+
+        A Local cluster whose majority lost its data cannot serve by itself. The command compares what is left: the
         data of every member, the newest backup and its change log. It shows what each choice loses, and asks before it
         changes anything.
 
@@ -36,19 +53,21 @@ struct RecoverCommand: Command {
         "lodestone host remove --force". If no other machine fits, the voting members are created on the learners' machines.
         A cluster that other machines reached never gets a loopback address; the command fails if no other one is left.
 
-        The controller does not run the members of an Imported cluster. For such a cluster, the command prints a
+        To set an Imported cluster back, name a state with --at-time, --at-revision or --from. The command prints a
         "lodestone restore member" for each member's machine, and waits. When the restored cluster answers, the record
         accepts it, and the command waits for its members, its first backup and its change log. You can also run the
         command after you have restored and started the members.
         """
     static let operands: [Operand<RecoverCommand>] = [
-        Operand("CLUSTER", \.cluster, completing: .records(EtcdCluster.kind), "Name of the EtcdCluster")
+        Operand(
+            "CLUSTER", \.named, completing: .records(EtcdCluster.kind), "Name of the EtcdCluster; optional on a node")
     ]
     static let options: [CommandOption<RecoverCommand>] =
         [
             CommandOption(
                 "from", \.source, placeholder: "NAME",
-                "Member or backup to use; by default the one with the least loss"),
+                "Member or backup to use, by default the one with the least loss; on a node, the location of the backups"
+            ),
             CommandOption(
                 "revision-bump", \.revisionBump, placeholder: "NUMBER",
                 "Add this number to the revision instead of \(RevisionRaise.usual); 0 keeps the revision"),
@@ -63,8 +82,16 @@ struct RecoverCommand: Command {
             CommandOption("timeout", \.timeout, "Maximum time to wait"),
             CommandOption("output", short: "o", \.output, "Format of the choices"),
         ] + PastOptions.options.filter { $0.name != "from-backup" }.map { $0.within(\.past) }
-        + ConnectionOptions.options.map { $0.within(\.connection) }
+        + shared
+
+    private static let shared: [CommandOption<RecoverCommand>] =
+        NodeRecoveryOptions.options.map { $0.within(\RecoverCommand.node) }
+        + ConnectionOptions.options.map { $0.within(\RecoverCommand.connection) }
     static let examples = [
+        CommandExample("lodestone recover prod --here", "Repair the member on this node."),
+        CommandExample(
+            "lodestone recover prod --gone cp1,cp3 --from /mnt/backups --key-file keys.yaml",
+            "Start the cluster again on this node after two others were lost."),
         CommandExample(
             "lodestone recover orders --dry-run", "Show what is left of a cluster and what each choice loses."),
         CommandExample(
@@ -78,15 +105,42 @@ struct RecoverCommand: Command {
     func complaint() -> String? {
         if past.time != nil || past.revision != nil, let complaint = past.complaint { return complaint }
         let isValid = (0...1_000_000_000_000).contains(revisionBump ?? 0)
-        return isValid ? nil : "\"--revision-bump\" must be from 0 to 1000000000000"
+        return isValid ? node.complaint : "\"--revision-bump\" must be from 0 to 1000000000000"
     }
 
     func run(in session: Session) async throws -> ExitCode {
         // If only the first choices are read, the cluster is created again nevertheless.
         let session = session.forSeveralChanges
-        let connection = try await connection.connect(in: session)
-        let query = RecordQuery(EtcdCluster.kind, namespace: connection.namespace, name: cluster)
-        if try EtcdCluster(answer: try await connection.client.get(query)).spec.provider == .imported {
+        if isForNode(in: session) {
+            guard past.point == nil, dataDirectory == nil else {
+                throw CommandFailure(
+                    "on a node, the command takes the newest state and finds the data itself; for another one, use `lodestone restore member`",
+                    code: .usage)
+            }
+            return try await NodeRecovery.run(self, in: session)
+        }
+        let own: NodeDescription? = ownMember(in: session)
+        if own != nil, self.connection.kubeconfig ?? self.connection.context == nil,
+            (try? self.connection.kubeconfig(in: session)) == nil
+        {
+            return try await NodeRecovery.run(self, in: session)
+        }
+        let found: RecoveryRecord
+        do {
+            found = try await RecoveryRecord(of: cluster, try await self.connection.connect(in: session))
+        } catch let error as APIError where own != nil && error.exitCode == .unreachable {
+            // The name may be that of a cluster elsewhere.
+            throw CommandFailure(
+                "\(error)\nto repair the member on this machine without the controller, add --here", code: .unreachable)
+        }
+        let connection: Connection = found.connection
+        if found.record.spec.provider == .imported {
+            // A script that names no option of a node, and cannot answer, waits for `restore member`.
+            if own?.isReached(at: found.members.flatMap(\.clientURLs) + found.record.spec.endpoints) == true,
+                isApproved || isDryRun || session.console.errorsAreTerminal
+            {
+                return try await NodeRecovery.run(self, in: session)
+            }
             return try await ImportedRecovery(command: self, connection: connection, session: session).run()
         }
         guard past.point == nil, past.incarnation == nil else {
@@ -140,6 +194,21 @@ struct RecoverCommand: Command {
                 "members run on other machines now; clients need \(endpoints.joined(separator: ","))")
         }
         return .success
+    }
+
+    /// Whether the command line asks for the member of this machine.
+    private func isForNode(in session: Session) -> Bool {
+        named == nil || NodeRecoveryOptions.options.contains { session.givenOptions.contains($0.name) }
+            || source.map { $0.hasPrefix("/") || $0.hasPrefix(".") || LocationOptions.isRemote($0) } ?? false
+    }
+
+    /// The member of this machine, if it has settings, and if no option asks for the steps of `restore member`.
+    private func ownMember(in session: Session) -> NodeDescription? {
+        guard past.point == nil, past.incarnation == nil, source == nil, dataDirectory == nil, waits,
+            !output.isDocument, geteuid() == 0,
+            let own = try? session.machine.flatMap({ try NodeReader(files: $0).read() }), !own.peerURLs.isEmpty
+        else { return nil }
+        return own
     }
 
     private func show(_ choices: [RecoveryChoice], _ session: Session) throws {

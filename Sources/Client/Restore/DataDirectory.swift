@@ -13,7 +13,7 @@ final class DataDirectory: Sendable {
     let path: String
     /// The server of k3s or RKE2 that runs this etcd.
     let server: RancherServer?
-    private let owner: FileOwner?
+    let owner: FileOwner?
     /// Keeps a second restore out.
     private let lock: FileLock
 
@@ -103,10 +103,23 @@ final class DataDirectory: Sendable {
     }
 
     /// Takes the lock that etcd holds on its database while it runs, also in a container; nil if there is no database.
-    private func lockDatabase() throws -> FileLock? {
+    private func lockDatabase() throws -> FileLock? { try Self.lockDatabase(in: path, server: server) }
+
+    /// Whether an etcd runs on a data directory.
+    static func isUsed(_ path: String) -> Bool {
+        do {
+            _ = try lockDatabase(in: path, server: nil)
+            return false
+        } catch {
+            return error is CommandFailure
+        }
+    }
+
+    private static func lockDatabase(in path: String, server: RancherServer?) throws -> FileLock? {
+        let database: String = "\(path)/member/snap/db"
         let kubeadm = "with kubeadm, move etcd.yaml from /etc/kubernetes/manifests to /etc/kubernetes"
         let remedy = "stop it first; \(server?.stopping ?? kubeadm)"
-        if let pid = processWithFormerDatabase() {
+        if let pid = processWithFormerDatabase(in: path) {
             throw CommandFailure("etcd (process \(pid)) still runs on the deleted or moved data of \(path); \(remedy)")
         }
         do throws(SystemError) {
@@ -119,7 +132,7 @@ final class DataDirectory: Sendable {
     }
 
     /// etcd keeps running after its files were deleted or moved, and later writes new ones into the directory.
-    private func processWithFormerDatabase() -> String? {
+    private static func processWithFormerDatabase(in path: String) -> String? {
         // The kernel shows paths without links and without repeated slashes.
         guard let real = realpath(path, nil) else { return nil }
         defer { free(real) }

@@ -31,7 +31,8 @@ struct MemberRestoreReport {
         let rows: [(String, String)] = [
             ("Member", restore.name), ("Members", MemberChoice.list(restore.members)), ("Cluster ID", id),
             ("Backup", plan.backup.name), ("Revision", "\(plan.revision)\(raised)"),
-            ("Keys", "\(restore.summary.liveKeys)"), ("Written", "\(directory)/member"), ("Former data", kept ?? ""),
+            ("State of", plan.shownTime ?? ""), ("Keys", "\(restore.summary.liveKeys)"),
+            ("Written", "\(directory)/member"), ("Former data", kept ?? ""),
             ("Tombstone", hadTombstone ? "renamed, so that the server keeps the restored data" : ""),
             ("Node files", files?.summary ?? unusedFiles),
         ]
@@ -42,6 +43,13 @@ struct MemberRestoreReport {
         if let tokenProblem { try session.warnOnce(tokenProblem) }
         if let warning = server?.erasedWarning { try session.warnOnce(warning) }
         try files?.warn(in: session)
+        if let old = (try? command.distribution.read(in: session))?.version,
+            StaticPod.isTooOld(old, for: plan.backup.etcdVersion)
+        {
+            try session.warnOnce(
+                "the manifest has etcd \(old), which is older than the data; give it the image of \(plan.backup.etcdVersion.inert)"
+            )
+        }
         let others = restore.members.map(\.name).filter { $0 != restore.name }.sorted()
         if let record, record.status.incarnation == id, !others.isEmpty {
             return try console.print("\nOther members were restored in the same way. \(start(isAlone: true))")
@@ -55,6 +63,13 @@ struct MemberRestoreReport {
             let how = server.map { " (\($0.stopping))" } ?? ""
             try console.print("\nStop etcd on the other members\(how), and restore the same state on their machines:")
             for name in others { try console.print("  " + same(for: name, in: directory, session).line) }
+            if record != nil {
+                try console.print(
+                    command.isControllerOpen
+                        ? "A machine that cannot reach the controller also needs \(plan.directAccess)."
+                        : "They read the storage, because the controller is on loopback; copy the key file there, and the backups if they are only here."
+                )
+            }
         }
         try console.print("\n\(start(isAlone: others.isEmpty))")
         let owner = plan.backup.cluster
@@ -82,15 +97,41 @@ struct MemberRestoreReport {
         let own: ShellCommand =
             "--member \(member) --data-dir \(directory) \(owner) --initial-cluster \(MemberChoice.list(restore.members))"
         let state = plan.arguments(bump: outcome.bump) + (files?.restore.arguments ?? [])
-        if let record { return record.metadata.command("restore member \(record.metadata.name) \(own) \(state)") }
+        if let record, command.isControllerOpen {
+            return record.metadata.command("restore member \(record.metadata.name) \(own) \(state)")
+        }
+        var direct: StateOptions = command.source
+        if let record {
+            direct.reading.keyFile =
+                plan.backup.stored.encryption == nil ? nil : direct.reading.keyFile ?? ProtectionOptions().keyFile
+            if let s3 = record.spec.backup?.storage.s3 {
+                (direct.access.endpoint, direct.access.region) = (s3.endpoint, s3.region)
+            }
+        }
         let from = plan.location.isEmpty ? command.location ?? "" : plan.location
-        return "lodestone restore member --from \(from) \(command.source.accessArguments) \(own) \(state)"
+        return "lodestone restore member --from \(from) \(direct.accessArguments) \(own) \(state)"
     }
 
     private var owner: String? { command.owner?.argument }
 }
 
 extension StatePlan {
+    /// When the cluster had this state; nil for a snapshot file.
+    var shownTime: String? {
+        guard !location.isEmpty else { return nil }
+        return time.map { "\($0.wholeSeconds)" }
+            ?? "\(revision > backup.content.revision ? "after " : "")\(backup.finished.wholeSeconds)"
+    }
+
+    /// The options with which a machine reads this state without the controller.
+    var directAccess: String {
+        let place: String =
+            location.hasPrefix("s3://")
+            ? " with --s3-endpoint" : location.hasPrefix("rclone:") ? " with --rclone-config" : ""
+        return
+            "--from \(ShellCommand(arguments: [location]).line)\(place)\(backup.stored.encryption == nil ? "" : " and --key-file")"
+    }
+
     /// The options of `lodestone restore member` that name exactly this state.
     func arguments(bump: Int64) -> [String] {
         (location.isEmpty ? [] : ["--from-backup", backup.name, "--at-revision", "\(revision)"])

@@ -17,9 +17,12 @@ struct RestoreMemberCommand: Command {
     var revisionBump: Int?
     var owner: FileOwner?
     var isDryRun: Bool = false
+    var isForced: Bool = false
     var distribution: DistributionOptions = DistributionOptions()
     var nodeFiles: NodeFileOptions = NodeFileOptions()
     var source: StateOptions = StateOptions()
+    /// Whether the machines of the other members can reach the controller at the address that this command uses.
+    private(set) var isControllerOpen: Bool = true
     /// The peer URLs in the files of the distribution.
     private var peerURLs: [String] = []
     /// The node files of the backup; nil if none are to be written.
@@ -54,7 +57,10 @@ struct RestoreMemberCommand: Command {
 
         The cluster gets a new ID, which follows from the data, the revision and the members. Members that were restored
         to different states do not form a cluster. The command prints the exact commands for the other members. To
-        replace one member while a quorum serves, remove and add that member instead.
+        repair members with the least loss, use "lodestone recover" instead.
+
+        The command looks first. Without --force, it refuses while a majority serves. Unless you name an earlier state,
+        it also refuses if this disk or another member has newer data than the backups.
 
         The data comes through the controller, which needs the rights "get" and "reveal" on etcdclusters/values. With
         --from, no controller is needed. Names and peer URLs are those in the backup. If the record shows that the
@@ -86,6 +92,9 @@ struct RestoreMemberCommand: Command {
             "Add this number to the revision instead of \(RevisionRaise.usual); 0 keeps the revision"),
         CommandOption(
             "owner", \.owner, "Owner of the new files; that of the former data or of the directory if not given"),
+        CommandOption(
+            "force", \.isForced,
+            "Restore although a majority serves, or although a member has newer data than the newest state"),
         CommandOption("dry-run", \.isDryRun, "Show the backup and the revision, but write nothing"),
     ]
     static let options: [CommandOption<RestoreMemberCommand>] =
@@ -151,6 +160,12 @@ struct RestoreMemberCommand: Command {
         if layout == nil && dataDirectory == nil || distribution.manifest != nil { _ = try reading.get() }
         let installed: NodeDescription? = try? reading.get()
         let state: OpenState = try await open(engine, session, withNodeFiles: layout != nil)
+        if let record = state.record {
+            func isOnLoopback(_ url: String) -> Bool { (try? Endpoint(url: url).isOnLoopback) ?? false }
+            isControllerOpen =
+                try !isOnLoopback(source.connection.kubeconfig(in: session).server)
+                || record.spec.endpoints.allSatisfy(isOnLoopback)
+        }
         if let layout, let feed = state.nodeFiles {
             files = try await NodeFileRestore(feed, layout, nodeFiles, installed: installed, in: session)
         }
@@ -228,6 +243,8 @@ struct RestoreMemberCommand: Command {
                     + "\(plan.revision + outcome.bump); restore all members with --revision-bump "
                     + "\(MemberChoice.bump(from: plan.revision, highest: former, wish: nil))")
         }
+        try await look(
+            as: members.first { $0.name == name }, among: summary.members, plan, restored: outcome.cluster.id, session)
         if directory.lacksLog {
             try session.warnOnce(
                 "the former data has no member/wal; if etcd runs with --wal-dir, replace that directory with "
@@ -250,6 +267,49 @@ struct RestoreMemberCommand: Command {
             tokenProblem: present?.tokenProblem(with: Array(needs.tokenKeys)), hadTombstone: hadTombstone,
             files: written)
         try report.show(directory: directory.path, kept: kept, session)
+    }
+
+    /// Asks the disk and the other members; a dry run, which has no `restored` cluster, only warns.
+    private func look(
+        as listed: EtcdMember?, among stored: [EtcdMember], _ plan: StatePlan, restored: ClusterID?, _ session: Session
+    ) async throws {
+        let engine: HTTPEngine = HTTPEngine()
+        defer { engine.shutdown() }
+        var survey: PeerSurvey = PeerSurvey(engine: engine)
+        let path: String = session.path(dataDirectory ?? "")
+        var node: NodeDescription? = (try? distribution.read(in: session) ?? NodeReader(files: NodeFiles()).read())
+            .flatMap { $0.dataDirectory == path ? $0 : nil }
+        let disk: MemberDisk = MemberDisk(path, logDirectory: node?.logDirectory)
+        if let node {
+            survey.identify(as: node, in: NodeFiles())
+        } else if let set = files?.sets.first(where: { $0.node == listed?.name }) ?? files?.sets.first {
+            node = try? NodeReader(files: .saved(set, at: "")).read(set.distribution)
+            if let node { survey.identify(as: node, in: .saved(set, at: "")) }
+        }
+        let facts: NodeFacts.Disk = try await BlockingTask.run { NodeFacts.Disk(reading: disk) }
+        let (own, known): (EtcdMember, [EtcdMember]) = (listed ?? node?.member ?? EtcdMember(), facts.members + stored)
+        // A copy at other addresses, without the files of a node, does not touch its source.
+        let sightings: [PeerSighting] =
+            files != nil || known.contains(where: own.hasAddress) ? await survey.ask(known) : []
+        let harm: RestoreGuard = RestoreGuard(
+            own: own, sightings: sightings, disk: facts, plan: plan, restored: restored)
+        let isLatest: Bool =
+            source.past.point == nil && !plan.location.isEmpty
+            && (source.isLatest || location?.contains(plan.backup.name) != true)
+        if !isForced, restored != nil, let problem = harm.split ?? (isLatest ? harm.newerData : nil) {
+            let from: [String] =
+                plan.location.isEmpty ? [] : location.map { ["--from", $0] + source.accessArguments } ?? []
+            let recover: ShellCommand = "lodestone recover \([cluster].compactMap(\.self) + from) --here"
+            throw CommandFailure(
+                "\(problem); nothing was restored\nto repair this member with the least loss, run \(recover)\n"
+                    + "to set the cluster back, \(harm.split == nil ? "" : "stop all members first, or ")add --force")
+        }
+        let hidden: String? = sightings.first { $0.distrust != nil }.map {
+            "\($0.member.label) still runs, and may serve; stop it before you start this member"
+        }
+        for case let warning? in [
+            harm.split, harm.newerData.map { "\($0); the restored cluster loses these writes" }, hidden,
+        ] { try session.warnOnce(warning) }
     }
 
     /// What the data of the draft needs; it is read only if there is something to compare.
@@ -332,11 +392,12 @@ struct RestoreMemberCommand: Command {
             "dataDirectory": .string(session.path(dataDirectory ?? "")),
         ])
         try session.console.print(
-            "\(session.path(dataDirectory ?? "")) would get revision \(plan.revision) from \(from), raised to "
+            "\(session.path(dataDirectory ?? "")) would get revision \(plan.revision) from \(from)\(plan.shownTime.map { " (\($0))" } ?? ""), raised to "
                 + "\(plan.revision + bump(for: plan)), with the members "
                 + (members.isEmpty ? "in the backup" : MemberChoice.list(members)))
         try report?.list(isDryRun: true, in: session)
         try report?.warn(in: session)
+        try await look(as: members.first { $0.name == member }, among: [], plan, restored: nil, session)
         if let warning = plan.warning { try session.warnOnce(warning) }
     }
 

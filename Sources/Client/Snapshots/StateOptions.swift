@@ -60,14 +60,18 @@ struct StateOptions: Sendable {
     func feed(
         at text: String, cluster: String?, _ engine: HTTPEngine, in session: Session, isPlanOnly: Bool = false
     ) async throws -> StatePart.Feed {
-        let location = try await location(text, cluster: cluster, engine, in: session)
+        let location: BackupLocation = try await location(text, cluster: cluster, engine, in: session)
+        return feed(at: location, keys: try reading.keys(in: session), isPlanOnly: isPlanOnly)
+    }
+
+    /// The state from a location that is open.
+    func feed(at location: BackupLocation, keys: BackupKeyring?, isPlanOnly: Bool) -> StatePart.Feed {
         var point = point
         point.incarnation = point.incarnation ?? location.point.incarnation
         point.backup = point.backup ?? location.point.backup
-        let keys = try reading.keys(in: session)
         var states: StoredStates = StoredStates(
             of: location.cluster, namespace: location.namespace, in: location.storage, keys: keys)
-        (states.sendsNodeFiles, states.continuesBackup) = (wantsNodeFiles, isLatest)
+        (states.sendsNodeFiles, states.continuesBackup, states.readsTime) = (wantsNodeFiles, isLatest, true)
         let feed: StatePart.Feed = StatePart.verifyingRepeats { [states, point] verifies in
             var states: StoredStates = states
             states.verifiesFirst = verifies && !isPlanOnly
@@ -88,7 +92,7 @@ struct StateOptions: Sendable {
         (reading.keyFile.map { ["--key-file", $0] } ?? []) + access.arguments
     }
 
-    private func location(
+    func location(
         _ text: String, cluster: String?, _ engine: HTTPEngine, in session: Session
     ) async throws -> BackupLocation {
         var place: String = text

@@ -1,0 +1,156 @@
+import Crypto
+import Etcd
+import Model
+import System
+
+/// Stops and starts the member of this node through the kubelet or systemd.
+struct MemberStarter {
+    let node: NodeDescription
+    let machine: NodeFiles
+    let session: Session
+    let deadline: ContinuousClock.Instant
+    /// The time in the names of all files that this run keeps.
+    let time: Timestamp
+
+    var data: String { node.dataDirectory ?? "" }
+    private var manifest: String { machine.path(NodeLayout.etcdManifest) }
+    private var parked: String { machine.path(NodeLayout.parkedManifest) }
+
+    /// The user of the service; nil for root.
+    var owner: FileOwner? {
+        guard case .service(_, _, let user?) = node.starter else { return nil }
+        return FileOwner(argument: user)
+    }
+
+    private var whereToLook: String {
+        guard case .service(let unit, _, _) = node.starter else {
+            return "see `crictl ps -a --name etcd` and `journalctl -u kubelet`"
+        }
+        return "see `journalctl -u \(unit)`"
+    }
+
+    /// Fails if the machine lacks what no backup contains.
+    func requireMachine(version: String?) throws(CommandFailure) {
+        func points(_ file: String) -> [Substring] {
+            String(decoding: (try? machine.read(machine.path(file))) ?? [], as: UTF8.self).split(
+                whereSeparator: \.isNewline
+            )
+            .filter { !String($0).trimmed.hasPrefix("#") }.compactMap {
+                $0.split(whereSeparator: \.isWhitespace).dropFirst().first
+            }
+        }
+        let mounted: [[Substring]] = points("/proc/self/mounts").map { $0.split(separator: "/") }
+        for point in points("/etc/fstab") where !mounted.isEmpty {
+            let names: [Substring] = point.split(separator: "/")
+            guard !names.isEmpty, data.split(separator: "/").starts(with: names), !mounted.contains(names),
+                File.target(ofLink: String(point)) == nil
+            else { continue }
+            throw CommandFailure(
+                "the disk at \(String(point).inert) is not mounted, and may have the data of etcd; mount it, or remove it from /etc/fstab"
+            )
+        }
+        guard case .service(_, let program, let user) = node.starter else { return }
+        if program.hasPrefix("/"), !InputFile.exists(machine.path(program)) {
+            throw CommandFailure(
+                "\(program.inert) does not exist; install etcd\(version.map { " \($0.inert)" } ?? "") there, and run the command again"
+            )
+        }
+        if let user, owner == nil {
+            throw CommandFailure(
+                "the user of the service does not exist; run \(ShellCommand(arguments: ["useradd", "--system", user])), and then this command again"
+            )
+        }
+    }
+
+    /// Returns when no etcd uses the data, and none is started again.
+    func stop() async throws {
+        if case .service(let unit, _, _) = node.starter {
+            if try !EtcdUnit(files: machine, name: unit).paths().isEmpty {
+                try await systemctl("daemon-reload")
+                try await systemctl("stop", unit)
+            }
+        } else if FormerFile.exists(manifest) {
+            _ = try FormerFile.setAside(parked, at: time)
+            try Files<FileError>.rename(manifest, to: parked)
+        }
+        var free: Int = 0
+        let end: ContinuousClock.Instant = .now + .seconds(120)
+        // The kubelet may just be starting a container that has crashed.
+        while free < (node.starter == .staticPod ? 6 : 1) {
+            guard .now < end else {
+                throw CommandFailure(
+                    "etcd still uses \(data.inert); \(whereToLook), stop it, and run the command again")
+            }
+            try await Task.sleep(for: .milliseconds(500))
+            free = DataDirectory.isUsed(data) ? 0 : free + 1
+        }
+    }
+
+    /// Makes the stopped member belong to these members.
+    func configure(for members: [EtcdMember]) throws {
+        let editor: FlagEditor = try editor()
+        try editor.write(editor.joining(members), at: time)
+    }
+
+    /// Starts the stopped member, and does not wait for it.
+    func start() async throws {
+        guard case .service(let unit, _, _) = node.starter else {
+            // The kubelet delays a Pod that has crashed by up to five minutes, unless it has changed. A member of an existing
+            // cluster ignores this flag.
+            try editor().write(
+                ["initial-cluster-token": "recovered-\(Hex.encode(RandomBytes.make(count: 4)))"], at: time)
+            try Files<FileError>.makeDirectory(File.parent(manifest))
+            try Files<FileError>.rename(parked, to: manifest)
+            // The kubelet may run in another way.
+            try? await systemctl("start", "kubelet")
+            return
+        }
+        try await systemctl("daemon-reload")
+        // A unit may have no failure, and no section [Install].
+        try? await systemctl("reset-failed", unit)
+        try? await systemctl("enable", unit)
+        // Without a quorum, etcd never reports that it has started.
+        try await systemctl("start", "--no-block", unit)
+        if node.distribution != NodeLayout.systemd { try? await systemctl("start", "kubelet") }
+    }
+
+    /// Waits for a condition; it gives up when no etcd has run for `patience`, which includes the download of an image.
+    func wait(for goal: String, patience: Duration = .seconds(240), until isDone: () async throws -> Bool) async throws
+    {
+        var (idle, last): (Duration, ContinuousClock.Instant) = (.zero, .now)
+        while try await !isDone() {
+            try await Task.sleep(for: .milliseconds(500))
+            if !DataDirectory.isUsed(data) { idle += .now - last }
+            last = .now
+            guard idle < patience else {
+                throw CommandFailure(
+                    "etcd does not start or does not stay up; \(whereToLook), remove the cause, and run the command again"
+                )
+            }
+            guard last < deadline else {
+                throw CommandFailure(
+                    "the time ended before \(goal); \(whereToLook); to continue, run the command again", code: .timedOut
+                )
+            }
+        }
+    }
+
+    private func editor() throws -> FlagEditor {
+        FlagEditor(node: try NodeReader(files: machine).read(node.distribution ?? ""), files: machine)
+    }
+
+    private func systemctl(_ arguments: String...) async throws {
+        let line: ShellCommand = ShellCommand(arguments: ["systemctl"] + arguments)
+        let program: Subprocess = Subprocess(
+            "/bin/sh", ["-c", "exec \(line.line) 2>&1"], environment: session.environment, directory: "/")
+        let ending: Subprocess.Ending
+        do {
+            ending = try await program.output(input: .nothing, limit: .seconds(180))
+        } catch {
+            throw CommandFailure("\(line) \(error)")
+        }
+        guard ending.code == 0 else {
+            throw CommandFailure("\(line) failed (\(String(decoding: ending.output, as: UTF8.self).trimmed.inert))")
+        }
+    }
+}

@@ -1,0 +1,168 @@
+import Archive
+import Etcd
+import Inspectors
+import Model
+import Observers
+import Threads
+import Transport
+
+/// Gathers the facts for a recovery on this node; it changes nothing.
+struct NodeEvidence {
+    let preparation: NodePreparation
+    let storage: RecoveryStorage?
+    let controller: RecoveryRecord?
+    /// The name of the record; nil if nothing shows it.
+    let cluster: String?
+    private(set) var survey: PeerSurvey
+    private let storageProblem: String?
+    private let options: NodeRecoveryOptions
+    private let session: Session
+
+    /// Opens the controller and the storage, as far as they answer, and describes the node.
+    init(_ command: RecoverCommand, on machine: NodeFiles, _ engine: HTTPEngine, in session: Session) async throws {
+        (options, self.session) = (command.node, session)
+        var (name, source): (String?, StateOptions) = (command.named, command.node.storage)
+        (source.past.incarnation, source.connection, source.wantsNodeFiles) = (
+            command.past.incarnation, command.connection, command.node.files != .skip
+        )
+        var (storage, controller, problem): (RecoveryStorage?, RecoveryRecord?, String?) = (nil, nil, nil)
+        if let location = command.source {
+            do {
+                storage = try await RecoveryStorage(at: location, cluster: name, source, engine, in: session)
+                (name, source.connection.namespace) = (
+                    storage?.plan.backup.cluster.name, storage?.plan.backup.cluster.namespace
+                )
+            } catch  where !Task.isCancelled {
+                problem = "\(error)"
+            }
+        }
+        // The recovery needs no controller.
+        if let name, let connection = try? await source.connection.connect(in: session) {
+            controller = try? await RecoveryRecord(of: name, connection)
+        }
+        if let controller, let name {
+            guard controller.record.spec.provider == .imported else {
+                throw CommandFailure(
+                    "etcdcluster/\(name) is Local, so the controller repairs it; run \(controller.connection.command("recover \(name)"))"
+                )
+            }
+            do {
+                if command.source == nil, controller.record.spec.backup != nil {
+                    storage = try await RecoveryStorage(of: name, through: controller.connection, source, in: session)
+                }
+            } catch  where !Task.isCancelled {
+                try session.warnOnce("the controller cannot read the backups (\(error))")
+            }
+        }
+        (self.storage, self.controller, cluster, storageProblem) = (storage, controller, name, problem)
+        do {
+            preparation = try NodePreparation(
+                on: machine, sets: storage?.sets ?? [], version: storage?.plan.backup.etcdVersion, options)
+        } catch {
+            throw problem.map {
+                CommandFailure("this node has no files of etcd, and the backups cannot be read: \($0)")
+            } ?? error
+        }
+        var node: NodeDescription = preparation.node
+        if let certificate = options.access.certificate, let key = options.access.key {
+            node.client = NodeDescription.KeyPair(certificate: session.path(certificate), key: session.path(key))
+            for file in [certificate, key] { _ = try InputFile.text(session.path(file)) }
+        }
+        survey = PeerSurvey(
+            engine: engine, credentials: try options.access.credentials(in: session, command: RecoverCommand.name))
+        survey.identify(as: node, in: preparation.files)
+    }
+
+    /// Looks until the answers are steady: an election or a start takes some seconds.
+    func look(hasFailedToStart: Bool) async throws -> NodeFacts {
+        var facts: NodeFacts = try await lookOnce()
+        if NodeChoice(facts).group == nil, let storage, storage.members.isEmpty,
+            facts.replaces || facts.disk.reach ?? 0 < storage.plan.revision
+        {
+            // Only the database in the backup has all members for certain.
+            _ = try await storage.fetch()
+            facts = try await lookOnce()
+        }
+        let end: ContinuousClock.Instant = .now + .seconds(20)
+        while .now < end, Self.isUnsteady(facts) {
+            try await Task.sleep(for: .seconds(2))
+            facts = try await lookOnce()
+        }
+        if let group = NodeChoice(facts).group, group.sightings.count > 1 { try await compare(group, &facts) }
+        facts.hasFailedToStart = hasFailedToStart
+        try Task.checkCancellation()
+        return facts
+    }
+
+    private static func isUnsteady(_ facts: NodeFacts) -> Bool {
+        switch NodeChoice(facts) {
+        case .refuse(.noLeader), .refuse(.needed): true
+        case .join(let group, _): facts.ownSighting.map { $0.cluster == group.cluster && !$0.serves } ?? false
+        case .found: facts.ownSighting.map { $0.members.count == 1 && !$0.serves } ?? false
+        default: false
+        }
+    }
+
+    /// Asks the members; the storage was read before, so it is never ahead of a cluster that has its data.
+    func lookOnce() async throws -> NodeFacts {
+        let node: NodeDescription = preparation.node
+        let (disk, notes): (MemberDisk, [RecoveryNote]) = (
+            MemberDisk(node.dataDirectory ?? "", logDirectory: node.logDirectory), storage?.notes ?? []
+        )
+        var facts: NodeFacts = NodeFacts(own: node.member, stored: storage?.stored, storageProblem: storageProblem)
+        (facts.gone, facts.replaces) = (options.gone, options.replaces)
+        facts.remembered = (storage?.members ?? []) + (controller?.members ?? [])
+        facts.history = (storage?.history ?? []).union(
+            ([controller?.cluster] + notes.map { ClusterID(text: $0.clusterID) }).compactMap(\.self))
+        facts.successors = notes.filter { $0.peerURLs != node.member.peerURLs }.map {
+            NodeFacts.Successor(cluster: ClusterID(text: $0.clusterID) ?? 0, member: $0.member)
+        }
+        facts.disk = NodeFacts.Disk(identity: disk.identity, members: disk.stored?.members ?? [], text: "in use")
+        // The service that a package has started on a new machine has only a cluster of its own.
+        let isOfPackage: Bool =
+            !node.peerURLs.isEmpty && facts.disk.members.map(\.peerURLs) == [[NodeDescription.defaultPeerURL]]
+            && preparation.writer != nil
+        if isOfPackage { facts.disk = NodeFacts.Disk(text: "only the data of a new installation") }
+
+        let noted: [EtcdMember] = notes.map {
+            EtcdMember(name: $0.member, peerURLs: $0.peerURLs, clientURLs: $0.clientURLs)
+        }
+        let servers: [EtcdMember] = (node.endpoints + [options.join].compactMap(\.self)).map {
+            EtcdMember(clientURLs: [$0])
+        }
+        let known: [[EtcdMember]] = [
+            [facts.own], facts.disk.members, facts.remembered, noted, preparation.savedMembers,
+            preparation.writer == nil ? node.initialMembers : [], servers,
+        ]
+        facts.sightings = await survey.ask(known.flatMap(\.self))
+        if let url = options.join { facts.chosen = await survey.ask(EtcdMember(clientURLs: [url])).member }
+        if !isOfPackage, facts.ownSighting?.serves != true {
+            facts.disk = try await BlockingTask.run { NodeFacts.Disk(reading: disk) }
+        }
+        if NodeChoice(facts).group == nil, let controller, controller.cluster == disk.identity?.cluster {
+            facts.outvoted = controller.record.status.doubtedMembers.filter { $0.isOutvoted && $0.endTime == nil }.map(
+                \.name)
+        }
+        return facts
+    }
+
+    /// Compares the data of the members as `lodestone check` does.
+    private func compare(_ group: ServingGroup, _ facts: inout NodeFacts) async throws {
+        let target: ClusterTarget = ClusterTarget(
+            endpoints: group.urls, tls: survey.clientTLS, credentials: survey.credentials)
+        let observer: ConsistencyObserver = ConsistencyObserver(finder: MemberFinder(engine: survey.engine)) {
+            [scratch = session.path(options.storage.reading.scratch)] in
+            try await MemberSnapshot.hashes(of: $0, named: $1, at: $2, scratch: scratch)
+        }
+        var budget: ComparisonBudget = ComparisonBudget()
+        let observation: ConsistencyObservation = await observer.observe(
+            target, named: RecoverCommand.name, timeout: .seconds(30), budget: &budget)
+        let judgement: Judgement = ConsistencyInspector(thresholds: InspectionThresholds()).inspect(observation)
+        let evidence: [MemberEvidence] = judgement.evidence.filter { group.names.contains($0.member) }
+        facts.outvoted = judgement.evidence.outvoted.map(\.member).filter(group.names.contains)
+        facts.isDisputed = facts.outvoted.isEmpty && Set(evidence.compactMap(\.group)).count > 1
+        if case .nothing = NodeChoice(facts), !evidence.allSatisfy({ $0.verdict == .consistent }) {
+            try session.warnOnce("the data of the members could not be compared: \(judgement.message)")
+        }
+    }
+}

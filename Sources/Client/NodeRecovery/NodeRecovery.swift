@@ -1,0 +1,222 @@
+import Inspectors
+import Archive
+import Etcd
+import Glibc
+import Model
+import System
+import Transport
+
+/// `lodestone recover` on a node of an Imported cluster: looks, shows its plan, asks, and acts.
+struct NodeRecovery {
+    private let command: RecoverCommand
+    private let evidence: NodeEvidence
+    private let starter: MemberStarter
+    private let session: Session
+
+    private var preparation: NodePreparation { evidence.preparation }
+
+    static func run(_ command: RecoverCommand, in session: Session) async throws -> ExitCode {
+        guard let machine = session.machine, geteuid() == 0 || !machine.root.isEmpty else {
+            throw CommandFailure(
+                "only root can repair the member of this machine; run the command with sudo, or name the EtcdCluster of a Local cluster",
+                code: .usage)
+        }
+        let engine: HTTPEngine = HTTPEngine()
+        defer { engine.shutdown() }
+        let evidence: NodeEvidence = try await NodeEvidence(command, on: machine, engine, in: session)
+        let lock: FileLock? = command.isDryRun ? nil : try lock(machine)
+        defer { withExtendedLifetime(lock) {} }
+        let starter: MemberStarter = MemberStarter(
+            node: evidence.preparation.node, machine: machine, session: session, deadline: .now + command.timeout,
+            time: session.now())
+        return try await NodeRecovery(command: command, evidence: evidence, starter: starter, session: session).run(
+            hasFailedToStart: false)
+    }
+
+    private static func lock(_ machine: NodeFiles) throws -> FileLock {
+        let path: String = machine.path("\(NodeLayout.ownDirectory)/.recover")
+        do throws(SystemError) {
+            try File.makeDirectory(File.parent(path))
+            return try FileLock(path)
+        } catch {
+            guard error.code == EWOULDBLOCK else { throw FileError(path, errno: error.code) }
+            throw CommandFailure("another recovery runs on this machine; wait until it has ended")
+        }
+    }
+
+    private func run(hasFailedToStart: Bool) async throws -> ExitCode {
+        var facts: NodeFacts = try await evidence.look(hasFailedToStart: hasFailedToStart)
+        if case .found = NodeChoice(facts), let storage = evidence.storage {
+            try session.console.note("no majority answers; checking that the storage gets no new changes")
+            guard try await !storage.keepsGrowing() else {
+                throw CommandFailure(
+                    "the cluster still writes: its change log has grown to revision \(storage.plan.revision); nothing was changed\n"
+                        + "if this node is cut off from the serving members, repair the network, or name one of them with --join URL"
+                )
+            }
+            facts = try await evidence.look(hasFailedToStart: hasFailedToStart)
+        }
+        let (choice, text): (NodeChoice, NodeRecoveryText) = (
+            NodeChoice(facts), NodeRecoveryText(command: command, evidence: evidence, facts: facts)
+        )
+        try show(text.rows(for: choice))
+        if case .refuse(let refusal) = choice { throw CommandFailure(text.text(of: refusal)) }
+        if case .nothing(let group) = choice { return try await conclude(group, facts, hasActed: false) }
+        if let server = preparation.node.server {
+            for (number, step) in zip(1..., text.steps(of: server, for: choice)) { try say("\(number). \(step)") }
+            throw CommandFailure(
+                "\(server.program) manages its members itself, so nothing was changed; follow the steps above")
+        }
+        try requireFit(facts)
+        guard !command.isDryRun else { return .success }
+        if !command.isApproved {
+            guard try session.console.ask("Continue?", to: "recover") else {
+                throw CommandFailure("nothing was changed")
+            }
+            try await requireSame(as: facts)
+        }
+        let kept: [String]
+        do {
+            kept = try await perform(choice, facts)
+        } catch let failure as CommandFailure where choice == .start && failure.code != .timedOut {
+            try session.warnOnce("etcd does not serve with its present data")
+            return try await run(hasFailedToStart: true)
+        }
+        if !kept.isEmpty { try say("The former data is in \(kept.listed).") }
+        facts.sightings = await evidence.survey.ask([facts.own] + facts.peers.map(\.member))
+        guard let group = ServingGroup.all(among: facts.sightings).first(where: { $0.isServed(by: facts.own) }) else {
+            throw CommandFailure("\(facts.own.name.inert) has served, but serves no longer; run the command again")
+        }
+        return try await conclude(group, facts, hasActed: true)
+    }
+
+    /// Fails before any change if the member could not start afterwards.
+    private func requireFit(_ facts: NodeFacts) throws {
+        try starter.requireMachine(version: evidence.storage?.plan.backup.etcdVersion)
+        let editor: FlagEditor = FlagEditor(node: preparation.node, files: preparation.files)
+        _ = try editor.edited(editor.joining([facts.own, EtcdMember(name: "other", peerURLs: ["http://other:1"])]))
+        if let file = preparation.node.namedFiles.values.sorted().first(where: { !preparation.files.exists($0) }) {
+            throw CommandFailure(
+                "etcd needs \(file.inert), which does not exist; restore it, or name backups with the files of this node: --from LOCATION --key-file FILE"
+            )
+        }
+    }
+
+    /// The answer to the question may have taken long.
+    private func requireSame(as facts: NodeFacts) async throws {
+        if NodeChoice(facts).group == nil { try await evidence.storage?.refresh() }
+        let now: NodeFacts = try await evidence.lookOnce()
+        guard now.peers.map(\.cluster) == facts.peers.map(\.cluster),
+            now.sightings.map(\.serves) == facts.sightings.map(\.serves),
+            now.stored == facts.stored, now.successors == facts.successors
+        else {
+            throw CommandFailure(
+                "the members or the backups have changed since the plan; nothing was changed; run the command again")
+        }
+    }
+
+    /// Returns the paths of the former data when the member serves.
+    private func perform(_ choice: NodeChoice, _ facts: NodeFacts) async throws -> [String] {
+        func rejoin(_ group: ServingGroup) -> MemberRejoin {
+            MemberRejoin(
+                group: group, preparation: preparation, starter: starter, survey: evidence.survey,
+                outvoted: facts.outvoted)
+        }
+        var kept: [String] = []
+        switch choice {
+        case .nothing, .refuse: break
+        case .promote(let group, let id): try await rejoin(group).promote(id)
+        case .join(let group, let former): kept = try await rejoin(group).run(removing: former)
+        case .found(let fromDisk):
+            kept = try await ClusterFounding(
+                facts: facts, fromDisk: fromDisk, preparation: preparation, starter: starter, storage: evidence.storage,
+                revisionBump: command.revisionBump
+            ).run()
+        case .start:
+            try await starter.stop()
+            try preparation.write(at: starter.time)
+            kept = try HeldData(of: starter).release()
+            try await starter.start()
+        }
+        try await starter.wait(for: "the member serves", patience: .seconds(choice == .start ? 60 : 240)) {
+            await evidence.survey.ask(facts.own).serves
+        }
+        return kept
+    }
+
+    /// Says what serves and what is left to do, and lets the record follow.
+    private func conclude(_ group: ServingGroup, _ facts: NodeFacts, hasActed: Bool) async throws -> ExitCode {
+        let text: NodeRecoveryText = NodeRecoveryText(command: command, evidence: evidence, facts: facts)
+        let apart: [PeerSighting] = facts.peers.filter {
+            $0.cluster != group.cluster || $0.serves && !group.isServed(by: $0.member)
+        }
+        let down: [String] = group.members.filter { !$0.isLearner && !group.isServed(by: $0) }.map(\.label)
+        let state: String =
+            "\(facts.own.name) serves\(group.revision.map { " revision \($0)" } ?? "") in cluster \(group.cluster), which has "
+            + (group.members.count == 1
+                ? "no other member." : "the members \(group.members.map(\.label).sorted().listed).")
+        try say(
+            (hasActed ? "" : apart.isEmpty && down.isEmpty ? "nothing is wrong: " : "nothing is wrong on this node: ")
+                + state)
+        for seen in apart {
+            try session.warnOnce(
+                "\(seen.member.label.inert) runs in another cluster\(seen.serves ? ", and clients can write to it" : ""); run \(text.elsewhere) there"
+            )
+        }
+        if !down.isEmpty { try say("Run \(text.elsewhere) on \(down.listed).") }
+        if hasActed,
+            (facts.disk.members + facts.remembered).contains(where: { !group.members.map(\.name).contains($0.name) })
+        {
+            let further: ShellCommand = "\(text.elsewhere) --join \(group.urls.first ?? "")"
+            try say(
+                "On each further node, one after the other, run \(further).\(command.source == nil ? " An erased node also needs --from LOCATION --key-file FILE." : "")"
+            )
+        }
+        guard !command.isDryRun else { return .success }
+        if hasActed, group.cluster != facts.stored?.cluster {
+            try await evidence.storage?.note(group.cluster, facts.own, at: group.revision ?? 0)
+        }
+        guard let controller = evidence.controller else {
+            guard hasActed, group.cluster != facts.stored?.cluster ?? facts.disk.identity?.cluster else {
+                return .success
+            }
+            try say(
+                "If the controller does not follow by itself, run `lodestone recover \(evidence.cluster ?? "NAME") --here` on a node with its kubeconfig."
+            )
+            return .success
+        }
+        let isNew: Bool
+        do {
+            isNew = try await controller.follow(group, facts, moved: preparation.savedMembers)
+        } catch  where !Task.isCancelled {
+            try session.warnOnce("the record was not changed: \(error)")
+            return .success
+        }
+        guard isNew else { return .success }
+        var confirmation: RecoverCommand = command
+        // Further nodes should not wait for a backup.
+        (confirmation.cluster, confirmation.waits) = (
+            controller.record.metadata.name, command.waits && !hasActed && down.isEmpty
+        )
+        confirmation.connection.namespace = controller.connection.namespace
+        return try await ImportedRecovery(command: confirmation, connection: controller.connection, session: session)
+            .confirm(group.cluster.text, until: starter.deadline)
+    }
+
+    private func say(_ sentence: String) throws { try session.console.state(sentence, besides: command.output) }
+
+    private func show(_ rows: [(title: String, lines: [String])]) throws {
+        guard !command.output.isDocument else {
+            var document: Value = [:]
+            for row in rows { document[row.title.lowercased()] = row.lines.encoded }
+            return try session.console.write(command.output.text(of: document))
+        }
+        for (title, lines) in rows {
+            for (index, line) in lines.enumerated() {
+                try session.console.print(
+                    session.console.paint(.dim, String(((index == 0 ? title : "") + "         ").prefix(9))) + line)
+            }
+        }
+        try session.console.print()
+    }
+}

@@ -1,0 +1,74 @@
+import Model
+import Transport
+
+/// The options of `lodestone recover` for the member on this machine.
+struct NodeRecoveryOptions: Sendable {
+    var isHere: Bool = false
+    var gone: [String] = []
+    var join: String?
+    var member: String?
+    var address: String?
+    var replaces: Bool = false
+    var files: NodeFileOptions.Mode = .missing
+    var access: MemberOptions = MemberOptions()
+    var storage: StateOptions = StateOptions()
+
+    private static let own: [CommandOption<NodeRecoveryOptions>] = [
+        CommandOption("here", \.isHere, "Repair the member of an Imported cluster on this machine"),
+        CommandOption("gone", \.gone, placeholder: "MEMBER", "On a node: members whose machines or data are lost"),
+        CommandOption(
+            "join", \.join, placeholder: "URL",
+            "On a node: client URL of the cluster to join, if the command does not find or choose it"),
+        CommandOption(
+            "replace", \.replaces, "On a node: do not use the data of this member, even if it serves; the data is kept"),
+        CommandOption(
+            "member", \.member, placeholder: "NAME",
+            "On an erased node: name of its member; found by host name or address if not given"),
+        CommandOption(
+            "address", \.address, placeholder: "IP", "On a node: its new address; an erased node finds it by itself"),
+        CommandOption(
+            "node-files", \.files,
+            "On a node: write the node files that are missing, also replace those that differ, or write none"),
+    ]
+
+    private static let credentials: Set<String> = ["cert", "key", "user", "password-file", "kubeadm", "k3s", "rke2"]
+
+    static let options: [CommandOption<NodeRecoveryOptions>] =
+        own
+        + MemberOptions.options.filter { credentials.contains($0.name) }.map { $0.within(\NodeRecoveryOptions.access) }
+        + SnapshotOptions.options.map { $0.within(\NodeRecoveryOptions.storage.reading) }
+        + LocationOptions.options.map { $0.within(\NodeRecoveryOptions.storage.access) }
+
+    var complaint: String? {
+        if let join, (try? Endpoint(url: join)) == nil {
+            return "\"--join\": \"\(join)\" is not a client URL; write it like https://10.0.0.5:2379"
+        }
+        if let address, !LocalAddress.isNumeric(address) { return "\"--address\": \"\(address)\" is not an IP address" }
+        if let member, !FlagEditor.isPlain(member) {
+            return "\"--member\": use only letters, digits, dots and dashes"
+        }
+        return access.complaint()
+    }
+
+    /// The options that the same command needs on every node.
+    var sharedArguments: [String] {
+        storage.accessArguments
+            + Self.arguments([
+                ("user", access.user), ("password-file", access.passwordFile), ("cert", access.certificate),
+                ("key", access.key),
+            ])
+    }
+
+    /// The options that concern only this node.
+    var ownArguments: [String] {
+        Self.arguments([
+            ("member", member), ("address", address), ("join", join),
+            ("node-files", files == .missing ? nil : files.rawValue),
+            ("gone", gone.isEmpty ? nil : gone.joined(separator: ",")),
+        ]) + (replaces ? ["--replace"] : [])
+    }
+
+    static func arguments(_ values: [(String, String?)]) -> [String] {
+        values.flatMap { name, value in value.map { ["--\(name)", $0] } ?? [] }
+    }
+}

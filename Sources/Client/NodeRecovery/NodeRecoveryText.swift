@@ -1,0 +1,222 @@
+import Inspectors
+import Archive
+import Etcd
+import Model
+
+/// What a recovery on a node has found, plans and refuses, as text.
+struct NodeRecoveryText {
+    let command: RecoverCommand
+    let evidence: NodeEvidence
+    let facts: NodeFacts
+
+    private var node: NodeDescription { evidence.preparation.node }
+    private var name: String { facts.own.name }
+
+    private var base: [String] {
+        [evidence.cluster].compactMap(\.self)
+            + NodeRecoveryOptions.arguments([
+                ("namespace", command.connection.namespace), ("from", command.source),
+                ("incarnation", command.past.incarnation),
+            ])
+    }
+
+    /// The command for another node.
+    var elsewhere: ShellCommand { "lodestone recover \(base) \(command.node.sharedArguments) --here" }
+
+    /// This command line with a change.
+    private func again(_ change: (inout NodeRecoveryOptions) -> Void) -> ShellCommand {
+        var options: NodeRecoveryOptions = command.node
+        change(&options)
+        return "\(elsewhere) \(options.ownArguments)"
+    }
+
+    /// The rows of the findings and of the plan.
+    func rows(for choice: NodeChoice) -> [(title: String, lines: [String])] {
+        let members: [String] = facts.sightings.map { seen in
+            let revision: String = seen.revision.map { ", revision \($0)" } ?? ""
+            let state: String =
+                seen.cluster.map {
+                    "\(seen.serves ? "serves" : "answers, but does not serve"): cluster \($0)\(revision)"
+                }
+                ?? (seen.distrust == nil ? "does not answer" : "is alive, but cannot be asked")
+            return "\(seen.member.label) (\((seen.member.peerURLs + seen.member.clientURLs).first ?? "")) \(state)"
+                + (facts.outvoted.contains(seen.member.name) ? "; its data differs from that of the majority" : "")
+        }
+        let stored: String =
+            evidence.storage.map {
+                "revision \($0.plan.revision) of cluster \($0.stored.cluster) (\($0.plan.shownTime ?? ""))"
+            }
+            ?? facts.storageProblem.map { "cannot be read: \($0)" }
+            ?? "not asked; name it with --from LOCATION --key-file FILE"
+        let steps: [String] = steps(of: choice)
+        return [
+            ("Node", ["\(name), described by \(node.file)"]), ("Members", members),
+            ("Disk", ["\(node.dataDirectory ?? ""): \(facts.disk.text)"]),
+            ("Storage", [stored] + [evidence.storage?.plan.warning].compactMap(\.self)),
+            ("Plan", steps.isEmpty || node.server != nil ? [] : evidence.preparation.notes + steps),
+            ("Loss", loss(of: choice)),
+        ]
+    }
+
+    private func steps(of choice: NodeChoice) -> [String] {
+        let stop: String = "Stop etcd on this node, and keep its data as member\(FormerFile.mark)TIME."
+        switch choice {
+        case .nothing, .refuse: return []
+        case .start: return ["Start etcd with its present data."]
+        case .promote: return ["Wait until the learner \(name) has caught up, and promote it."]
+        case .join(let group, let former):
+            return (former.isEmpty ? [] : ["Remove \(former.map(\.label).listed) from cluster \(group.cluster)."])
+                + [stop, "Add \(name) as a learner, start it, and promote it. The other members keep serving."]
+        case .found(let fromDisk):
+            return [
+                stop,
+                "Start a new cluster with the only member \(name), from \(fromDisk ? "this disk and its write-ahead log" : "the backup and the changes after it").",
+            ]
+                + (command.revisionBump == 0 ? [] : ["Raise the revision, so that watchers read everything again."])
+        }
+    }
+
+    private func loss(of choice: NodeChoice) -> [String] {
+        switch choice {
+        case .nothing, .refuse: return []
+        case .start, .promote: return ["none"]
+        case .join(let group, _):
+            let isApart: Bool =
+                facts.ownSighting?.serves == true && !group.isServed(by: facts.own)
+                || facts.disk.identity.map { $0.cluster != group.cluster } ?? false
+            return [
+                isApart
+                    ? "none in the serving cluster; writes that only this node's former cluster has are not carried over"
+                    : "none"
+            ]
+        case .found(let fromDisk):
+            let isAlone: Bool = fromDisk && facts.disk.isWhole && facts.disk.members.count == 1
+            var lines: [String] = [
+                isAlone
+                    ? "none"
+                    : fromDisk
+                        ? "unknown: writes that this disk does not have"
+                        : "unknown: writes after revision \(facts.stored?.revision ?? 0)"
+            ]
+            let reach: Int64 = (fromDisk ? facts.disk.reach : facts.stored?.revision) ?? 0
+            let seen: [Int64?] = [
+                evidence.controller?.record.history?.highestRevision, facts.disk.revision, facts.ownSighting?.revision,
+            ]
+            if let highest = seen.compactMap(\.self).max(), highest > reach {
+                lines = ["at least \(highest - reach) revisions; the cluster had revision \(highest)"]
+            }
+            if facts.stored == nil { lines.append("The backups were not asked, and may be newer.") }
+            let alive: [String] = facts.peers.filter { !$0.serves && $0.cluster == facts.disk.identity?.cluster }.map(
+                \.member.label)
+            if !alive.isEmpty {
+                lines.append(
+                    "Run --dry-run on \(alive.listed) too, and begin on the node whose log has the highest term and index."
+                )
+            }
+            if node.flags["enable-v2"] == "true" { lines.append("The keys of the v2 API are not carried over.") }
+            return lines
+        }
+    }
+
+    /// The cause of a refusal, and what to do.
+    func text(of refusal: NodeChoice.Refusal) -> String {
+        func shown(_ group: ServingGroup) -> String {
+            "\(group.names.listed) (cluster \(group.cluster)\(group.revision.map { ", revision \($0)" } ?? ""))"
+        }
+        switch refusal {
+        case .untrusted(let member, let problem):
+            return "\(member) cannot be asked: \(problem)"
+                + (problem.contains("expired") && node.starter == .staticPod
+                    ? "\nrun `kubeadm certs renew all` first" : "")
+        case .severalClusters(let groups):
+            return "\(groups.count) separate clusters serve; choose the one whose writes count"
+                + groups.map { group in "\nfor \(shown(group)), run \(again { $0.join = group.urls.first })" }.joined()
+        case .otherCluster(let group):
+            let others: [String] = group.sightings.filter { !$0.member.hasAddress(of: facts.own) }.map(\.member.label)
+            let without: ShellCommand = again {
+                ($0.gone, $0.replaces) = (($0.gone + others).distinct, $0.replaces || group.isServed(by: facts.own))
+            }
+            return
+                "the serving cluster of \(shown(group)) has other or older data than this cluster had, as after a start without data\n"
+                + "to continue without its data, run \(without)\nif it is the right cluster, run \(again { $0.join = group.urls.first })"
+        case .wrongMembers(let names):
+            return "the data of \(names.listed) differs from that of the majority; run \(elsewhere) there first"
+        case .disputed:
+            return
+                "the serving members have different data, and no majority shows which is right; compare them with `lodestone check`"
+        case .needed:
+            return
+                "the other members have no majority without \(name); first run \(elsewhere) on the nodes that do not serve"
+        case .nameInUse(let twin):
+            return
+                "the member \(name) runs at \(twin.peerURLs.listed); stop it there, or give this node another name with --member"
+        case .noLeader:
+            return
+                "enough members answer for a majority, but they have no leader; check the network and the peer certificates between them, and their disks"
+        case .newerPeer(let peer):
+            let there: ShellCommand =
+                "\(elsewhere) --gone \((facts.gone + [name]).filter { $0 != peer.member.label }.distinct.joined(separator: ","))"
+            return
+                "\(peer.member.label) is alive and \(peer.revision.map { "has revision \($0), which is newer than this disk" } ?? "may have newer data"); "
+                + "run \(there) on \(peer.member.label) first, and then this command again"
+        case .silent(let names):
+            return
+                "no majority serves, and no answer comes from \(names.listed)\na silent member may serve behind a broken network, or have newer data; "
+                + "if its machine exists, start its etcd, or compare its disk with --dry-run there\nif they are lost, run \(again { $0.gone += names })"
+        case .silentSuccessor(let successor):
+            return
+                "\(successor.member) has already started the cluster again as \(successor.cluster), but does not serve; run \(elsewhere) there first\n"
+                + "if that cluster is lost too, run \(again { $0.gone.append(successor.cluster.text) })"
+        case .unreadStorage(let problem):
+            return
+                "the backups may be newer than this disk, but cannot be read: \(problem)\ncorrect that, or leave --from out"
+        case .otherStorage:
+            return
+                "this disk and the backups belong to different clusters; check --from, or use the backups with \(again { $0.replaces = true })"
+        case .noData:
+            return
+                "no majority answers, and this node has no usable data; name the backups with --from LOCATION --key-file FILE, or a serving member with --join URL"
+        }
+    }
+
+    /// The steps of k3s or RKE2, which add and remove their members themselves.
+    func steps(of server: RancherServer, for choice: NodeChoice) -> [String] {
+        func run(_ line: ShellCommand) -> String { "Run \(line)." }
+        let (program, start, stop): (String, String, String) = (
+            server.program, run("systemctl start \(server.service)"), "On this server, \(server.stopping)."
+        )
+        let restore: ShellCommand =
+            "lodestone restore member \(base) --\(program) \(command.node.storage.accessArguments) --member \(name)"
+        let files: [String] = evidence.preparation.writer == nil ? [] : [run("\(restore) --only-node-files")]
+        let (database, kept): (String, String) = (
+            "\(server.directory)/db", FormerFile.name(of: "\(server.directory)/db", at: .now)
+        )
+        let further: String = "Run \(elsewhere) on each other server."
+        switch choice {
+        case .join(let group, _):
+            let host: Substring =
+                group.urls.first { !facts.own.clientURLs.contains($0) }.map {
+                    $0[..<($0.lastIndex(of: ":") ?? $0.endIndex)]
+                } ?? ""
+            return [
+                stop,
+                "On a serving server, run `kubectl delete node \(NodeFiles.hostName.lowercased())`, which also removes the member.",
+            ] + files + [
+                "Run \(ShellCommand(arguments: ["mv", database, kept])), if that directory exists.",
+                "In /etc/rancher/\(program)/config.yaml, set \"server: \(host):\(program == "k3s" ? 6443 : 9345)\" and the \"token\" of the other servers, and remove cluster-init.",
+                start,
+            ]
+        case .found(true):
+            return [
+                stop, run("cp -a \(database) \(kept)"), "Remove \"server\" from /etc/rancher/\(program)/config.yaml.",
+                run("\(program) server --cluster-reset")
+                    + " It drops the last requests of the log that are not marked as committed.", start, further,
+            ]
+        case .found(false):
+            return [
+                stop, run("\(restore) --latest --initial-cluster \(MemberChoice.list([facts.own]))"), start, further,
+            ]
+        default: return [start]
+        }
+    }
+}

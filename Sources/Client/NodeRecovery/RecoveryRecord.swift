@@ -1,0 +1,60 @@
+import Etcd
+import Model
+
+/// The controller's record of the cluster that a node recovers.
+struct RecoveryRecord {
+    let connection: Connection
+    let record: EtcdCluster
+
+    init(of cluster: String, _ connection: Connection) async throws {
+        self.connection = connection
+        record = try EtcdCluster(
+            answer: try await connection.client.get(
+                RecordQuery(EtcdCluster.kind, namespace: connection.namespace, name: cluster)))
+    }
+
+    var members: [EtcdMember] {
+        record.status.members.filter { !$0.endpoint.isEmpty }.map {
+            EtcdMember(name: $0.name, clientURLs: [$0.endpoint])
+        }
+    }
+    var cluster: ClusterID? { ClusterID(text: record.status.clusterID) }
+
+    /// The endpoints of a record after a recovery.
+    ///
+    /// Those of lost members stay, so that the controller reports one that returns; a member that has moved takes its own along.
+    static func endpoints(_ given: [String], former: [EtcdMember], present: [EtcdMember]) -> [String] {
+        let (old, new): ([String], [String]) = (
+            ImportPlan.urls(former.flatMap(\.clientURLs)), ImportPlan.urls(present.flatMap(\.clientURLs))
+        )
+        let moved: [String] = ImportPlan.urls(
+            former.filter { present.map(\.name).contains($0.name) }.flatMap(\.clientURLs)
+        ).filter { !new.contains($0) }
+        // A load balancer stays the only way.
+        guard ImportPlan.urls(given).contains(where: (old + new).contains) else { return given }
+        let kept: [String] = given.filter { !moved.contains(ImportPlan.urls([$0]).first ?? "") }
+        return kept
+            + present.filter { Set(ImportPlan.urls($0.clientURLs)).isDisjoint(with: ImportPlan.urls(kept)) }.compactMap(
+                \.clientURLs.first)
+    }
+
+    /// Gives the record the addresses of the cluster, and lets it accept one that was restored from its own.
+    ///
+    /// - Returns: Whether the cluster is new to the record.
+    func follow(_ group: ServingGroup, _ facts: NodeFacts, moved: [EtcdMember]) async throws -> Bool {
+        let isNew: Bool = facts.descends(group.cluster, from: cluster)
+        guard isNew || cluster == group.cluster else {
+            throw CommandFailure(
+                "it is for the cluster \(record.status.clusterID.inert), from which \(group.cluster) was not restored")
+        }
+        let query: RecordQuery = RecordQuery(
+            EtcdCluster.kind, namespace: connection.namespace, name: record.metadata.name)
+        _ = try await connection.client.change(query) { (record: inout EtcdCluster) in
+            if isNew { record.metadata.annotations[EtcdCluster.acceptedClusterID] = group.cluster.text }
+            guard record.spec.endpointMap.isEmpty else { return }
+            record.spec.endpoints = Self.endpoints(
+                record.spec.endpoints, former: members + moved, present: group.members)
+        }
+        return isNew
+    }
+}

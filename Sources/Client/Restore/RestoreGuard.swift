@@ -1,0 +1,39 @@
+import Inspectors
+import Archive
+import Etcd
+import Model
+
+/// What `restore member` would harm that its user has not asked for.
+struct RestoreGuard: Sendable {
+    let own: EtcdMember
+    let sightings: [PeerSighting]
+    let disk: NodeFacts.Disk
+    let plan: StatePlan
+    /// The ID of the restored cluster, whose members may already serve; nil in a dry run.
+    let restored: ClusterID?
+
+    /// Names the serving cluster from which this member would split off; nil if there is none.
+    var split: String? {
+        let source: ClusterID = ClusterID(text: plan.backup.cluster.id) ?? 0
+        let group: ServingGroup? = ServingGroup.all(among: sightings).first { group in
+            group.cluster != restored && !group.members.allSatisfy(own.hasAddress)
+                && (group.lists(own) || group.cluster == source
+                    || RestoredCluster.isRestored(group.cluster, from: source))
+        }
+        return group.map {
+            "a majority still serves (\($0.names.listed)), and this member would become a second cluster"
+        }
+    }
+
+    /// Names the data that is newer than the state; nil if none is known.
+    var newerData: String? {
+        let newer: String = "which is newer than the restored revision \(plan.revision)"
+        // A member that was restored and has not served has only a raised revision.
+        if let revision = disk.revision, disk.reach ?? 0 > plan.revision, !disk.isUnstarted {
+            return "this disk has \(revision > plan.revision ? "revision \(revision)" : "a write-ahead log"), \(newer)"
+        }
+        return sightings.first { $0.cluster != restored && $0.revision ?? 0 > plan.revision }.map {
+            "\($0.member.label) has revision \($0.revision ?? 0), \(newer)"
+        }
+    }
+}
