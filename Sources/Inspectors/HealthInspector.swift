@@ -176,7 +176,7 @@ public struct HealthInspector: Inspector {
                     .quorumAtRisk, down.count > 1 ? .critical : .warning,
                     "only \(rest) of \(voters.count) voting members serve; if one more fails, the cluster rejects "
                         + "all writes",
-                    remedy: "Do not stop another member. \(remedies.start(down))"))
+                    remedy: "Do not stop another member. \(remedies.startOrRepair(down))"))
         }
         // A record that is older than its cluster has a finding of its own, whose remedy replaces nothing.
         let isOlder: Bool = cluster?.status.conditions[.progressing]?.reason == EtcdCluster.olderRecordReason
@@ -222,14 +222,17 @@ public struct HealthInspector: Inspector {
                 voters.count == 1
                     ? "\(names[0]) does not answer: \(reason)"
                     : "none of \(voters.count) voting members answers: \(reason)",
-                remedy: remedies.start(names))
+                remedy: remedies.start(names) + (remedies.nodes?.regainQuorum(survivors: [], silent: names) ?? Remedy())
+            )
         }
         let silent = voters.filter { !$0.1.answers }.map(\.0.name)
         return Finding(
             .quorumLost, .critical, members: names,
             "the cluster has no quorum and rejects all writes: 0 of \(voters.count) voting members serve linearizable "
                 + "reads, \(quorum) are needed" + (silent.isEmpty ? "" : "; no answer from \(silent.listed)"),
-            remedy: "Do not remove members or data. \(remedies.start(silent.isEmpty ? names : silent))")
+            remedy: "Do not remove members or data. \(remedies.start(silent.isEmpty ? names : silent))"
+                + (remedies.nodes?.regainQuorum(survivors: names.filter { !silent.contains($0) }, silent: silent)
+                    ?? Remedy()))
     }
 
     /// The finding on different data, which accuses no member.

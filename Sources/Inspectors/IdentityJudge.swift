@@ -58,8 +58,20 @@ struct IdentityJudge {
             remedy: "\(remedies.correctEndpoints) \(Remedies.emptyStart)")
     }
 
+    private func isFormer(_ id: ClusterID?) -> Bool {
+        remedies.cluster?.formerClusterIDs.contains { $0 == id?.text } ?? false
+    }
+
     private func replaced(_ expected: ClusterID, by found: ClusterID) -> Finding {
         let (own, other) = (expected.text, found.text)
+        if isFormer(found), let nodes = remedies.nodes {
+            return Finding(
+                .clusterReplaced, .critical,
+                "the former cluster \(other) answers, and gets no backups; this record is for cluster \(own)",
+                remedy:
+                    "Start the members of cluster \(own), and stop the others. \(nodes.bringBack(observation.members.map(\.name)))"
+            )
+        }
         return Finding(
             .clusterReplaced, .critical,
             "another cluster answers: the members belong to cluster \(other); this record is for cluster \(own)",
@@ -76,6 +88,14 @@ struct IdentityJudge {
             + observation.strangers.filter { $0.clusterID != own }.map { ($0.endpoint, $0.clusterID) }
         guard !places.isEmpty else { return nil }
         let found = places.map { "\($0) belongs to cluster \($1?.text ?? "?")" }.listed
+        if let nodes = remedies.nodes, places.allSatisfy({ isFormer($0.1) }) {
+            return Finding(
+                .differentClusters, .critical, members: members.map(\.name),
+                "\(found), the former one; this record is for cluster \(own)",
+                remedy: "Keep clients away from the former members. \(nodes.bringBack(places.map(\.0)))")
+        }
+        let repair: Remedy =
+            remedies.nodes.flatMap { $0.areKnown ? " \($0.bringBack(places.map(\.0)))" : nil } ?? Remedy()
         // If no member of the record's cluster answers, the cluster may have been created again.
         let isGone = !observation.clusterIDs.contains(own)
         let acceptance =
@@ -86,7 +106,7 @@ struct IdentityJudge {
         return Finding(
             .differentClusters, .critical, members: members.map(\.name),
             "\(found); this record is for cluster \(own)",
-            remedy: "\(remedies.correctEndpoints) \(Remedies.emptyStart)\(acceptance)")
+            remedy: "\(remedies.correctEndpoints) \(Remedies.emptyStart)\(repair)\(acceptance)")
     }
 }
 

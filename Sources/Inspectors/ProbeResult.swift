@@ -103,7 +103,8 @@ struct ProbeResult {
         case .unreachable(let failure):
             return Finding(
                 .memberUnreachable, severity, members: [name],
-                "\(Self.subject(member)) cannot be reached: \(failure)", remedy: remedies.start([name]))
+                "\(Self.subject(member)) cannot be reached: \(failure)",
+                remedy: severity == .critical ? remedies.start([name]) : remedies.startOrRepair([name]))
         case .misdirected(let failure):
             return Finding(
                 .notObserved, .warning, members: [name], "\(Self.subject(member)) cannot be observed: \(failure)",

@@ -17,6 +17,9 @@ struct Remedies {
 
     private var isLocal: Bool { cluster?.spec.provider == .local }
 
+    /// Nil for a Local cluster.
+    var nodes: NodeRemedies? { NodeRemedies(of: cluster) }
+
     /// `lodestone VERB ec NAME`; nil without a record.
     private func onCluster(_ verb: ShellCommand) -> ShellCommand? {
         cluster.map { $0.metadata.command("\(verb) ec \($0.metadata.name)") }
@@ -34,6 +37,9 @@ struct Remedies {
     func readLog(of names: [String]) -> Remedy {
         let logs = names.compactMap { onMembers("logs", [$0]) }
         if isLocal, !logs.isEmpty { return "Run \(Remedy(inOrder: logs)) for the cause." }
+        if let pods = nodes?.pods {
+            return "Run \(Remedy(inOrder: names.map { pods.kubectl("logs \(pods.pod(of: $0))") })) for the cause."
+        }
         return "Read the log of etcd on \(names.listed) for the cause."
     }
 
@@ -84,8 +90,9 @@ struct Remedies {
         guard let cluster, let secret = spec?.auth?.secretRef.name ?? spec?.tls?.secretRef?.name else {
             return "Use certificates that the members accept and an etcd user with the role root."
         }
+        let start: Remedy = nodes?.renewCertificate.map { "\($0) Otherwise run" } ?? "Run"
         return
-            "Run \(cluster.metadata.command("edit secret \(secret)")) and correct the user, password or certificates. "
+            "\(start) \(cluster.metadata.command("edit secret \(secret)")) and correct the user, password or certificates. "
             + "The user needs the role root."
     }
 
@@ -100,6 +107,7 @@ struct Remedies {
         guard !isLocal else { return secret.map { "Run \($0) and correct the certificates." } ?? readLog(of: names) }
         let files: Remedy =
             "Correct the certificate files of \(names.listed); etcd uses them from the next connection on."
+        if let renewal = nodes?.renewCertificate { return "\(renewal) If the finding stays: \(files)" }
         return secret.map { "\(files) If the change is intended, or the client certificate has expired, run \($0)." }
             ?? files
     }
@@ -117,11 +125,23 @@ struct Remedies {
         let added = members.filter { names.contains($0.name) && $0.endpoint.isEmpty }.map(\.name)
         let stopped = names.filter { !added.contains($0) }
         guard !stopped.isEmpty else { return startAdded(added) }
+        if let pods = nodes?.pods {
+            return "Run \(pods.kubectl("describe pod \(stopped.map(pods.pod))")) to see why etcd does not run."
+                + (added.isEmpty ? "" : " \(startAdded(added))")
+        }
         let urls = members.filter { stopped.contains($0.name) }.map(\.endpoint)
         let place = cluster == nil ? "this machine" : "the controller's machine"
         return
             "Start etcd on \(stopped.listed) if it does not run. Then test the connection from \(place): "
             + "\(etcdctl("endpoint health", at: urls))." + (added.isEmpty ? "" : " \(startAdded(added))")
+    }
+
+    /// For members that do not run while the others have a quorum.
+    func startOrRepair(_ names: [String]) -> Remedy {
+        let stopped: [String] = members.filter { names.contains($0.name) && !$0.endpoint.isEmpty }.map(\.name)
+        guard let nodes, !stopped.isEmpty else { return start(names) }
+        guard nodes.pods != nil else { return start(names) + nodes.repair(stopped) }
+        return "\(start(names)) If its data is lost, follow \"Replace a member by hand\" in import.md."
     }
 
     /// For members that advertise the same URL as another one.
@@ -279,7 +299,8 @@ struct Remedies {
         let others: [Member] = members.filter { trusted?.contains($0.name) ?? !names.contains($0.name) }
         guard isLocal || members.count > 1 else {
             return
-                "No other member has the data. Stop \(names.listed), keep its data directory, and restore it from a backup."
+                "No other member has the data. Stop \(names.listed), keep its data directory, and restore it from a backup. "
+                + (nodes?.restore(names) ?? Remedy())
         }
         guard let cluster else {
             let healthy = others.first?.endpoint ?? "URL"
@@ -299,17 +320,29 @@ struct Remedies {
         return "Run \(edit) and set spec.repair to Automatic: the controller then \(replaced)."
     }
 
-    /// The steps that replace members which Lodestone does not run, as in "Replace a failed machine" of etcd's manual.
+    /// Replaces members that Lodestone does not run.
     private func rejoin(_ names: [String], through healthy: [Member]) -> Remedy {
+        guard let nodes, nodes.pods == nil else { return "Then \(rejoinByHand(names, through: healthy))" }
+        guard !nodes.areKnown else { return "Then \(nodes.replace(names)). The former data is kept." }
+        return "Then \(rejoinByHand(names, through: healthy)) \(nodes.shortcut)"
+    }
+
+    /// The steps of "Replace a failed machine" in etcd's manual.
+    private func rejoinByHand(_ names: [String], through healthy: [Member]) -> Remedy {
         // A member with wrong data may not serve, and one that is removed cannot answer.
         let urls = healthy.map(\.endpoint).filter { !$0.isEmpty }
         guard let member = members.first(where: { names.contains($0.name) }), let id = member.id, !urls.isEmpty,
             !member.peerURLs.isEmpty
-        else { return "Then replace \(names.listed) with an empty member and keep the old data directory." }
+        else { return "replace \(names.listed) with an empty member and keep the old data directory." }
         let (name, peers) = (member.name, member.peerURLs.joined(separator: ","))
         let removal = etcdctl("member remove \(id)", at: urls)
         let addition = etcdctl("member add \(name) --peer-urls=\(peers)", at: urls)
-        var steps: Remedy = "Then replace \(name). 1. Stop etcd on \(name), and rename its data directory. "
+        let pods: ImportedPods? = nodes?.pods
+        var steps: Remedy = "replace \(name). 1. "
+        steps +=
+            pods == nil
+            ? "Stop etcd on \(name), and rename its data directory. "
+            : "Keep its data: set the reclaim policy of its PersistentVolume to Retain. "
         steps += "2. Run \(removal). "
         if names.count > 1, let leader = healthy.first?.id {
             let running: [String] = members.filter { $0.name != name && names.contains($0.name) }.map(\.endpoint) + urls
@@ -317,8 +350,14 @@ struct Remedies {
                 "A new member gets the data of the leader, so run \(etcdctl("move-leader \(leader)", at: running)). "
         }
         steps += "3. Run \(addition); while etcd answers \"unhealthy cluster\", retry. "
-        steps +=
-            "4. Start etcd on \(name) with --initial-cluster-state=existing and the --initial-cluster that step 3 prints."
+        if let pods {
+            steps +=
+                "4. Make sure that the Pod starts with --initial-cluster-state=existing. Delete its PersistentVolumeClaim "
+                + "with --wait=false, then run \(pods.kubectl("delete pod \(pods.pod(of: name))"))."
+        } else {
+            steps +=
+                "4. Start etcd on \(name) with --initial-cluster-state=existing and the --initial-cluster that step 3 prints."
+        }
         let others = names.filter { $0 != name }
         return others.isEmpty ? steps : "\(steps) When \(name) serves, replace \(others.listed) in the same way."
     }
@@ -333,8 +372,11 @@ struct Remedies {
 
     /// For endpoints that are separate clusters, as after restores without `--name` and `--initial-cluster`.
     func joinSeparate(_ urls: [String]) -> Remedy {
-        "Do not remove any data: each cluster can have writes of its own. Connect all clients to one of them. "
-            + "\(listDifferences(at: urls)) Copy what you need. Then rename the data directories of the other members, and add them to that cluster as new members."
+        var join: Remedy =
+            "rename the data directories of the other members, and add them to that cluster as new members"
+        if let nodes, nodes.areKnown { join = nodes.replace(["each other member"]) }
+        return "Do not remove any data: each cluster can have writes of its own. Connect all clients to one of them. "
+            + "\(listDifferences(at: urls)) Copy what you need. Then \(join)."
     }
 
     private func listDifferences(at urls: [String]) -> Remedy {

@@ -16,6 +16,7 @@ struct ControllerCommand: Command {
     var access = AccessOptions()
     var records = StoreChoice()
     var selfBackup: SelfBackupOptions = SelfBackupOptions()
+    var heartbeatFile: String?
     var backupsAtOnce = 2
     var quarantineAge = Duration.seconds(7 * 86400)
     var upgradeWatch = Duration.seconds(30)
@@ -64,6 +65,9 @@ struct ControllerCommand: Command {
             CommandOption(
                 "upgrade-watch", \.upgradeWatch,
                 "Time to watch the first member with a new etcd version before the next one gets it"),
+            CommandOption(
+                "heartbeat-url-file", \.heartbeatFile, placeholder: "FILE",
+                "File with a URL that the controller calls every minute while it works"),
             CommandOption("log-format", \.logFormat, "Format of log lines"),
             CommandOption("log-level", \.logLevel, "Write only log lines of this level or above"),
         ] + AccessOptions.options.map { $0.within(\ControllerCommand.access) }

@@ -69,6 +69,10 @@ extension ControllerService {
         options.traffic = TrafficSource { try await current.services.traffic.traffic(of: $0, in: $1) }
         options.retention = RetentionSource { try await current.services.retention.report(on: $0, in: $1, by: $2) }
         options.protection = try ProtectionSource(self, basis, ownBackup: options.selfBackup)
+        options.protection.isKubernetes = { await current.services.kubernetesProbe.hasKeys(in: $0) }
+        options.protection.syncNode = {
+            try await current.services.nodeSyncer(writingTo: store).sync($0, by: $1, token: $2, versions: $3)
+        }
         options.trends = TrendSource { await current.services.trends.read($0, $1, isOwn: $2) }
         options.keys = ClusterKeys { query throws(KeyReadingError) in
             try await current.keys.page(query)

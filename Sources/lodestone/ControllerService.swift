@@ -1,3 +1,4 @@
+import System
 import API
 import Archive
 import Build
@@ -40,6 +41,8 @@ struct ControllerService {
         var fixedSelfBackup: SelfBackupKeeper?
         /// Nil with `--self-backup`, and for one of several controllers.
         var placedSelfBackup: PlacedSelfBackup?
+        /// Nil without `--heartbeat-url-file`.
+        var heartbeat: Heartbeat.Target?
         let directories: SharedDirectories = SharedDirectories()
         let ownURL: OwnURL = OwnURL()
         let authors: AuthorLink = AuthorLink()
@@ -130,6 +133,7 @@ struct ControllerService {
             releases: ReleaseShelf(in: data + "/releases", store: store, logger: logger) {
                 await others?.shelves() ?? []
             }, held: HeldRecords(in: store))
+        basis.heartbeat = try command.heartbeatFile.map(heartbeat)
         try await addSelfBackup(to: &basis, credentials) {
             guard let election else { return formerTerm }
             return election.term > 0 ? election.term : nil
@@ -167,6 +171,16 @@ struct ControllerService {
             ], logger: logger
         ).run()
         await audit?.close()
+    }
+
+    private func heartbeat(in file: String) throws -> Heartbeat.Target {
+        let bytes: [UInt8]? = try? File.read(session.path(file), upTo: 8192)
+        guard let target = bytes.flatMap({ Heartbeat.Target(url: String(decoding: $0, as: UTF8.self)) }) else {
+            throw CommandFailure(
+                "\"--heartbeat-url-file\": the file \(bytes == nil ? "cannot be read" : "contains no URL"); write an http or https URL "
+                    + "into a file that the controller's user can read")
+        }
+        return target
     }
 
     private func addSelfBackup(
@@ -271,7 +285,11 @@ struct ControllerService {
         options.environment = session.environment
         services.hostCredentials = { try await machines.credentials(for: $0) }
         let loops = ControllerLoops.components(services, options: options, logger: logger, metrics: basis.metrics)
-        let parts: [any Component] = [services.endingCutOvers(loops + [machines], logger: logger), basis.held]
+        var parts: [any Component] = [services.endingCutOvers(loops + [machines], logger: logger), basis.held]
+        if let target = basis.heartbeat {
+            parts.append(
+                Heartbeat(target, store: basis.store, engine: basis.engine, logger: logger, findings: findings))
+        }
         return basis.fixedSelfBackup.map { parts + [$0] } ?? parts
     }
 

@@ -43,7 +43,7 @@ struct CommandGroup: Sendable {
             rows: [
                 ("Back up", ["backup"]),
                 ("Restore", ["restore", "recover", "undelete", "adopt", "accept"]),
-                ("Snapshot files", ["snapshot"]),
+                ("Snapshots, nodes", ["snapshot", "node"]),
             ]),
         CommandGroup(
             title: "Operate the fleet",

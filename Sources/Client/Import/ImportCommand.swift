@@ -1,3 +1,4 @@
+import System
 import Archive
 import Inspectors
 import Manifests
@@ -12,6 +13,7 @@ struct ImportCommand: Command {
     var kubernetes: KubernetesOptions = KubernetesOptions()
     var protection: ProtectionOptions = ProtectionOptions()
     var keepsNodeFiles: Bool = false
+    var wantsTimer: Bool = true
     var isDryRun: Bool = false
     var waits: Bool = true
     var timeout: Duration = .seconds(3600)
@@ -40,8 +42,11 @@ struct ImportCommand: Command {
 
         Kubernetes also needs files that are not in etcd: certificate authorities, the keys of service accounts, the
         encryption configuration, and the server token of k3s and RKE2. With --keep-node-files, the command copies them
-        into the Secret NAME-node-files, and each backup contains them, encrypted. Run it on each control-plane node,
-        and again after these files change. Without the option, keep a copy of the files on another machine.
+        into the Secret NAME-node-files, and each backup contains them, encrypted. Without the option, keep a copy of the
+        files on another machine.
+
+        On a node, an administrator's import also links that node: the timer lodestone-node-sync.timer then sends its
+        renewed certificates and changed files. The import prints one command that links each other node.
 
         \(KubernetesOptions.discussion)
 
@@ -68,6 +73,7 @@ struct ImportCommand: Command {
         CommandOption(
             "keep-node-files", \.keepsNodeFiles,
             "Keep this node's authorities, keys and token in the encrypted backups; --keep-node-files=false ends that"),
+        CommandOption("timer", \.wantsTimer, environment: SyncTimer.variable, SyncTimer.optionSummary),
         CommandOption("dry-run", \.isDryRun, "Print the manifests, with the credentials; needs no controller"),
         CommandOption("wait", \.waits, "Wait for the first backup; --wait=false returns when the records exist"),
         CommandOption("timeout", \.timeout, "Maximum time to wait for the first backup"),
@@ -78,7 +84,7 @@ struct ImportCommand: Command {
         CommandExample(
             "lodestone import prod --kubeadm --to s3://vault --s3-endpoint https://s3.example.com",
             "Protect the etcd of this control-plane node, as root."),
-        CommandExample("lodestone import prod --kubeadm", "Add the files of a further node, or renewed certificates."),
+
         CommandExample(
             "lodestone import edge --k3s --to /mnt/backups --defragment",
             "Protect the etcd of k3s in a mounted directory, and keep its database small."),
@@ -109,8 +115,8 @@ struct ImportCommand: Command {
         if onlyReads { try ReadOnlyImport.refuse(session.givenOptions, protection) }
         let query: RecordQuery = RecordQuery(EtcdCluster.kind, namespace: connection.namespace, name: cluster)
         let existing: EtcdCluster? = try await connection.client.find(query).map { try EtcdCluster(answer: $0) }
-        let node: NodeFileImport = try await readNode(members, target, existing: existing?.spec.backup, in: session)
-        let isOnNode = (try? Endpoint(url: connection.client.server).isOnLoopback) ?? false
+        var node: NodeFileImport = try await readNode(members, target, existing: existing?.spec.backup, in: session)
+        let isOnNode: Bool = MemberStatus.host(of: connection.client.server).map(OwnAddress.includes) ?? false
         var plan = plan(members, target, health, namespace: connection.namespace, isOnNode: isOnNode)
         plan.origin = origin
         var writer = ImportWriter(plan: plan, connection: connection, nodeFiles: node.secret(of: plan.metadata)) {
@@ -119,17 +125,27 @@ struct ImportCommand: Command {
         }
         let steps: ImportProtection = try ImportProtection(
             self, of: plan.metadata, former: existing?.spec.backup, in: session)
-        func fill(_ record: inout EtcdCluster) { Self.fill(&record, by: plan, node, onlyReads ? nil : steps) }
+        var link: ImportLink?
+        func fill(_ record: inout EtcdCluster) {
+            Self.fill(&record, by: plan, node, onlyReads ? nil : steps)
+            link?.fill(&record)
+        }
         // These requests wait for a storage, or for the check of an archive.
         let patient: APIClient = connection.client.waiting(upTo: self.connection.forBackups.requestTimeout)
         var hasNewEtcd: Bool = false
-        if let policy = try await writer.check(over: existing, fill).spec.backup, !onlyReads {
+        let checked: EtcdCluster = try await writer.check(over: existing, fill)
+        let version: String = Self.version(health, of: members.installed?.name)
+        if let policy = checked.spec.backup, !onlyReads {
             try await steps.prepare(policy, with: patient)
             if policy.drill != nil {
-                let version: String = Self.version(health, of: members.installed?.name)
                 hasNewEtcd = try await steps.takeEtcd(
                     members.installed, version: version, isOnNode: isOnNode, with: patient)
             }
+            link = try await ImportLink(self, members, connection, in: session)?.saved(
+                for: checked, self, plan, isOnNode: isOnNode)
+            // The link is one of the files.
+            node = try NodeFileImport(self, members, existing: existing?.spec.backup, in: session).running(version)
+            writer.nodeFiles = node.secret(of: plan.metadata)
         }
         let follower: ImportFollower = ImportFollower(
             connection: connection, clusterID: plan.clusterID, isServing: !health.servingMembers.isEmpty,
@@ -137,6 +153,7 @@ struct ImportCommand: Command {
         let stored: EtcdCluster
         do {
             stored = try await writer.write(over: existing, storage: steps.secrets, fill)
+            try await link?.grant(for: stored)
             for warning in try await warnings(stored, health, after: writer, isOnNode: isOnNode, hasNewEtcd: hasNewEtcd)
             {
                 try session.warnOnce(warning)
@@ -144,11 +161,16 @@ struct ImportCommand: Command {
             if waits, onlyReads { try await follower.watch(stored) }
             if waits, !onlyReads { try await follow(stored, after: writer, with: follower, in: session) }
         } catch {
-            throw try await unfinished(error, writer, in: session)
+            let failure: any Error = try await unfinished(error, writer, in: session)
+            // A link without its record opens nothing, so the first error matters more.
+            try? await link?.withdraw(unless: query)
+            throw failure
         }
         if waits, !onlyReads { try await settle(stored, with: follower, hasNewEtcd: hasNewEtcd, in: session) }
         try await steps.backUpController(with: patient)
-        return try await conclude(stored, steps, connection, in: session)
+        let code: ExitCode = try await conclude(stored, steps, connection, in: session)
+        try await link?.finish(query, output: output)
+        return code
     }
 
     /// Prints the report and the checklist; without `--wait`, only the record.
@@ -262,7 +284,8 @@ struct ImportCommand: Command {
             members.metricsURLs(of: found.isEmpty ? given.endpoints : found, isOnNode: isOnNode))
         return ImportPlan(
             metadata: ObjectMeta(name: cluster, namespace: namespace), target: target,
-            clusterID: health?.clusterID?.text ?? "")
+            clusterID: health?.clusterID?.text ?? "", podNamespace: kubernetes.place == nil ? nil : kubernetes.namespace
+        )
     }
 
     /// Fills in a new or an existing record; without `steps`, it only watches the cluster.
@@ -273,6 +296,7 @@ struct ImportCommand: Command {
         guard let steps else { return }
         steps.fill(&record.spec)
         node.fill(&record.spec.backup)
+        node.enter(in: &record)
     }
 
     private func printManifests(

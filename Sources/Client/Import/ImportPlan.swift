@@ -7,7 +7,7 @@ import Transport
 /// Decides which records `import` writes for a cluster, and which existing ones it must not touch.
 struct ImportPlan: Sendable {
     /// The label of a Secret that `import` may replace; its value is the name of the cluster.
-    static let secretLabel: String = "lodestone.dev/imported-for"
+    static let secretLabel: String = EtcdCluster.importLabel
 
     /// The name and the namespace of the record.
     let metadata: ObjectMeta
@@ -17,6 +17,8 @@ struct ImportPlan: Sendable {
     let clusterID: String
     /// The Secrets of Kubernetes from which the credentials come; nil if there are none.
     var origin: SecretOrigin?
+    /// The namespace of Kubernetes whose Pods are the members; nil for members on machines.
+    var podNamespace: String?
 
     /// The endpoints for the record.
     ///
@@ -53,6 +55,7 @@ struct ImportPlan: Sendable {
     func connect(_ cluster: inout EtcdCluster) {
         let reference = LocalReference(name: secretName)
         cluster.spec.provider = .imported
+        if let podNamespace { cluster.metadata.annotations[ImportedPods.key] = podNamespace }
         // Other settings of the record stay, unless the command line replaces them.
         cluster.spec.endpointMap.removeAll { target.endpointMap[$0.advertised] != nil }
         for (advertised, reachable) in target.endpointMap {
@@ -86,7 +89,7 @@ struct ImportPlan: Sendable {
             return "\(record) is being deleted; run the command again when it is gone"
         }
         guard existing.spec.provider == .imported else { return "\(record) is a Local cluster; \(other)" }
-        let known = existing.metadata.annotations[EtcdCluster.acceptedClusterID] ?? existing.status.clusterID
+        let known = existing.wantedClusterID
         let own = Self.addresses(
             existing.spec.endpoints + existing.spec.endpointMap.map(\.advertised)
                 + existing.status.members.map(\.endpoint))

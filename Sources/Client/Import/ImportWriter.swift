@@ -5,7 +5,7 @@ struct ImportWriter {
     let plan: ImportPlan
     let connection: Connection
     /// The Secret with the files of this node; nil if the backups are not to contain them.
-    let nodeFiles: Secret?
+    var nodeFiles: Secret?
     /// Shows what was done to one record.
     let show: (String) throws -> Void
     /// Whether the controller has stored from which Secrets of Kubernetes the credentials come.

@@ -9,13 +9,15 @@ struct NodeFileImport {
     private let layout: NodeLayout?
     private let secretName: String
     /// The files of this node; nil if the backups are not to contain them.
-    let set: NodeFileSet?
+    private(set) var set: NodeFileSet?
+    private let time: Timestamp
 
     /// Reads the files if the option or the existing policy asks for them.
     ///
     /// - Throws: `CommandFailure` if the backups would not be encrypted, or if a file cannot be read.
     init(_ command: ImportCommand, _ members: MemberOptions, existing: BackupPolicy?, in session: Session) throws {
         layout = members.layout(in: session)
+        time = session.now().wholeSeconds
         // Only root can read all files of a service.
         let isImplied: Bool =
             command.protection.location != nil && (members.distribution.isGiven || layout != nil && geteuid() == 0)
@@ -50,6 +52,24 @@ struct NodeFileImport {
         secret.metadata.labels[ImportPlan.secretLabel] = cluster.name
         secret.data[set.node] = Base64.encode(set.encoded.jsonBytes)
         return secret
+    }
+
+    /// The same, with the version that the member reports if its files name none.
+    func running(_ version: String) -> NodeFileImport {
+        var next: NodeFileImport = self
+        if let set, set.etcdVersion == nil, !version.isEmpty, !set.memberName.isEmpty {
+            next.set?.etcdVersion = version
+        }
+        return next
+    }
+
+    /// Notes in the record that the files of this node are current.
+    func enter(in record: inout EtcdCluster) {
+        guard let set else { return }
+        var node: ClusterNode = record[node: set.node]
+        (node.member, node.files, node.etcdVersion) = (set.memberName, set.contentDigest, set.etcdVersion ?? "")
+        (node.syncTime, node.otherClusterID) = (time, "")
+        record[node: set.node] = node
     }
 
     func fill(_ policy: inout BackupPolicy?) {

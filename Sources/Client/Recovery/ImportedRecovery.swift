@@ -9,6 +9,7 @@ struct ImportedRecovery {
     let session: Session
 
     private var name: String { command.cluster }
+    private var isChosen: Bool { command.past.point != nil || command.past.incarnation != nil || command.source != nil }
     private var query: RecordQuery { RecordQuery(EtcdCluster.kind, namespace: connection.namespace, name: name) }
 
     func run() async throws -> ExitCode {
@@ -22,7 +23,6 @@ struct ImportedRecovery {
         let backups: [EtcdBackup] = try await connection.client.records(
             RecordQuery(EtcdBackup.kind, namespace: connection.namespace))
         let progress = ImportedProgress(of: record, backups: backups.filter { $0.spec.clusterRef.name == name })
-        let isChosen = command.past.point != nil || command.past.incarnation != nil || command.source != nil
         let isConfirmed = progress.restoredID(of: record) != nil || !isChosen && progress.wasRestored(record)
         if !isConfirmed {
             guard isChosen || !ImportedProgress.serves(record) else {
@@ -78,7 +78,10 @@ struct ImportedRecovery {
         let plan = try await StateFile.plan(of: source.feed(of: name, connection, isPlanOnly: true))
         let bump = MemberChoice.bump(from: plan.revision, highest: plan.highestRevision, wish: command.revisionBump)
         let names = MemberChoice.names(of: record)
-        let place: [String] = command.dataDirectory.map { ["--data-dir", $0] } ?? ["--find-data-dir"]
+        let directory: String? =
+            command.dataDirectory
+            ?? (ImportedPods(of: record) == nil || command.output.isDocument ? nil : PodSteps.directory)
+        let place: [String] = directory.map { ["--data-dir", $0] } ?? ["--find-data-dir"]
         let steps = (names.isEmpty ? ["NAME"] : names).map { member in
             let own: ShellCommand = "--member \(member) \(place)"
             return (member, record.metadata.command("restore member \(name) \(own) \(plan.arguments(bump: bump))").line)
@@ -97,15 +100,27 @@ struct ImportedRecovery {
             plan.backup.stored.encryption == nil ? nil : " and --key-file",
         ]
         let files: String = plan.backup.nodeFiles == nil ? "" : "; --kubeadm, --k3s or --rke2 also restores its files"
+        let state: String =
+            "The backup \(plan.backup.name) and the change log give revision \(plan.revision).\(seen ?? "")"
+        let storage: String =
+            "--from \(ShellCommand(arguments: [plan.location]).line)" + extras.compactMap(\.self).joined()
+        if let pods = ImportedPods(of: record) {
+            let lines: [String] = PodSteps(pods: pods, commands: steps, storage: storage).lines
+            return try session.console.print(([state, ""] + lines).joined(separator: "\n"))
+        }
+        let advice: [String] = [
+            "To lose the least, run this as root on each affected node, first on one that still has its data:",
+            "     \(record.nodeRecovery.line)", "   An erased node also needs \(storage)",
+            "It repairs static Pods and services of systemd. The steps below set all members back instead.", "",
+        ]
         let lines =
-            [
-                "The backup \(plan.backup.name) and the change log give revision \(plan.revision).\(seen ?? "")", "",
+            (isChosen ? [] : advice) + [
+                state, "",
                 "1. Stop etcd on all members. With kubeadm, move etcd.yaml from /etc/kubernetes/manifests to /etc/kubernetes.",
                 "   With systemd or k3s, stop the service; with RKE2, run rke2-killall.sh.",
                 "2. On each member's machine, run its command\(files):",
             ] + steps.map { "     \($0.1)" } + [
-                "   A machine that cannot reach the controller also needs --from \(ShellCommand(arguments: [plan.location]).line)"
-                    + extras.compactMap(\.self).joined(),
+                "   A machine that cannot reach the controller also needs \(storage)",
                 "3. Start etcd on all members with its usual flags.",
             ]
         for line in lines { try session.console.print(line) }

@@ -81,8 +81,10 @@ struct EtcdAddCommand: Command {
     }
 
     /// Sends an archive in pieces, and returns the controller's answer.
-    static func send(_ bytes: [UInt8], checksum: String, with client: APIClient) async throws -> Value {
-        let path = "\(EtcdRelease.archivesPath)/\(checksum)"
+    static func send(
+        _ bytes: [UInt8], checksum: String, with client: APIClient, below route: String = EtcdRelease.archivesPath
+    ) async throws -> Value {
+        let path = "\(route)/\(checksum)"
         var (position, setbacks) = (0, 0)
         while position < bytes.count {
             let piece = Array(bytes[position...].prefix(Self.pieceSize))

@@ -330,6 +330,11 @@ public struct ControllerAssembly: Sendable {
     /// The sender of clusters' data to the machines of their members.
     package var states: StateSender { StateSender(store: store, access: access, reach: reach, archives: archives) }
 
+    /// Takes the syncs of nodes; `records` is the store of the API, to which every controller may write.
+    package func nodeSyncer(writingTo records: RecordStore) -> NodeSyncer { NodeSyncer(store: records, access: access) }
+
+    package var kubernetesProbe: KubernetesProbe { KubernetesProbe(access: access) }
+
     private var restoreSources: RestoreSources {
         RestoreSources(store: store, access: access, reach: reach, archives: archives, events: events)
     }

@@ -47,8 +47,7 @@ extension ClusterTarget {
         lagLimit = cluster.spec.inspections.consistency.thresholds.lag
         slowLimit = cluster.spec.inspections.health.thresholds.slowProbe
         (holdLimit, name) = (HoldRule(of: cluster).limit, cluster.isDrill ? "" : cluster.displayName)
-        let accepted = cluster.metadata.annotations[EtcdCluster.acceptedClusterID]
-        expectedClusterID = ClusterID(text: accepted ?? cluster.status.clusterID)
+        expectedClusterID = ClusterID(text: cluster.wantedClusterID)
     }
 
     /// The certificates in the Secret that the controller makes for clients; nil without TLS.

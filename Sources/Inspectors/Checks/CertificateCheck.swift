@@ -129,6 +129,9 @@ struct CertificateCheck: Check {
     private static func remedy(_ cluster: EtcdCluster?, _ first: End) -> Remedy {
         if let cluster, let secret = first.secret {
             let edit = cluster.metadata.command("edit secret \(secret)")
+            if !first.isAuthority, let renewal = NodeRemedies(of: cluster)?.renewCertificate {
+                return "Renew the certificate where the import has read it. \(renewal)"
+            }
             guard first.isAuthority else { return "Run \(edit) and replace the certificate." }
             return
                 "Run \(edit) and add a new authority to ca.crt, beside the old one. Let members and clients trust "

@@ -151,6 +151,10 @@ public struct FindingCode: OpenName {
     public static let nodeFilesMissing: FindingCode = "NodeFilesMissing"
     /// The data of the newest backup needs an encryption key, a token or an authority that its node files lack.
     public static let nodeFilesOutdated: FindingCode = "NodeFilesOutdated"
+    /// A node has sent no files, none for a day, or only those of another etcd version.
+    public static let nodeNotSynced: FindingCode = "NodeNotSynced"
+    /// A node has reported the data of another cluster, such as the one from before a recovery.
+    public static let nodeOfOtherCluster: FindingCode = "NodeOfOtherCluster"
     /// The storage refuses to delete backups that retention or a user has deleted.
     public static let backupDeletionRefused: FindingCode = "BackupDeletionRefused"
     /// Another client has deleted or overwritten backups, which can be restored only until their object lock ends.

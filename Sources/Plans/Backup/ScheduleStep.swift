@@ -106,6 +106,7 @@ package struct ScheduleStep {
         // After a gap the change log needs a new backup; failures still delay it.
         let isNeeded: Bool = need == .needsBackup || lacksEncryption(current, by: policy)
         var next: Timestamp? = isNeeded && !plan.isRunning ? plan.retry(at: now) : due
+        if let wanted = timeForNodeFiles(of: cluster, current, at: now) { next = next.map { min($0, wanted) } }
         // A first backup would lack the users, or fail because authentication is switched on while it runs.
         if plan.hasNone, cluster.lackOfUsers != nil, let first = step.record.status.backup?.nextTime {
             next = next.map { max($0, first + longestWaitForUsers) }
@@ -124,6 +125,18 @@ package struct ScheduleStep {
                 : RetentionFacts(
                     plan: current, retention: policy.retention, place: place,
                     prunesLog: !wentBack && cluster.status.doubtedMembers.allSatisfy(\.followed.isEmpty)))
+    }
+
+    /// When a backup is due for the files that a node has changed; nil if a backup has them.
+    private static func timeForNodeFiles(of cluster: EtcdCluster, _ plan: BackupSchedulePlan, at now: Timestamp)
+        -> Timestamp?
+    {
+        guard cluster.spec.backup?.nodeFiles != nil,
+            let change = cluster.nodes.compactMap(\.changeTime).filter({ !$0.isAhead(of: now) }).max(),
+            !plan.good.contains(where: { $0.metadata.creationTimestamp ?? change > change })
+        else { return nil }
+        // Several nodes often change together.
+        return plan.retry(at: change + .seconds(10))
     }
 
     /// Whether no backup has the encryption that a policy asks for, so that the next one must not wait for its time.

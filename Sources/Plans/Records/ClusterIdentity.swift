@@ -4,8 +4,9 @@ package import Model
 /// Decides which etcd cluster a record is for, by the cluster ID that etcd assigned.
 ///
 /// A record is for the first cluster found at its endpoints. If another cluster answers there later, a finding reports
-/// it, and a person must accept the new cluster ID. Backups of an imported cluster always follow the cluster that
-/// answers: each cluster ID has its own incarnation, so that retention of one never removes backups of the other.
+/// it, and a person must accept the new cluster ID. Backups of an imported cluster follow the cluster that
+/// answers, unless the record has left it. Each cluster ID has its own incarnation, so that retention of one never
+/// removes backups of the other.
 package struct ClusterIdentity {
     /// Stores the cluster ID that the members agree on; returns whether backups now go to another incarnation.
     package static func settle(_ cluster: inout EtcdCluster, by health: HealthObservation) -> Bool {
@@ -17,12 +18,20 @@ package struct ClusterIdentity {
         }
         let text = id.text
         let isAccepted = cluster.metadata.annotations[EtcdCluster.acceptedClusterID] == text
+        guard !cluster.formerClusterIDs.contains(text) else { return false }
+        if isAccepted, cluster.spec.provider == .imported { leave(cluster.status.clusterID, &cluster) }
         if cluster.status.clusterID.isEmpty || isAccepted { cluster.status.clusterID = text }
         // The incarnation of a Local cluster names its data directories, so the controller assigns it.
         guard cluster.spec.provider == .imported, cluster.status.incarnation != text else { return false }
         let hadOne = !cluster.status.incarnation.isEmpty
         cluster.status.incarnation = text
         return hadOne
+    }
+
+    /// Notes that the record is no longer for a cluster, whose nodes may still return.
+    static func leave(_ id: String, _ cluster: inout EtcdCluster) {
+        guard !id.isEmpty, id != cluster.wantedClusterID, !cluster.formerClusterIDs.contains(id) else { return }
+        cluster.formerClusterIDs.append(id)
     }
 
     /// Stores the highest revision of the cluster, or that the revision went back.

@@ -32,6 +32,10 @@ package struct ClusterReturn: Equatable, Sendable {
         let recover: ShellCommand = metadata.command("recover \(name)")
         if let reason = metadata.annotations[ObjectMeta.heldKey] {
             (state, message, commands) = (.held, reason, [])
+        } else if cluster.spec.provider == .imported, !cluster.nodes.isEmpty {
+            (state, commands) = (.takenOver, [cluster.nodeRecovery])
+            message =
+                "it is Imported; on each node whose member is lost, run this, if erased with --from and --key-file"
         } else if cluster.spec.provider == .imported {
             (state, message, commands) = (.takenOver, "it is Imported; if its members are lost, run", [recover])
         } else if members.count(where: isLeft) * 2 > members.count {

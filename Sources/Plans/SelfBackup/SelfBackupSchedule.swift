@@ -20,11 +20,11 @@ package struct SelfBackupSchedule: Sendable {
 
     package var isFailing: Bool { failure != nil }
 
-    /// What a restored controller should know soon: the specs and identities of clusters, and how far migrations are.
+    /// What a restored controller should know soon: the specs, identities and nodes of clusters, and how far migrations are.
     package static func outline(_ clusters: [EtcdCluster], _ migrations: [EtcdMigration]) -> [String] {
         let ofClusters: [String] = clusters.filter { !$0.isDrill }.map {
             "\($0.metadata.uid) \($0.metadata.generation ?? 0) \($0.status.clusterID) \($0.acceptedIncarnation) "
-                + (UnfinishedWork.of($0) ?? "")
+                + (UnfinishedWork.of($0) ?? "") + $0.nodes.map(\.token).joined()
         }
         return ofClusters
             + migrations.map { "\($0.metadata.uid) \($0.metadata.generation ?? 0) \($0.status.phase.isOver)" }

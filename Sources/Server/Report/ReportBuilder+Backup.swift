@@ -200,6 +200,7 @@ extension ReportBuilder {
         if let files = NodeFileFinding.finding(of: cluster, newest: report.name, among: backups) {
             findings.append(files)
         }
+        findings += NodeFindings(cluster: cluster, now: now).all
         if let doubt = doubtFinding(backups, report, of: cluster) { findings.append(doubt) }
         let firstFailure: Timestamp? = backups.filter { $0.status.phase == .failed }.map(finished)
             .filter { $0 >= report.time ?? $0 }.min()

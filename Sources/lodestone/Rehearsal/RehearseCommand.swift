@@ -20,8 +20,9 @@ struct RehearseCommand: Command {
         can keep running: its files are only read.
 
         The command copies the database and the write-ahead log, and starts the current and the new version on them,
-        without any network. It compares their keys, revisions and members, and then removes the copies. It does not
-        check the member's flags.
+        without any network. It compares their keys, revisions and members, and then removes the copies. The new
+        version must also accept the command line of the running member. Settings in variables or in a configuration
+        file are not tried.
 
         The exit code is 3 if the new version ends or serves something else, and 1 if the rehearsal could not be made.
         For a Local cluster, use upgrade --rehearse.
@@ -75,6 +76,7 @@ struct RehearseCommand: Command {
         let old: EtcdBinary = try await UpgradeRehearsal.binary(at: path)
         var rehearsal: UpgradeRehearsal = UpgradeRehearsal(of: files, from: old, to: new, in: session.path(place))
         (rehearsal.v2Deprecation, rehearsal.timeout) = (v2Deprecation, timeout)
+        rehearsal.arguments = RunningBinary.arguments(using: files) ?? []
         let outcome: UpgradeRehearsal.Outcome = try await rehearsal.run { try session.console.note($0) }
         session.result?.add(Self.document(of: outcome, from: old, to: new))
         if let obstacle = outcome.obstacle {
@@ -87,6 +89,10 @@ struct RehearseCommand: Command {
         try session.console.print(
             "Revision: \(state.hash.revision), keys: \(state.keys), hash: \(state.hash.hash), members: \(state.members.count)"
         )
+        try session.console.note(
+            rehearsal.arguments.isEmpty
+                ? "the member's flags were not tried, because no running member with flags was found"
+                : "the new version accepts the member's command line; variables and configuration files were not tried")
         return .success
     }
 

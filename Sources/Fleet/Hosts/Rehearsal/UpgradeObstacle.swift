@@ -9,6 +9,7 @@ package struct UpgradeObstacle: Sendable, Equatable {
         case ended = "MemberEnded"
         case members = "MembershipDiffers"
         case data = "DataDiffers"
+        case flags = "FlagsRejected"
     }
 
     package let reason: Reason
@@ -21,6 +22,15 @@ package struct UpgradeObstacle: Sendable, Equatable {
         "restart each member once with its current version and --snapshot-count=1, so that it writes a raft snapshot."
     private static let replacement: String =
         "Try the newest patch release. If only this member fails, replace it with a new member before the upgrade."
+
+    /// Names the flags of the member that a version rejects; nil if there are none.
+    init?(of version: String, rejecting flags: [String]) {
+        guard !flags.isEmpty else { return nil }
+        reason = .flags
+        message = "etcd \(version) does not start with the member's \(flags.joined(separator: ", ").inert)"
+        remedy =
+            "Remove or replace these flags when you upgrade; the upgrade guide of etcd names their successors. The data has passed."
+    }
 
     /// Explains why a version has ended.
     init(of version: String, _ end: IsolatedEtcd.Ended) {

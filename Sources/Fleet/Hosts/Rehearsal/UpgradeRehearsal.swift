@@ -23,6 +23,8 @@ package struct UpgradeRehearsal: Sendable {
     package var writesSnapshot: Bool = false
     /// The flag `--v2-deprecation` of the new version, which decides what it does with the v2 store.
     package var v2Deprecation: String?
+    /// The command line of the member, which the new version must accept.
+    package var arguments: [String] = []
     /// The time limit for each start of etcd.
     package var timeout: Duration = .seconds(900)
 
@@ -109,10 +111,26 @@ package struct UpgradeRehearsal: Sendable {
                 served.hash = try lead(copy, serving: served, flags: flags, line: line, room)
             }
             return Outcome(
-                expected: expected, obstacle: UpgradeObstacle(of: next.version, serving: served, insteadOf: expected))
+                expected: expected,
+                obstacle: try UpgradeObstacle(of: next.version, serving: served, insteadOf: expected)
+                    ?? UpgradeObstacle(of: next.version, rejecting: rejectedFlags()))
         } catch let end as IsolatedEtcd.Ended {
             return Outcome(expected: expected, obstacle: UpgradeObstacle(of: next.version, end))
         }
+    }
+
+    /// The names of the member's flags that the new version rejects; etcd parses all flags before it prints its version.
+    private func rejectedFlags() throws -> [String] {
+        func accepts(_ words: [String]) throws -> Bool {
+            try Spawn.run(next.path, words + ["--version"], timeout: .seconds(30)).status == .code(0)
+        }
+        guard !arguments.isEmpty, try !accepts(arguments) else { return [] }
+        var flags: [[String]] = []
+        for word in arguments {
+            let isName: Bool = word.hasPrefix("-") && word.dropFirst().first?.isNumber != true
+            if isName || flags.isEmpty { flags.append([word]) } else { flags[flags.count - 1].append(word) }
+        }
+        return try flags.filter { try !accepts($0) }.map { String($0[0].prefix { $0 != "=" }) }
     }
 
     /// Lets a version apply the whole log, and reads the result.

@@ -67,6 +67,7 @@ struct ProtectionEndpoint: Sendable {
             list.nodes =
                 try await store.find(Secret.self, named: name, in: metadata.namespace)?.data.keys.sorted() ?? []
         }
+        list.isKubernetes = await source.isKubernetes(cluster)
         return list.items
     }
 

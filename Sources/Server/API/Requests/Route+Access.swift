@@ -15,7 +15,8 @@ extension Route {
 
     /// The paths that need no authentication, as `kubectl auth can-i --list` shows them.
     static let publicPaths = [
-        "/healthz", "/host-joinings", "/host-records", "/livez", "/readyz", "/ui", "/ui/*", "/version",
+        "/healthz", "/host-joinings", "/host-records", "/livez", "/node-links/authority", "/readyz", "/ui", "/ui/*",
+        "/version",
     ]
     static let userPaths = [
         "/api", "/api/*", "/apis", "/apis/*", "/etcd-versions", "/openapi", "/openapi/*", "/session", "/session/*",
@@ -30,6 +31,9 @@ extension Route {
         // A machine gets the keys of its members, so only administrators invite one.
         case .hosts(.invitation):
             .holders(of: AccessAttributes(Self.verb(of: request.method), path: "/host-invitations"))
+        case .nodes(.authority): .everyone
+        // The endpoint serves only the tokens of nodes.
+        case .nodes: .users
         // A browser logs in with a token or a code in the body.
         case .session where request.method == "POST": .everyone
         // The report has only what the user may list.

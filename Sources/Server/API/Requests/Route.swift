@@ -36,6 +36,8 @@ enum Route {
     case recordedChanges
     /// Invitations for machines, and the requests of machines (`/host-invitations`, `/host-joinings`, `/host-records`).
     case hosts(HostAdmission.Topic)
+    /// The requests of the nodes of Imported clusters (`/node-links/...`).
+    case nodes(NodeEndpoint.Topic)
     /// The versions of the core API group (`/api`).
     case coreVersions
     /// The API groups (`/apis`).
@@ -110,6 +112,7 @@ enum Route {
         case ("host-invitations", nil): self = .hosts(.invitation)
         case ("host-joinings", nil): self = .hosts(.joining)
         case ("host-records", nil): self = .hosts(.record)
+        case ("node-links", _): self = .nodes(try NodeEndpoint.Topic(path: Array(rest)))
         case ("api", nil): self = .coreVersions
         case ("apis", nil): self = .groups
         case ("openapi", "v2") where rest.count == 1: self = .oldSchemas

@@ -1,3 +1,4 @@
+import Crypto
 import System
 import Model
 package import Store
@@ -35,6 +36,7 @@ package struct APIHandler: Sendable {
     private let traffic: TrafficSource
     private let retention: RetentionSource
     private let protection: ProtectionEndpoint
+    private let nodes: NodeEndpoint
     private let trends: TrendEndpoint
     private let keys: ClusterKeys
     private let restores: KeyRestores
@@ -73,6 +75,9 @@ package struct APIHandler: Sendable {
         retention = options.retention
         protection = ProtectionEndpoint(
             access: access, admission: admission, store: store, reports: reports, source: options.protection)
+        nodes = NodeEndpoint(
+            access: access, store: store, source: options.protection, archives: archives,
+            authority: options.authority?.pem ?? "", versions: etcdVersions)
         trends = TrendEndpoint(access: access, store: store, source: options.trends)
         keys = options.keys
         restores = options.restores
@@ -173,6 +178,7 @@ package struct APIHandler: Sendable {
         try access.limits.countRequest(of: requester.user)
         // Only authenticated users learn that a path does not exist.
         guard let route else { throw .unknownPath }
+        try NodeEndpoint.confine(requester, to: route)
         if case .holders(let action)? = audience {
             try access.require(action, of: requester)
         }
@@ -228,6 +234,7 @@ package struct APIHandler: Sendable {
             // As for a single value, the right to reveal only adds to the right to read.
             try access.require(KeyEndpoint.reading("", in: ""), of: requester)
             return try await recordedChanges.respond(request)
+        case .nodes(let topic): return try await nodes.respond(request, topic, of: requester)
         case .hosts(let topic): return try await hosts.respond(request, topic)
         case .page(let topic, let name, let namespace):
             return try await pages.respond(request, topic, of: name, in: namespace)
@@ -294,7 +301,7 @@ package struct APIHandler: Sendable {
             .session, .sessionCode, .changes, .page, .report, .restore, .manifests:
             throw .methodNotAllowed
         case .state, .traffic, .retention, .trends, .fleetTrends: throw .methodNotAllowed
-        case .archives, .versions, .protection: throw .methodNotAllowed
+        case .archives, .versions, .protection, .nodes: throw .methodNotAllowed
         case .liveness: return .text("ok")
         case .readiness: return await readinessAnswer(isDetailed: requester != nil)
         case .metrics:

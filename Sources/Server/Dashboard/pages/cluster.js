@@ -9,7 +9,7 @@ import { eventList, happenings } from "./events.js";
 import { addressOf, heading, pageLinks, scopeOf } from "./places.js";
 import { changeButtons } from "./menu.js";
 import { act } from "./propose.js";
-import { recovery } from "./recovery.js";
+import { isInOutage, recovery } from "./recovery.js";
 import { inspectionList } from "./verdicts.js";
 import { loadRights, missingRight } from "./rights.js";
 import { isHidden } from "./rules.js";
@@ -77,6 +77,8 @@ export function clusterPage(query, namespace, name) {
     advice.show(more.cluster?.spec.autopilot?.mode, more.cluster?.status?.autopilot, missingRight(namespace, "patch", "etcdclusters", name));
     checks.show(checkup?.status, isCurrent, cluster.backup?.time);
     connections.show(checkup?.status?.connections, checkup?.status?.lastRunTime, isCurrent);
+    const before = isInOutage(cluster) ? members : advice;
+    if (before.nextSibling !== window) before.after(window);
     window.show(cluster, more.backups, more.cluster, missingRight(namespace, "create", "etcdclusters"));
     verdicts.show(cluster.inspections ?? [], more.inspections.map(({ metadata, status }) => [metadata.name, status?.history ?? []]), feed.isSilent);
     facts.show(cluster, more.cluster, quota, scope, silencesOf(cluster, more.notifiers));

@@ -1,6 +1,6 @@
 // What can be restored: the figure for lists, and the timeline of one cluster.
 import { h, fill, part } from "./h.js";
-import { age, clock, now, readTime, stamp } from "./time.js";
+import { age, now, readTime, stamp } from "./time.js";
 import { restore, restoreSource } from "./actions.js";
 import { restoreKeys, restoreObstacle } from "./keyrestore.js";
 import { instant, written } from "./past.js";
@@ -23,6 +23,22 @@ export function isAtRisk(cluster) {
   if (!recoverableTo || cluster.findings?.some((finding) => finding.code === "BackupStorageNotShared")) return true;
   if (cluster.backup.unchecked) return true;
   return cluster.state !== "Hibernated" && (!scheduled || Boolean(overdue) || isLogBehind(cluster));
+}
+
+const outages = ["ClusterQuorumLost", "QuorumLost", "ClusterUnreachable", "ClusterFailed", "ClusterReplaced",
+  "RevisionWentBack"];
+
+/** Whether the cluster does not serve its data, so that recovery comes before all figures. */
+export const isInOutage = ({ findings = [] }) => findings.some((finding) => outages.includes(finding.code));
+
+/** The command that repairs the cluster itself, with where it runs; the remedies know whether the members are Pods. */
+function repairOf(cluster) {
+  if (!isInOutage(cluster) || cluster.backup?.standbyOf) return [];
+  const steps = cluster.findings.flatMap((finding) => finding.steps ?? []);
+  const step = steps.find((one) => one.command?.[0] === "lodestone" && one.command[1] === "recover");
+  if (!step) return [];
+  const place = step.command.includes("--here") ? "as root on the machine that the remedy names" : "this";
+  return [`If the members cannot start again, run ${place}:`, step.line];
 }
 
 /** The age of the latest point in time that can be restored, marked if the cluster is at risk. */
@@ -63,7 +79,8 @@ export function recovery() {
   const some = part("div.acts.some", (point, unreadable, missing) => point && [
     link("Show the keys", unreadable, "keys", point), point.atTime && link("Show the changes since", unreadable, "changes", { since: point.atTime }),
     act("Restore keys…", missing, () => restoreKeys({ namespace: cluster.namespace, name: cluster.name, point }))]);
-  const box = h("section.recovery", h("h2", "Recovery"), sentence, picture, choice, some, how);
+  const repair = part("div.acts", (text, line) => line && [h("span", text), command(line)]);
+  const box = h("section.recovery", h("h2", "Recovery"), repair, sentence, picture, choice, some, how);
 
   /** The chosen storage; before a choice, the first one that restores something. */
   const index = () => (storages[chosenIndex] ? chosenIndex : storages.findIndex((one) => one.last > 0));
@@ -122,7 +139,8 @@ export function recovery() {
     const last = Math.max(...storages.map((one) => one.last));
     first = Math.min(...storages.map((one) => one.first));
     end = cluster.state === "Hibernated" ? last : Math.max(now(), last);
-    fill(sentence, summary(cluster, last > 0));
+    repair.show(...repairOf(cluster));
+    fill(sentence, summary(cluster, last > 0, storages[0]?.spans ?? []));
     for (const node of [picture, choice]) node.hidden = last < 0;
     if (last > 0) return explain();
     some.show(null);
@@ -155,17 +173,19 @@ function verdict(storage, time, state) {
 }
 
 /** What the first storage restores. */
-function summary(cluster, hasStates) {
-  const { recoverableTo: to, loggedFrom, logged, unchecked, kept = 0, gaps = [] } = cluster.backup ?? {};
+function summary(cluster, hasStates, spans) {
+  const { recoverableTo: to, unchecked, kept = 0, gaps = [] } = cluster.backup ?? {};
   if (!to) {
     if (!gaps.length && !hasStates) return [mark("Unknown"), " No backup exists, so nothing can be restored."];
     const cause = gaps.length ? `: ${gaps.at(-1).message}` : "";
     return [mark("Unknown"), ` Nothing can be restored from the first storage${cause}.`];
   }
   if (unchecked) return [mark("Unknown"), " The first storage cannot be checked."];
-  const extent = logged && loggedFrom < to
-    ? ["Any point in time from ", h("b", stamp(loggedFrom)), " to ", h("b", clock(to))]
-    : ["The state of each backup. The newest is from ", h("b", stamp(to))];
+  const times = spans.map((span, index) =>
+    [index ? ", and from " : "from ", h("b", stamp(span.from)), " to ", h("b", stamp(span.to))]);
+  const backups = ["The state of each backup. The newest is from ", h("b", stamp(to))];
+  const reachesEnd = spans.at(-1)?.to >= Date.parse(to);
+  const extent = spans.length ? ["Any point in time ", times, !reachesEnd && [". ", backups]] : backups;
   return [extent, ", ", reach(cluster, " ago"), `. ${count(kept, "backup")}. `, cluster.drill && tested(cluster.drill)];
 }
 

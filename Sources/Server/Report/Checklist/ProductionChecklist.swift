@@ -10,6 +10,8 @@ package struct ProductionChecklist: Sendable {
     package var notifiers: [EtcdNotifier] = []
     /// The nodes whose files the backups get.
     package var nodes: [String] = []
+    /// Whether the cluster has the keys of Kubernetes; nil if they could not be read.
+    package var isKubernetes: Bool?
     /// The RoleBindings that give the key of the controller's backup to users who are no administrators.
     package var keyHolders: [String] = []
     /// The current key of the Secret from which the controller's backup has its key.
@@ -124,20 +126,23 @@ package struct ProductionChecklist: Sendable {
         let item: String = "NodeFiles"
         guard isImported else { return nil }
         guard policy.nodeFiles != nil else {
+            if isKubernetes == true, ImportedPods(of: cluster) == nil {
+                return ChecklistItem(
+                    item, .open, "Kubernetes uses this etcd, and the backups lack its authorities and keys",
+                    "Run the import on a control-plane node, with --to.")
+            }
             return ChecklistItem(
                 item, .manual, "if Kubernetes uses this etcd, import with --keep-node-files on its nodes")
         }
-        if let found = problem(item, [.nodeFilesMissing, .nodeFilesOutdated]) { return found }
-        let remedy: Remedy = "Run the import on each control-plane node."
+        if let found = problem(item, [.nodeFilesMissing, .nodeFilesOutdated, .nodeNotSynced]) { return found }
+        let remedy: Remedy = NodeFindings.linking([], of: cluster.metadata)
         guard !nodes.isEmpty else { return ChecklistItem(item, .open, "their Secret has no files", remedy) }
         guard report.backup.age != nil else { return ChecklistItem(item, .pending, "no backup exists yet") }
         let members: [String] = cluster.status.members.map(\.name)
         let kept: String = "the files of \(nodes.joined(separator: ", ").inert) are kept"
-        // k3s and RKE2 add a suffix to the name of the node. The members of an external etcd have other names.
+        // The members of an external etcd have other names.
         let lacking: [String] = members.filter { member in
-            !nodes.contains {
-                member == $0 || member.dropLast(8) == "\($0)-" && member.suffix(8).allSatisfy(\.isHexDigit)
-            }
+            !nodes.contains { $0 == member || cluster[node: $0].runs(member) }
         }
         if lacking.count == members.count {
             return ChecklistItem(item, .manual, "\(kept); check that no node is missing")
@@ -210,7 +215,7 @@ package struct ProductionChecklist: Sendable {
         }
         let remedy: Remedy = option("--compact", or: "maintenance.compaction")
         if let found = problem(item, [.compactionMissing]) { return ChecklistItem(item, .open, found.message, remedy) }
-        if cluster.spec.backup?.nodeFiles != nil { return ChecklistItem(item, .done, "left to Kubernetes") }
+        if isKubernetes == true { return ChecklistItem(item, .done, "left to Kubernetes") }
         return ChecklistItem(item, .manual, "off; needed unless etcd or its application removes old revisions", remedy)
     }
 

@@ -15,8 +15,7 @@ enum NodeFileFinding {
         }
         guard condition.status != .true else { return nil }
         let isMissing: Bool = condition.reason == FindingCode.nodeFilesMissing.rawValue
-        let again: ShellCommand = metadata.command("import \(metadata.name) --kubeadm")
-        var remedy: Remedy = "Run \(again) on each control-plane node; with k3s or RKE2, use --k3s or --rke2."
+        var remedy: Remedy = NodeFindings.syncing(on: "each control-plane node", of: metadata)
         if !isMissing {
             remedy += " Remove the entries of former nodes with \(metadata.command("edit secret \(secret)"))."
         }

@@ -47,8 +47,9 @@ struct PhaseFinding {
         if !names.isEmpty {
             message += "; \(down.isEmpty ? "not serving" : "no answer from"): \(names.joined(separator: ", "))"
         }
-        var remedy: Remedy =
-            found.first { $0.code == .quorumLost }?.remedySteps ?? "Do not remove members or data. \(describe)"
+        let isImported: Bool = cluster.spec.provider == .imported
+        let cause: Finding? = found.first { $0.code == .quorumLost || isImported && $0.code == .clusterUnreachable }
+        var remedy: Remedy = cause?.remedySteps ?? "Do not remove members or data. \(describe)"
         if cluster.status.isFollowing, cluster.spec.repair == .automatic {
             remedy += " If the majority of the members lost their data, the migration refills the standby."
         } else if cluster.spec.provider == .local {
