@@ -129,6 +129,10 @@ struct Remedies {
             return "Run \(pods.kubectl("describe pod \(stopped.map(pods.pod))")) to see why etcd does not run."
                 + (added.isEmpty ? "" : " \(startAdded(added))")
         }
+        // Nodes of Kubernetes seldom have etcdctl.
+        if nodes?.areKnown == true, added.isEmpty {
+            return "Start etcd on \(stopped.listed) if it does not run, and check the firewall."
+        }
         let urls = members.filter { stopped.contains($0.name) }.map(\.endpoint)
         let place = cluster == nil ? "this machine" : "the controller's machine"
         return

@@ -108,9 +108,13 @@ struct ImportedRecovery {
             let lines: [String] = PodSteps(pods: pods, commands: steps, storage: storage).lines
             return try session.console.print(([state, ""] + lines).joined(separator: "\n"))
         }
+        // A backup is at STORAGE/NAMESPACE/CLUSTER/INCARNATION/NAME, and `recover` chooses among all of them.
+        let end: String.Index? = plan.location.ranges(of: "/\(connection.namespace)/\(name)/").last?.lowerBound
+        let root: ShellCommand = "--from \(plan.location[..<(end ?? plan.location.endIndex)])"
         let advice: [String] = [
             "To lose the least, run this as root on each affected node, first on one that still has its data:",
-            "     \(record.nodeRecovery.line)", "   An erased node also needs \(storage)",
+            "     \(record.nodeRecovery.line)",
+            "   An erased node also needs \(root.line)\(extras.compactMap(\.self).joined())",
             "It repairs static Pods and services of systemd. The steps below set all members back instead.", "",
         ]
         let lines =

@@ -24,7 +24,7 @@ package struct SelfBackupSchedule: Sendable {
     package static func outline(_ clusters: [EtcdCluster], _ migrations: [EtcdMigration]) -> [String] {
         let ofClusters: [String] = clusters.filter { !$0.isDrill }.map {
             "\($0.metadata.uid) \($0.metadata.generation ?? 0) \($0.status.clusterID) \($0.acceptedIncarnation) "
-                + (UnfinishedWork.of($0) ?? "") + $0.nodes.map(\.token).joined()
+                + (UnfinishedWork.of($0) ?? "") + $0.nodes.map { $0.token + $0.files }.joined()
         }
         return ofClusters
             + migrations.map { "\($0.metadata.uid) \($0.metadata.generation ?? 0) \($0.status.phase.isOver)" }

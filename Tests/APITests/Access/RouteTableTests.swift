@@ -79,6 +79,8 @@ struct RouteTableTests {
         add("DELETE", "/controllers/x", admins)
         add("POST", "/host-joinings", everyone)
         add("POST", "/host-records", everyone)
+        add("GET", "/node-links/authority", everyone)
+        for path in ["joining", "sync", "archives/x"] { add("POST", "/node-links/\(path)", []) }
         add("POST", "/host-invitations", admins)
         add("POST", "/recorded-changes", admins)
         add("GET", "/etcd-archives", admins)

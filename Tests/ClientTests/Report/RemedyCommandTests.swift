@@ -62,6 +62,8 @@ struct RemedyCommandTests {
             take(consistency.inspect(compared).findings)
         }
         take(CheckupSituations.findings(about: cluster))
+        take(NodeFindingTests.findings { $0[node: "orders-0"].otherClusterID = "8" })
+        take(NodeFindingTests.findings { $0.nodes = [] })
         take(GatewaySituations.findings(about: cluster))
         var pool = EtcdHostPool()
         pool.metadata.name = "kubernetes"
@@ -112,7 +114,10 @@ struct RemedyCommandTests {
             for index in 0..<2 { cluster.status.members[index].peerURL = "http://127.0.0.1:\(index + 1)" }
         }
         var remedies: [String: Remedy] = [:]
-        for cluster in [imported, withStray, nil] {
+        var (linked, inPods) = (NodeFindingTests.cluster, imported)
+        linked.formerClusterIDs = ["8"]
+        inPods.spec.endpoints = ["http://etcd.shop.svc:2379"]
+        for cluster in [imported, withStray, nil, linked, inPods] {
             let health = HealthInspector(thresholds: InspectionThresholds(), cluster: cluster)
             let consistency = ConsistencyInspector(thresholds: InspectionThresholds(), cluster: cluster)
             for _ in 0..<100 {
@@ -120,9 +125,16 @@ struct RemedyCommandTests {
                     health.inspect(Self.health(&random)).findings
                     + consistency.inspect(Self.consistency(&random)).findings
                 for finding in findings { remedies[finding.remedy] = finding.remedySteps }
+                #expect(cluster != inPods || !findings.contains { $0.remedy.contains("--here") })
             }
         }
         #expect(remedies.keys.contains { $0.contains("`lodestone remove-member orders orders-2`") })
+        for words in [
+            "--here --gone orders-", "--here --replace`", "--key-file keys.yaml", "former members",
+            "kubectl -n shop delete pod",
+        ] {
+            #expect(remedies.keys.contains { $0.contains(words) }, "\(words)")
+        }
         for remedy in remedies.values { Self.expectValid(remedy) }
     }
 

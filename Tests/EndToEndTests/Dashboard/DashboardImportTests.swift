@@ -22,7 +22,9 @@ struct DashboardImportTests {
                     try await Self.checkPast(browser, fixture, etcd)
                     try await Self.checkRestore(browser, etcd)
                     try await Self.checkTimeline(browser, fixture)
+                    try await etcd.kill(0)
                     try await Self.checkCreation(browser, fixture)
+                    try await Self.checkOutage(browser)
                     #expect(try await browser.run("return window.hostile ?? 'unchanged'") == "unchanged")
                     // The browser itself logs each refused request.
                     let log = try await browser.log()
@@ -189,6 +191,13 @@ struct DashboardImportTests {
         try await fixture.succeed(
             all: commands[1].split(separator: " ").dropFirst().map(String.init) + ["--size", "1"])
         #expect(try await fixture.succeed("value", "prod-restored", "/app/shop/cart").contains("three pears"))
+    }
+
+    /// Without its member, the page shows the recovery and its command right below the members.
+    private static func checkOutage(_ browser: Browser) async throws {
+        try await browser.run("location.hash = arguments[0]", .string(page))
+        try await wait(for: "lodestone recover prod --here", in: ".members + .recovery", browser)
+        try await wait(for: "Any point in time from", in: ".recovery", browser)
     }
 
     /// A created cluster runs, and shows its connections and the log of its member.

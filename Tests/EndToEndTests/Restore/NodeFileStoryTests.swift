@@ -93,7 +93,7 @@ struct NodeFileStoryTests {
                 #expect(try await run("\(restore) --dry-run").contains("\(token) would be written"))
                 #expect(directoryEntries(fresh).isEmpty)
                 let restored = try await run(restore)
-                #expect(restored.contains("3 written") && !restored.contains("token"), "\(restored)")
+                #expect(restored.contains("4 written") && !restored.contains("token"), "\(restored)")
                 #expect(readTextFile(token) == "example\n")
                 try writeTextFile(token, "other")
                 #expect(try await run(restore).contains("another server token") && readTextFile(token) == "other")

@@ -160,7 +160,7 @@ final class ControllerFixture: Sendable {
     }
 
     private var environment: [String: String] {
-        ["PATH": "/usr/bin:/bin", "LODESTONE_KUBECONFIG": data + "/kubeconfig"]
+        ["PATH": "/usr/bin:/bin", "LODESTONE_KUBECONFIG": data + "/kubeconfig", "LODESTONE_NODE_TIMER": "false"]
     }
 
     /// Applies a manifest given as text.

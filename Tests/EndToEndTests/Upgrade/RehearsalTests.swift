@@ -44,8 +44,8 @@ struct RehearsalTests {
             let result = try await rehearse(etcd, from: .v3_4, to: program, exit: 0)
             let report = try await traffic.end()
             #expect(report.lost.isEmpty && report.stale == 0, "\(report)")
-            // The first run only asks for the version, and shows that the peer can be reached.
-            #expect(readTextFile(attempts) == "reached\nrefused\nrefused\n")
+            // The first and the last run only print the version, and show that the peer can be reached.
+            #expect(readTextFile(attempts) == "reached\nrefused\nrefused\nreached\n")
             // That is the filter, which works without root too, and not only the namespace.
             #expect(readTextFile("\(attempts).errors")?.contains("socket: Operation not permitted") == true)
 
@@ -54,6 +54,16 @@ struct RehearsalTests {
             let client = EtcdClient(engine: engine, endpoint: try Endpoint(url: etcd.endpoints[0]))
             let real = try await client.hashKV(revision: try #require(result["revision"]?.integer))
             #expect(result["hash"]?.integer == Int64(real.hash) && result["members"]?.array?.count == 2)
+        }
+    }
+
+    @Test("A flag of the member that the new version has removed fails")
+    func flags() async throws {
+        try await withRealEtcd(extraArguments: ["--log-package-levels", "etcdmain=INFO"]) { etcd in
+            let result = try await rehearse(etcd, from: .v3_4, to: RealEtcd.Version.v3_5_30.directory, exit: 3)
+            #expect(
+                result["reason"] == "FlagsRejected"
+                    && result["message"]?.string?.hasSuffix("'s --log-package-levels") == true)
         }
     }
 

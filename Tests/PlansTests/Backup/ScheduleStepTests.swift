@@ -31,6 +31,19 @@ struct ScheduleStepTests {
     }
 
     @Test(
+        "Changed node files cause one backup, unless backups are suspended",
+        arguments: [(-1, false, false), (0, false, true), (0, true, false), (9000, false, false)])
+    func nodeFiles(changed: Int, isSuspended: Bool, expected: Bool) {
+        var (cluster, facts) = Self.cluster { ($0.nodeFiles, $0.suspend) = (NodeFilePolicy(), isSuspended) }
+        var backup = facts.backups[0]
+        backup.metadata.creationTimestamp = Self.now
+        cluster[node: "cp1"].changeTime = Self.now + .seconds(changed)
+        facts = ScheduleFacts([backup], of: cluster, defaultDirectory: "/new", at: Self.now)
+        let effects = ScheduleStep.step(cluster, facts, now: Self.now + .seconds(20)).step.effects
+        #expect(effects.contains { if case .create = $0 { true } else { false } } == expected)
+    }
+
+    @Test(
         "The first backup waits for the users of a new cluster, but not for long",
         arguments: [(44, false, false), (45, false, true), (1, true, true)])
     func firstBackup(seconds: Int, hasUsers: Bool, expected: Bool) {

@@ -46,6 +46,16 @@ struct ClusterIdentityTests {
         #expect(record.status.clusterID == "b")
     }
 
+    @Test("A cluster that the record has left gets its backups back only from a person")
+    func former() {
+        var record = cluster(.imported, id: "a", incarnation: "a")
+        record.metadata.annotations[EtcdCluster.acceptedClusterID] = "b"
+        #expect(ClusterIdentity.settle(&record, by: seen(0xb)))
+        #expect(!ClusterIdentity.settle(&record, by: seen(0xa, 0xa)) && record.status.incarnation == "b")
+        record.metadata.annotations[EtcdCluster.acceptedClusterID] = "a"
+        #expect(ClusterIdentity.settle(&record, by: seen(0xa, 0xa)) && record.formerClusterIDs == ["b"])
+    }
+
     @Test("Members of different clusters do not change the record")
     func mixed() {
         var record = cluster(.imported, id: "", incarnation: "")
