@@ -93,6 +93,7 @@ struct CheckCommand: Command {
             survey.identify(as: node, in: NodeFiles())
             let known: [EtcdMember] =
                 (MemberDisk(data, logDirectory: node.logDirectory).stored?.members ?? []) + node.initialMembers
+                + NodeLink.all(in: NodeFiles()).flatMap(\.members)
             let peers: [String] = await survey.ask(known).filter { $0.cluster != nil }.compactMap(
                 \.member.clientURLs.first
             ).filter { !target.endpoints.contains($0) }

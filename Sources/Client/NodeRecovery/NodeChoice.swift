@@ -24,6 +24,9 @@ enum NodeChoice: Sendable, Equatable {
         case otherCluster(ServingGroup)
         case wrongMembers([String])
         case disputed
+        case alarm(String)
+        /// The only serving member runs on deleted files.
+        case onlyInMemory
         /// The others have no majority without this member.
         case needed
         case nameInUse(EtcdMember)
@@ -91,6 +94,12 @@ enum NodeChoice: Sendable, Equatable {
                     || seen.serves && seen.revision == nil && !facts.descends(id, from: seen.cluster))
         }
         if hasLeft { return false }
+        // Without backups, only the remembered members show that a single one was not always alone.
+        if facts.stored == nil, group.members.count == 1, facts.peers.isEmpty,
+            !facts.remembered.allSatisfy(group.lists), !facts.history.contains(where: { facts.descends(id, from: $0) })
+        {
+            return false
+        }
         if group.lists(facts.own) && facts.areRelated(id, own) { return true }
         if !facts.replaces, isBehind(own, at: facts.disk.revision) { return false }
         let known: Set<ClusterID> =
@@ -101,8 +110,12 @@ enum NodeChoice: Sendable, Equatable {
 
     private static func choose(beside group: ServingGroup, _ facts: NodeFacts) -> NodeChoice {
         let (own, serves): (EtcdMember, Bool) = (facts.own, group.isServed(by: facts.own))
-        if !facts.replaces, !facts.outvoted.contains(own.name) {
+        if serves, facts.disk.isDeleted, group.sightings.count == 1 { return .refuse(.onlyInMemory) }
+        if !facts.replaces, !facts.outvoted.contains(own.name), !facts.disk.isDeleted {
             if facts.isDisputed { return .refuse(.disputed) }
+            if serves, facts.outvoted.isEmpty, let alarm = group.sightings.flatMap(\.alarms).first {
+                return .refuse(.alarm(alarm))
+            }
             if serves { return facts.outvoted.isEmpty ? .nothing(group) : .refuse(.wrongMembers(facts.outvoted)) }
             if let learner = group.members.first(where: { $0.isLearner && $0.id == facts.disk.identity?.member }),
                 facts.ownSighting?.cluster == group.cluster

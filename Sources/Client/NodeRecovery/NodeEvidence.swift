@@ -15,6 +15,8 @@ struct NodeEvidence {
     let cluster: String?
     private(set) var survey: PeerSurvey
     private let storageProblem: String?
+    /// The link of this node, as it is or as it will be restored.
+    private let link: NodeLink?
     private let options: NodeRecoveryOptions
     private let session: Session
 
@@ -25,6 +27,7 @@ struct NodeEvidence {
         (source.past.incarnation, source.connection, source.wantsNodeFiles) = (
             command.past.incarnation, command.connection, command.node.files != .skip
         )
+        if let link = command.link(in: machine) { (name, source.connection.namespace) = (link.cluster, link.namespace) }
         var (storage, controller, problem): (RecoveryStorage?, RecoveryRecord?, String?) = (nil, nil, nil)
         if let location = command.source {
             do {
@@ -63,7 +66,13 @@ struct NodeEvidence {
                 CommandFailure("this node has no files of etcd, and the backups cannot be read: \($0)")
             } ?? error
         }
+        link = command.link(in: preparation.files)
         var node: NodeDescription = preparation.node
+        if let certificate = link?.certificates["tls.crt"], let key = link?.certificates["tls.key"],
+            [certificate, key].allSatisfy(preparation.files.exists)
+        {
+            node.client = NodeDescription.KeyPair(certificate: certificate, key: key)
+        }
         if let certificate = options.access.certificate, let key = options.access.key {
             node.client = NodeDescription.KeyPair(certificate: session.path(certificate), key: session.path(key))
             for file in [certificate, key] { _ = try InputFile.text(session.path(file)) }
@@ -111,13 +120,17 @@ struct NodeEvidence {
         )
         var facts: NodeFacts = NodeFacts(own: node.member, stored: storage?.stored, storageProblem: storageProblem)
         (facts.gone, facts.replaces) = (options.gone, options.replaces)
-        facts.remembered = (storage?.members ?? []) + (controller?.members ?? [])
+        facts.remembered = [storage?.members, controller?.members, link?.members].flatMap { $0 ?? [] }
         facts.history = (storage?.history ?? []).union(
             ([controller?.cluster] + notes.map { ClusterID(text: $0.clusterID) }).compactMap(\.self))
+        facts.history.formUnion((link?.lineage ?? []).compactMap { ClusterID(text: $0) })
         facts.successors = notes.filter { $0.peerURLs != node.member.peerURLs }.map {
             NodeFacts.Successor(cluster: ClusterID(text: $0.clusterID) ?? 0, member: $0.member)
         }
         facts.disk = NodeFacts.Disk(identity: disk.identity, members: disk.stored?.members ?? [], text: "in use")
+        if facts.disk.identity == nil || !InputFile.exists(disk.database) {
+            (facts.disk.isDeleted, facts.disk.text) = (true, "deleted while etcd runs")
+        }
         // The service that a package has started on a new machine has only a cluster of its own.
         let isOfPackage: Bool =
             !node.peerURLs.isEmpty && facts.disk.members.map(\.peerURLs) == [[NodeDescription.defaultPeerURL]]

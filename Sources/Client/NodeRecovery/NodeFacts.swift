@@ -16,6 +16,8 @@ struct NodeFacts: Sendable {
         var isWhole: Bool = false
         /// Whether a restore has written the data, and no leader has added to it.
         var isUnstarted: Bool = false
+        /// Whether a running etcd has lost its files.
+        var isDeleted: Bool = false
         /// What was found, for people.
         var text: String = ""
 

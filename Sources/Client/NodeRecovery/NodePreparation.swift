@@ -52,6 +52,7 @@ struct NodePreparation: Sendable {
         }
         (node, files, self.machine) = (first, machine, machine)
         savedMembers = saved.map(\.node.member) + saved.flatMap(\.node.initialMembers)
+        savedMembers += sets.flatMap { NodeLink.all(in: .saved($0, at: "")) }.flatMap(\.members)
         let authorities: [NodeFileSet.Entry] = sets.flatMap(\.files)
         // A package installs a service without any settings.
         let isErased: Bool =

@@ -79,7 +79,7 @@ struct NodeRecovery {
         do {
             kept = try await perform(choice, facts)
         } catch let failure as CommandFailure where choice == .start && failure.code != .timedOut {
-            try session.warnOnce("etcd does not serve with its present data")
+            try session.warnOnce("a plain start has failed (\(failure.description.prefix { $0 != ";" }))")
             return try await run(hasFailedToStart: true)
         }
         if !kept.isEmpty { try say("The former data is in \(kept.listed).") }
@@ -138,8 +138,10 @@ struct NodeRecovery {
             kept = try HeldData(of: starter).release()
             try await starter.start()
         }
+        let end: ContinuousClock.Instant = .now + .seconds(180)
         try await starter.wait(for: "the member serves", patience: .seconds(choice == .start ? 60 : 240)) {
-            await evidence.survey.ask(facts.own).serves
+            guard choice != .start || .now < end else { throw CommandFailure("the member finds no majority") }
+            return await evidence.survey.ask(facts.own).serves
         }
         return kept
     }
@@ -156,8 +158,16 @@ struct NodeRecovery {
             + (group.members.count == 1
                 ? "no other member." : "the members \(group.members.map(\.label).sorted().listed).")
         try say(
-            (hasActed ? "" : apart.isEmpty && down.isEmpty ? "nothing is wrong: " : "nothing is wrong on this node: ")
+            (hasActed
+                ? ""
+                : apart.isEmpty && down.isEmpty && preparation.writer == nil
+                    ? "nothing is wrong: " : "nothing is wrong with this member: ")
                 + state)
+        if !hasActed, let writer = preparation.writer {
+            try session.warnOnce(
+                "this node lacks \(writer.plan.writes.count) files of the backup; write them with `lodestone restore member --only-node-files`"
+            )
+        }
         for seen in apart {
             try session.warnOnce(
                 "\(seen.member.label.inert) runs in another cluster\(seen.serves ? ", and clients can write to it" : ""); run \(text.elsewhere) there"
@@ -176,8 +186,11 @@ struct NodeRecovery {
         if hasActed, group.cluster != facts.stored?.cluster {
             try await evidence.storage?.note(group.cluster, facts.own, at: group.revision ?? 0)
         }
+        var isSynced: Bool = false
+        // A recovery needs no controller, and the timer repeats the sync.
+        if let link = command.link(in: starter.machine) { isSynced = (try? await link.resume(in: session)) != nil }
         guard let controller = evidence.controller else {
-            guard hasActed, group.cluster != facts.stored?.cluster ?? facts.disk.identity?.cluster else {
+            guard hasActed, !isSynced, group.cluster != facts.stored?.cluster ?? facts.disk.identity?.cluster else {
                 return .success
             }
             try say(
@@ -195,7 +208,7 @@ struct NodeRecovery {
         guard isNew else { return .success }
         var confirmation: RecoverCommand = command
         // Further nodes should not wait for a backup.
-        (confirmation.cluster, confirmation.waits) = (
+        (confirmation.named, confirmation.waits) = (
             controller.record.metadata.name, command.waits && !hasActed && down.isEmpty
         )
         confirmation.connection.namespace = controller.connection.namespace

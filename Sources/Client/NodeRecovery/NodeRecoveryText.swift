@@ -81,6 +81,9 @@ struct NodeRecoveryText {
         case .nothing, .refuse: return []
         case .start, .promote: return ["none"]
         case .join(let group, _):
+            if facts.outvoted.contains(name) {
+                return ["none of the majority's data; what only this member has is not carried over"]
+            }
             let isApart: Bool =
                 facts.ownSighting?.serves == true && !group.isServed(by: facts.own)
                 || facts.disk.identity.map { $0.cluster != group.cluster } ?? false
@@ -141,6 +144,12 @@ struct NodeRecoveryText {
                 + "to continue without its data, run \(without)\nif it is the right cluster, run \(again { $0.join = group.urls.first })"
         case .wrongMembers(let names):
             return "the data of \(names.listed) differs from that of the majority; run \(elsewhere) there first"
+        case .alarm(let alarm):
+            return
+                "\(name) is a sound member, but the alarm \(alarm) stops all writes; `lodestone check` shows the steps"
+        case .onlyInMemory:
+            return
+                "etcd runs on deleted files, and no other member has its data; do not stop it\nfirst make a backup with `lodestone backup \(evidence.cluster ?? "NAME")`, then run \(again { $0.replaces = true })"
         case .disputed:
             return
                 "the serving members have different data, and no majority shows which is right; compare them with `lodestone check`"

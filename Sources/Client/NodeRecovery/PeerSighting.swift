@@ -13,6 +13,7 @@ struct PeerSighting: Sendable, Equatable {
     /// The URL at which it has confirmed a read with a majority; nil if it has not.
     var servingURL: String?
     var isLeader: Bool = false
+    var alarms: [String] = []
     /// Why TLS has failed; such a member is alive, and may serve.
     var distrust: String?
 

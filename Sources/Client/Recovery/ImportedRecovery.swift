@@ -94,16 +94,12 @@ struct ImportedRecovery {
         let seen = record.history.flatMap { history in
             history.seenTime.map { " The controller last saw revision \(history.highestRevision) at \($0)." }
         }
-        let extras: [String?] = [
-            plan.location.hasPrefix("s3://") ? " with --s3-endpoint" : nil,
-            plan.location.hasPrefix("rclone:") ? " with --rclone-config" : nil,
-            plan.backup.stored.encryption == nil ? nil : " and --key-file",
-        ]
+
         let files: String = plan.backup.nodeFiles == nil ? "" : "; --kubeadm, --k3s or --rke2 also restores its files"
         let state: String =
             "The backup \(plan.backup.name) and the change log give revision \(plan.revision).\(seen ?? "")"
         let storage: String =
-            "--from \(ShellCommand(arguments: [plan.location]).line)" + extras.compactMap(\.self).joined()
+            plan.directAccess
         if let pods = ImportedPods(of: record) {
             let lines: [String] = PodSteps(pods: pods, commands: steps, storage: storage).lines
             return try session.console.print(([state, ""] + lines).joined(separator: "\n"))
@@ -114,7 +110,7 @@ struct ImportedRecovery {
         let advice: [String] = [
             "To lose the least, run this as root on each affected node, first on one that still has its data:",
             "     \(record.nodeRecovery.line)",
-            "   An erased node also needs \(root.line)\(extras.compactMap(\.self).joined())",
+            "   An erased node also needs \(root.line)\(plan.accessWords)",
             "It repairs static Pods and services of systemd. The steps below set all members back instead.", "",
         ]
         let lines =

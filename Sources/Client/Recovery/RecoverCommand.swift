@@ -4,7 +4,8 @@ import Model
 
 /// `lodestone recover`: repairs the member of this node, or creates a cluster again whose majority lost its data.
 struct RecoverCommand: Command {
-    var cluster = ""
+    /// The name of the record; nil on a node whose user has given none.
+    var named: String?
     var source: String?
     var revisionBump: Int?
     var past: PastOptions = PastOptions()
@@ -17,11 +18,7 @@ struct RecoverCommand: Command {
     var connection = ConnectionOptions()
     var node: NodeRecoveryOptions = NodeRecoveryOptions()
 
-    /// The name of the record; nil on a node whose user has given none.
-    var named: String? {
-        get { cluster.isEmpty ? nil : cluster }
-        set { cluster = newValue ?? "" }
-    }
+    var cluster: String { named ?? "" }
 
     static let name = "recover"
     static let summary = "Repair the member on this node, or a cluster that has lost most members"
@@ -120,15 +117,15 @@ struct RecoverCommand: Command {
             return try await NodeRecovery.run(self, in: session)
         }
         let own: NodeDescription? = ownMember(in: session)
-        if own != nil, self.connection.kubeconfig ?? self.connection.context == nil,
-            (try? self.connection.kubeconfig(in: session)) == nil
-        {
-            return try await NodeRecovery.run(self, in: session)
-        }
+        let isLinked: Bool = own != nil && session.machine.flatMap { link(in: $0) } != nil
         let found: RecoveryRecord
         do {
             found = try await RecoveryRecord(of: cluster, try await self.connection.connect(in: session))
         } catch let error as APIError where own != nil && error.exitCode == .unreachable {
+            let hasNoController: Bool =
+                self.connection.kubeconfig ?? self.connection.context == nil
+                && (try? self.connection.kubeconfig(in: session)) == nil
+            if isLinked || hasNoController { return try await NodeRecovery.run(self, in: session) }
             // The name may be that of a cluster elsewhere.
             throw CommandFailure(
                 "\(error)\nto repair the member on this machine without the controller, add --here", code: .unreachable)
@@ -194,6 +191,14 @@ struct RecoverCommand: Command {
                 "members run on other machines now; clients need \(endpoints.joined(separator: ","))")
         }
         return .success
+    }
+
+    /// The link of a node to the named cluster, or its only one.
+    func link(in files: NodeFiles) -> NodeLink? {
+        let links: [NodeLink] = NodeLink.all(in: files).filter {
+            $0.cluster == named ?? $0.cluster && $0.namespace == connection.namespace ?? $0.namespace
+        }
+        return links.count == 1 ? links.first : nil
     }
 
     /// Whether the command line asks for the member of this machine.

@@ -123,14 +123,16 @@ extension StatePlan {
             ?? "\(revision > backup.content.revision ? "after " : "")\(backup.finished.wholeSeconds)"
     }
 
-    /// The options with which a machine reads this state without the controller.
-    var directAccess: String {
+    /// What `--from` needs besides the location, as the end of a sentence.
+    var accessWords: String {
         let place: String =
             location.hasPrefix("s3://")
             ? " with --s3-endpoint" : location.hasPrefix("rclone:") ? " with --rclone-config" : ""
-        return
-            "--from \(ShellCommand(arguments: [location]).line)\(place)\(backup.stored.encryption == nil ? "" : " and --key-file")"
+        return place + (backup.stored.encryption == nil ? "" : " and --key-file")
     }
+
+    /// The options with which a machine reads this state without the controller.
+    var directAccess: String { "--from \(ShellCommand(arguments: [location]).line)\(accessWords)" }
 
     /// The options of `lodestone restore member` that name exactly this state.
     func arguments(bump: Int64) -> [String] {

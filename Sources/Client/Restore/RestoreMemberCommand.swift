@@ -236,7 +236,12 @@ struct RestoreMemberCommand: Command {
             summary: summary, source: ClusterID(text: plan.backup.cluster.id) ?? 0, members: members,
             name: name,
             joined: revisionBump == nil ? record : nil)
-        let outcome = try await restore.write(into: directory.draft, bump: bump(for: plan))
+        var known: StatePlan = plan
+        // Several members must agree on the raise, so only a single one can choose it by its own data.
+        if members.count == 1, let former = directory.revision, former > plan.revision + bump(for: plan) {
+            known.highestRevision = former
+        }
+        let outcome = try await restore.write(into: directory.draft, bump: bump(for: known))
         if outcome.bump > 0, let former = directory.revision, former > plan.revision + outcome.bump {
             throw CommandFailure(
                 "\(directory.path) has revision \(former), so clients may have seen more than the raised revision "

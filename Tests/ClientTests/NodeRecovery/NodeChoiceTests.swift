@@ -61,6 +61,9 @@ struct NodeChoiceTests {
     @Test("A serving majority goes first, and keeps serving")
     func majority() {
         #expect(choice(Self.seen("abc")) == "nothing")
+        #expect(choice(Self.seen("abc")) { $0.sightings[1].alarms = ["NOSPACE"] } == "alarm")
+        #expect(choice(Self.seen("abc")) { $0.disk.isDeleted = true } == "join abc -a")
+        #expect(choice(Self.seen("a", of: "a")) { $0.disk.isDeleted = true } == "onlyInMemory")
         #expect(choice(Self.seen("bc")) == "join bc -a")
         #expect(choice(Self.seen("bc"), gone: "bc") { $0.disk = .init() } == "join bc -a")
         #expect(choice(Self.seen("bc")) { $0.storageProblem = "down" } == "join bc -a")
@@ -119,6 +122,7 @@ struct NodeChoiceTests {
         #expect(choice(empty, Self.seen("b", serves: false), change: blind) == "otherCluster")
         #expect(choice(Self.seen("a", 200, of: "a"), Self.seen("bc"), change: blind) == "severalClusters")
         #expect(choice(empty, gone: "bc") == "otherCluster")
+        #expect(choice(empty, change: blind) == "otherCluster")
         #expect(choice(empty, gone: "bc") { $0.replaces = true } == "storage")
         #expect(choice(Self.seen("b", 1, of: "b"), gone: "c") { $0.stored = nil } == "otherCluster")
         #expect(choice(Self.seen("b", 1, of: "b"), gone: "bc") == "disk")
