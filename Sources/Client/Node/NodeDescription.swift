@@ -97,6 +97,7 @@ extension NodeDescription {
         let advertised = urls("advertise-client-urls")
         self.init(file: file, endpoints: advertised.isEmpty ? listening : advertised)
         name = flags["name"]
+        dataDirectory = flags["data-dir"].map(path)
         (self.flags, settingsFiles) = (flags, [file])
         namedFiles = flags.filter { $0.key.hasSuffix("-file") && !$0.value.isEmpty }.mapValues(path)
         for part in Self.list(flags["auth-token"]).compactMap(UnitSyntax.assignment) where part.name.hasSuffix("-key") {
@@ -105,7 +106,7 @@ extension NodeDescription {
         logDirectory = flags["wal-dir"].map(path).flatMap { [dataDirectory] in
             $0 == "\(dataDirectory ?? "")/member/wal" ? nil : $0
         }
-        dataDirectory = flags["data-dir"].map(path)
+
         peerURLs = urls("initial-advertise-peer-urls")
         // With this flag, the client port serves only gRPC.
         if flags["listen-client-http-urls"] != nil { metricsURLs = urls("listen-metrics-urls") }

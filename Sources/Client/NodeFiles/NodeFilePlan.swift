@@ -39,7 +39,7 @@ struct NodeFilePlan: Sendable {
         path.dropLast([".crt", ".key", ".pub"].contains(where: path.hasSuffix) ? 3 : 0)
     }
 
-    /// Pods start after their files exist.
+    /// Pods start after their files exist, and settings change after their certificates.
     ///
     /// The file that describes etcd comes last, so that the node still counts as
     /// erased after an interruption.
@@ -50,6 +50,6 @@ struct NodeFilePlan: Sendable {
         {
             return 2
         }
-        return NodeLayout.isManifest(path) ? 1 : 0
+        return NodeLayout.isManifest(path) ? 1 : [".crt", ".key", ".pem"].contains(where: path.hasSuffix) ? -1 : 0
     }
 }

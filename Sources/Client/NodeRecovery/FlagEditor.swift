@@ -24,6 +24,7 @@ struct FlagEditor {
         ]
         for name in ["discovery", "discovery-srv", "discovery-token", "discovery-endpoints"]
         where node.flags[name] != nil { flags[name] = "" }
+        flags["initial-advertise-peer-urls"] = node.member.peerURLs.joined(separator: ",")
         if node.flags["force-new-cluster"] != nil { flags["force-new-cluster"] = "false" }
         return flags
     }

@@ -89,7 +89,7 @@ struct MemberStarter {
     /// Makes the stopped member belong to these members.
     func configure(for members: [EtcdMember]) throws {
         let editor: FlagEditor = try editor()
-        try editor.write(editor.joining(members), at: time)
+        try editor.write(FlagEditor(node: node, files: machine).joining(members), at: time)
     }
 
     /// Starts the stopped member, and does not wait for it.

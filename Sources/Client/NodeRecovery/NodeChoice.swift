@@ -34,6 +34,9 @@ enum NodeChoice: Sendable, Equatable {
         case noLeader
         case newerPeer(PeerSighting)
         case silent([String])
+        /// A majority serves, but these members do not answer.
+        case silentBeside([String])
+        case noPeerURL
         case silentSuccessor(NodeFacts.Successor)
         case unreadStorage(String)
         case otherStorage
@@ -81,9 +84,12 @@ enum NodeChoice: Sendable, Equatable {
         func isBehind(_ other: ClusterID?, at revision: Int64?) -> Bool {
             !facts.descends(id, from: other) && group.revision ?? .max < revision ?? 0
         }
-        if (facts.sightings.map(\.cluster) + [facts.stored?.cluster, own]).contains(where: {
-            facts.descends($0, from: id)
-        }) {
+        // Until the backups follow a successor, its founding may have been a mistake.
+        if facts.recorded ?? facts.stored?.cluster != id,
+            (facts.sightings.map(\.cluster) + [facts.stored?.cluster, own]).contains(where: {
+                facts.descends($0, from: id)
+            })
+        {
             return false
         }
         if isBehind(facts.stored?.cluster, at: facts.stored?.revision) { return false }
@@ -100,7 +106,7 @@ enum NodeChoice: Sendable, Equatable {
         {
             return false
         }
-        if group.lists(facts.own) && facts.areRelated(id, own) { return true }
+
         if !facts.replaces, isBehind(own, at: facts.disk.revision) { return false }
         let known: Set<ClusterID> =
             facts.disk.members.count > 1
@@ -110,6 +116,12 @@ enum NodeChoice: Sendable, Equatable {
 
     private static func choose(beside group: ServingGroup, _ facts: NodeFacts) -> NodeChoice {
         let (own, serves): (EtcdMember, Bool) = (facts.own, group.isServed(by: facts.own))
+        guard group.revision != nil else {
+            return .refuse(
+                .untrusted(
+                    member: group.names[0],
+                    problem: "it shows its status only to a user; add --user and --password-file"))
+        }
         if serves, facts.disk.isDeleted, group.sightings.count == 1 { return .refuse(.onlyInMemory) }
         if !facts.replaces, !facts.outvoted.contains(own.name), !facts.disk.isDeleted {
             if facts.isDisputed { return .refuse(.disputed) }
@@ -139,6 +151,18 @@ enum NodeChoice: Sendable, Equatable {
         }
         let left: Int = group.members.count { !$0.isLearner && !(gone + former).contains($0) }
         if serves, (group.sightings.count - 1) * 2 <= left { return .refuse(.needed) }
+        // etcd adds no member while another one is out of reach.
+        let silent: [EtcdMember] = group.members.filter {
+            !$0.isLearner && !(gone + former + alive).contains(where: $0.hasAddress)
+        }
+        guard silent.isEmpty else {
+            let isStopped: Bool =
+                facts.disk.isWhole && facts.ownSighting == nil
+                && former.contains { $0.id == facts.disk.identity?.member }
+            return isStopped && !facts.hasFailedToStart && !facts.replaces
+                ? .start : .refuse(.silentBeside(silent.map(\.label)))
+        }
+        if own.peerURLs == [NodeDescription.defaultPeerURL], !group.lists(own) { return .refuse(.noPeerURL) }
         return .join(group, removing: gone + former)
     }
 
@@ -166,7 +190,11 @@ enum NodeChoice: Sendable, Equatable {
         let voters: [EtcdMember] = disk.members.filter { !$0.isLearner }
         let helping: Int = peers.count { $0.cluster == id && voters.contains(where: $0.member.hasAddress) }
         if isUsable, disk.isWhole, voters.contains(where: facts.own.hasAddress), (helping + 1) * 2 > voters.count {
-            if facts.ownSighting == nil, !facts.hasFailedToStart, fromDisk || helping > 0 { return .start }
+            if facts.ownSighting == nil, !facts.hasFailedToStart,
+                fromDisk || peers.contains(where: { $0.revision ?? .max >= facts.stored?.revision ?? 0 })
+            {
+                return .start
+            }
             if facts.ownSighting != nil, helping > 0 { return .refuse(.noLeader) }
         }
         if peers.contains(where: { one in

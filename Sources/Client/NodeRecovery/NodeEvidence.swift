@@ -105,7 +105,7 @@ struct NodeEvidence {
 
     private static func isUnsteady(_ facts: NodeFacts) -> Bool {
         switch NodeChoice(facts) {
-        case .refuse(.noLeader), .refuse(.needed): true
+        case .refuse(.noLeader), .refuse(.needed), .refuse(.silentBeside): true
         case .join(let group, _): facts.ownSighting.map { $0.cluster == group.cluster && !$0.serves } ?? false
         case .found: facts.ownSighting.map { $0.members.count == 1 && !$0.serves } ?? false
         default: false
@@ -119,6 +119,7 @@ struct NodeEvidence {
             MemberDisk(node.dataDirectory ?? "", logDirectory: node.logDirectory), storage?.notes ?? []
         )
         var facts: NodeFacts = NodeFacts(own: node.member, stored: storage?.stored, storageProblem: storageProblem)
+        facts.recorded = controller.flatMap { ClusterID(text: $0.record.wantedClusterID) }
         (facts.gone, facts.replaces) = (options.gone, options.replaces)
         facts.remembered = [storage?.members, controller?.members, link?.members].flatMap { $0 ?? [] }
         facts.history = (storage?.history ?? []).union(
@@ -133,7 +134,8 @@ struct NodeEvidence {
         }
         // The service that a package has started on a new machine has only a cluster of its own.
         let isOfPackage: Bool =
-            !node.peerURLs.isEmpty && facts.disk.members.map(\.peerURLs) == [[NodeDescription.defaultPeerURL]]
+            node.member.peerURLs != [NodeDescription.defaultPeerURL]
+            && facts.disk.members.map(\.peerURLs) == [[NodeDescription.defaultPeerURL]]
             && preparation.writer != nil
         if isOfPackage { facts.disk = NodeFacts.Disk(text: "only the data of a new installation") }
 
@@ -151,6 +153,10 @@ struct NodeEvidence {
         if let url = options.join { facts.chosen = await survey.ask(EtcdMember(clientURLs: [url])).member }
         if !isOfPackage, facts.ownSighting?.serves != true {
             facts.disk = try await BlockingTask.run { NodeFacts.Disk(reading: disk) }
+        }
+        // A member that catches up has passed the answers from before the disk was read.
+        if facts.peers.contains(where: { $0.serves && $0.revision ?? .max < facts.disk.revision ?? 0 }) {
+            facts.sightings = await survey.ask(known.flatMap(\.self))
         }
         if NodeChoice(facts).group == nil, let controller, controller.cluster == disk.identity?.cluster {
             facts.outvoted = controller.record.status.doubtedMembers.filter { $0.isOutvoted && $0.endTime == nil }.map(

@@ -47,6 +47,8 @@ struct NodeFacts: Sendable {
     var remembered: [EtcdMember] = []
     /// The IDs that the cluster has had, by its backups and its record.
     var history: Set<ClusterID> = []
+    /// The cluster that the record is for.
+    var recorded: ClusterID?
     var successors: [Successor] = []
     /// The members whose data differs from that of a majority.
     var outvoted: [String] = []
@@ -67,16 +69,21 @@ struct NodeFacts: Sendable {
 
     func isGone(_ member: EtcdMember) -> Bool { gone.contains(member.label) }
 
+    /// The known clusters from whose data one was restored step by step, oldest first, and then that cluster.
+    func lineage(of cluster: ClusterID) -> [ClusterID] {
+        let known: Set<ClusterID> = history.union(
+            successors.map(\.cluster) + [disk.identity?.cluster].compactMap(\.self))
+        var line: [ClusterID] = [cluster]
+        while let source = known.subtracting(line).first(where: { RestoredCluster.isRestored(line[0], from: $0) }) {
+            line.insert(source, at: 0)
+        }
+        return line
+    }
+
     /// Whether one cluster was restored from the data of another, in one step or in several.
     func descends(_ later: ClusterID?, from earlier: ClusterID?) -> Bool {
-        guard var last = later, let earlier else { return false }
-        var open: Set<ClusterID> = history.union(successors.map(\.cluster) + [earlier])
-        while let source = open.first(where: { RestoredCluster.isRestored(last, from: $0) }) {
-            if source == earlier { return true }
-            open.remove(source)
-            last = source
-        }
-        return false
+        guard let later, let earlier else { return false }
+        return lineage(of: later).contains { RestoredCluster.isRestored($0, from: earlier) }
     }
 
     func areRelated(_ one: ClusterID?, _ other: ClusterID?) -> Bool {

@@ -59,19 +59,34 @@ struct NodePreparation: Sendable {
             options.files == .replace
             || installed.map { $0.server == nil && $0.flags["advertise-client-urls"] == nil } ?? true
         if isErased, let other = saved.first {
-            let own: Saved? = Self.own(among: saved, named: options.member)
+            let own: Saved? = try Self.own(among: saved, named: options.member)
             try plan(own ?? other, isOwn: own != nil, isErased: true, authorities, options)
         } else if let address = options.address, !Self.hosts(of: node).contains(address) {
             let set: NodeFileSet = try NodeFileCollector.collect(
                 NodeLayout(distribution: node.distribution ?? "", files: machine), etcd: node)
             try plan((set, node), isOwn: true, isErased: true, set.files + authorities, options)
-        } else if !node.namedFiles.values.allSatisfy(machine.exists), let own = Self.own(among: saved, named: node.name)
+        } else if let own = try Self.own(among: saved, named: node.name),
+            !own.set.files.allSatisfy({ NodeLayout.isManifest($0.path) || machine.exists(machine.path($0.path)) })
         {
-            try plan(own, isOwn: true, isErased: false, authorities, options)
+            // A file that etcd needs and still lacks is reported before any change.
+            try? plan(own, isOwn: true, isErased: false, authorities, options)
         }
+        completePeerURLs()
         if let name = options.member, name != node.name {
             throw CommandFailure(
                 "\"--member\": \(node.file.inert) names the member \(node.member.name.inert), not \(name)")
+        }
+    }
+
+    /// etcd needs the flag with its peer URLs only at its first start, so the flag can be missing or outdated.
+    private mutating func completePeerURLs() {
+        let disk: MemberDisk = MemberDisk(node.dataDirectory ?? "", logDirectory: node.logDirectory)
+        let stored: [String] = disk.stored?.members.first { $0.id == disk.identity?.member }?.peerURLs ?? []
+        let listening: [String] = NodeDescription.list(node.flags["listen-peer-urls"]).filter {
+            !Self.hosts(in: [$0]).isEmpty
+        }
+        if node.peerURLs.isEmpty || stored.contains(where: listening.contains) {
+            node.peerURLs = stored.isEmpty ? listening : stored
         }
     }
 
@@ -89,10 +104,17 @@ struct NodePreparation: Sendable {
         _ = try writer.write(at: now)
     }
 
-    private static func own(among saved: [Saved], named name: String?) -> Saved? {
+    private static func own(among saved: [Saved], named name: String?) throws(CommandFailure) -> Saved? {
         if let name { return saved.first { $0.set.node == name } }
-        return saved.first { [$0.set.host, $0.set.node].contains(NodeFiles.hostName) }
-            ?? saved.first { hosts(of: $0.node).allSatisfy { LocalAddress.toward($0) == $0 } }
+        // A node states its host name and its address itself, so these count only if no other one has the same.
+        let matches: [[Saved]] = [
+            saved.filter { $0.set.node == NodeFiles.hostName }, saved.filter { $0.set.host == NodeFiles.hostName },
+            saved.filter { hosts(of: $0.node).allSatisfy { LocalAddress.toward($0) == $0 } },
+        ]
+        if let only = matches.first(where: { $0.count == 1 }) { return only.first }
+        guard let several = matches.first(where: { !$0.isEmpty }) else { return nil }
+        throw CommandFailure(
+            "the files of \(several.map(\.set.node).listed.inert) fit this machine; name its member with --member")
     }
 
     /// The hosts by which a member is tied to its machine.

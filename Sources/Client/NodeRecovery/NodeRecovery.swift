@@ -56,6 +56,9 @@ struct NodeRecovery {
             }
             facts = try await evidence.look(hasFailedToStart: hasFailedToStart)
         }
+        if case .found = NodeChoice(facts), !facts.sightings.contains(where: \.serves) {
+            try await requireSilenceAtController()
+        }
         let (choice, text): (NodeChoice, NodeRecoveryText) = (
             NodeChoice(facts), NodeRecoveryText(command: command, evidence: evidence, facts: facts)
         )
@@ -88,6 +91,25 @@ struct NodeRecovery {
             throw CommandFailure("\(facts.own.name.inert) has served, but serves no longer; run the command again")
         }
         return try await conclude(group, facts, hasActed: true)
+    }
+
+    /// The controller may reach the members that this node does not reach, also if nothing is written.
+    private func requireSilenceAtController() async throws {
+        guard let controller = evidence.controller else { return }
+        await recovery(at: controller, waits: false).observe()
+        guard let record = try? await RecoveryRecord(of: controller.record.metadata.name, controller.connection).record,
+            record.status.observedTime != controller.record.status.observedTime, ImportedProgress.serves(record)
+        else { return }
+        throw CommandFailure(
+            "the controller still sees a majority serve; nothing was changed; repair the network of this node")
+    }
+
+    private func recovery(at controller: RecoveryRecord, waits: Bool) -> ImportedRecovery {
+        var command: RecoverCommand = command
+        (command.named, command.waits, command.connection.namespace) = (
+            controller.record.metadata.name, waits, controller.connection.namespace
+        )
+        return ImportedRecovery(command: command, connection: controller.connection, session: session)
     }
 
     /// Fails before any change if the member could not start afterwards.
@@ -188,7 +210,11 @@ struct NodeRecovery {
         }
         var isSynced: Bool = false
         // A recovery needs no controller, and the timer repeats the sync.
-        if let link = command.link(in: starter.machine) { isSynced = (try? await link.resume(in: session)) != nil }
+        if var link = command.link(in: starter.machine) {
+            link.lineage = facts.lineage(of: group.cluster).map(\.text)
+            try link.save()
+            isSynced = (try? await link.resume(in: session)) != nil
+        }
         guard let controller = evidence.controller else {
             guard hasActed, !isSynced, group.cluster != facts.stored?.cluster ?? facts.disk.identity?.cluster else {
                 return .success
@@ -202,18 +228,12 @@ struct NodeRecovery {
         do {
             isNew = try await controller.follow(group, facts, moved: preparation.savedMembers)
         } catch  where !Task.isCancelled {
-            try session.warnOnce("the record was not changed: \(error)")
-            return .success
+            throw CommandFailure("the member serves, but the record does not follow: \(error)")
         }
         guard isNew else { return .success }
-        var confirmation: RecoverCommand = command
         // Further nodes should not wait for a backup.
-        (confirmation.named, confirmation.waits) = (
-            controller.record.metadata.name, command.waits && !hasActed && down.isEmpty
-        )
-        confirmation.connection.namespace = controller.connection.namespace
-        return try await ImportedRecovery(command: confirmation, connection: controller.connection, session: session)
-            .confirm(group.cluster.text, until: starter.deadline)
+        return try await recovery(at: controller, waits: command.waits && !hasActed && down.isEmpty).confirm(
+            group.cluster.text, until: starter.deadline)
     }
 
     private func say(_ sentence: String) throws { try session.console.state(sentence, besides: command.output) }

@@ -59,7 +59,7 @@ struct NodeRecoveryText {
     }
 
     private func steps(of choice: NodeChoice) -> [String] {
-        let stop: String = "Stop etcd on this node, and keep its data as member\(FormerFile.mark)TIME."
+        let stop: String = "Stop etcd on this node if it runs, and keep any data as member\(FormerFile.mark)TIME."
         switch choice {
         case .nothing, .refuse: return []
         case .start: return ["Start etcd with its present data."]
@@ -134,6 +134,11 @@ struct NodeRecoveryText {
         case .severalClusters(let groups):
             return "\(groups.count) separate clusters serve; choose the one whose writes count"
                 + groups.map { group in "\nfor \(shown(group)), run \(again { $0.join = group.urls.first })" }.joined()
+        case .otherCluster(let group)
+        where facts.stored.map { !facts.areRelated($0.cluster, group.cluster) } == true
+            && !facts.remembered.contains(where: group.lists):
+            return
+                "the backups are not those of \(shown(group)), and have none of its members; check the name and --from"
         case .otherCluster(let group):
             let others: [String] = group.sightings.filter { !$0.member.hasAddress(of: facts.own) }.map(\.member.label)
             let without: ShellCommand = again {
@@ -162,6 +167,11 @@ struct NodeRecoveryText {
         case .noLeader:
             return
                 "enough members answer for a majority, but they have no leader; check the network and the peer certificates between them, and their disks"
+        case .newerPeer(let peer)
+        where facts.ownSighting == nil && facts.disk.isWhole && !facts.replaces
+            && facts.disk.reach ?? 0 > peer.revision ?? .max:
+            return
+                "\(peer.member.label) has a newer database, but the write-ahead log of this node may reach further; start etcd here, and run the command again"
         case .newerPeer(let peer):
             let there: ShellCommand =
                 "\(elsewhere) --gone \((facts.gone + [name]).filter { $0 != peer.member.label }.distinct.joined(separator: ","))"
@@ -172,6 +182,14 @@ struct NodeRecoveryText {
             return
                 "no majority serves, and no answer comes from \(names.listed)\na silent member may serve behind a broken network, or have newer data; "
                 + "if its machine exists, start its etcd, or compare its disk with --dry-run there\nif they are lost, run \(again { $0.gone += names })"
+                + (facts.stored == nil
+                    ? "\nif you have backups, add --from LOCATION --key-file FILE: they may be newer, and show whether the others still write"
+                    : "")
+        case .silentBeside(let names):
+            return
+                "etcd adds no member while no answer comes from \(names.listed); start etcd there, or remove such members with \(again { $0.gone += names })\na removed member can join again afterwards"
+        case .noPeerURL:
+            return "the peer URL of this node is unknown; set --initial-advertise-peer-urls in the settings of etcd"
         case .silentSuccessor(let successor):
             return
                 "\(successor.member) has already started the cluster again as \(successor.cluster), but does not serve; run \(elsewhere) there first\n"

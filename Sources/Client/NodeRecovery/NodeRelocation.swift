@@ -22,10 +22,18 @@ struct NodeRelocation: Sendable {
     func apply(to files: [NodeFileSet.Entry], settings: (String) -> Bool) throws -> [NodeFileSet.Entry] {
         var replaced: [String: String] = [:]
         for file in files where replaced[file.content] == nil {
-            guard let old = CertificateChain(file.text)?.first, !old.isAuthority,
-                try hosts.contains(where: { try old.covers(host: $0.key) && !old.covers(host: $0.value) })
+            guard let old = CertificateChain(file.text)?.first, !old.isAuthority else { continue }
+            // After an interruption, a new certificate can stand beside its former key.
+            let fitting: NodeFileSet.Entry? = Self.key(of: old, among: files)
+            let beside: NodeFileSet.Entry? = files.first { other in
+                [".key", "-key.pem"].contains { other.path == file.path.dropLast(4) + $0 }
+            }
+            guard
+                try hosts.contains(where: {
+                    try old.covers(host: $0.value) ? fitting == nil && beside != nil : old.covers(host: $0.key)
+                })
             else { continue }
-            guard let authority = authority(of: old), let key = Self.key(of: old, among: files) else {
+            guard let authority = authority(of: old), let key = fitting ?? beside else {
                 throw CommandFailure(
                     "\(file.path.inert) is not valid for \(Set(hosts.values).sorted().listed), and the backup lacks the key of its authority; "
                         + "give this machine the former address, or set up the files of the node with your own tool; then run the command again"

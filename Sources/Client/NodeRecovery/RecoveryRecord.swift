@@ -43,10 +43,17 @@ struct RecoveryRecord {
     /// - Returns: Whether the cluster is new to the record.
     func follow(_ group: ServingGroup, _ facts: NodeFacts, moved: [EtcdMember]) async throws -> Bool {
         let isNew: Bool = facts.descends(group.cluster, from: cluster)
-        guard isNew || cluster == group.cluster else {
+        guard isNew || [group.cluster.text, ""].contains(record.wantedClusterID) else {
             throw CommandFailure(
-                "it is for the cluster \(record.status.clusterID.inert), from which \(group.cluster) was not restored")
+                "it is for the cluster \(record.status.clusterID.inert), and nothing shows that \(group.cluster) was restored from that\n"
+                    + "add --from LOCATION --key-file FILE, or accept the cluster with \(record.metadata.command("annotate ec \(record.metadata.name) \(EtcdCluster.acceptedClusterID)=\(group.cluster) --overwrite"))"
+            )
         }
+        guard
+            isNew
+                || Self.endpoints(record.spec.endpoints, former: members + moved, present: group.members)
+                    != record.spec.endpoints
+        else { return false }
         let query: RecordQuery = RecordQuery(
             EtcdCluster.kind, namespace: connection.namespace, name: record.metadata.name)
         _ = try await connection.client.change(query) { (record: inout EtcdCluster) in

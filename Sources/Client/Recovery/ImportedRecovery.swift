@@ -61,7 +61,7 @@ struct ImportedRecovery {
     }
 
     /// Has the controller ask the members now, because its status can be older than their loss or their start.
-    private func observe() async {
+    func observe() async {
         var inspection = InspectCommand()
         (inspection.cluster, inspection.only, inspection.connection) = (
             name, InspectionChoice(.health), command.connection

@@ -11,6 +11,10 @@ struct RestoreGuard: Sendable {
     let plan: StatePlan
     /// The ID of the restored cluster, whose members may already serve; nil in a dry run.
     let restored: ClusterID?
+    /// Whether other members may have been restored and started already.
+    var isFollowing: Bool = false
+    /// The highest revision that the write-ahead log beside a damaged database can add to the backup.
+    var logReach: Int64 = 0
 
     /// Names the serving cluster from which this member would split off; nil if there is none.
     var split: String? {
@@ -20,6 +24,10 @@ struct RestoreGuard: Sendable {
                 && (group.lists(own) || group.cluster == source
                     || RestoredCluster.isRestored(group.cluster, from: source))
         }
+        let hidden: [String] = sightings.filter { $0.distrust != nil }.map(\.member.label)
+        if group == nil, !isFollowing, hidden.count * 2 > sightings.count {
+            return "\(hidden.listed) still run and may serve; this machine has no certificate to ask them"
+        }
         return group.map {
             "a majority still serves (\($0.names.listed)), and this member would become a second cluster"
         }
@@ -28,6 +36,9 @@ struct RestoreGuard: Sendable {
     /// Names the data that is newer than the state; nil if none is known.
     var newerData: String? {
         let newer: String = "which is newer than the restored revision \(plan.revision)"
+        if logReach > plan.revision {
+            return "the write-ahead log on this disk may be newer than the restored revision \(plan.revision)"
+        }
         // A member that was restored and has not served has only a raised revision.
         if let revision = disk.revision, disk.reach ?? 0 > plan.revision, !disk.isUnstarted {
             return "this disk has \(revision > plan.revision ? "revision \(revision)" : "a write-ahead log"), \(newer)"

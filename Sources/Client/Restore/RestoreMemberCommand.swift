@@ -236,6 +236,7 @@ struct RestoreMemberCommand: Command {
             summary: summary, source: ClusterID(text: plan.backup.cluster.id) ?? 0, members: members,
             name: name,
             joined: revisionBump == nil ? record : nil)
+        let applied: UInt64 = try DatabaseFile(path: "\(directory.draft)/snap/db").storedMembers().index
         var known: StatePlan = plan
         // Several members must agree on the raise, so only a single one can choose it by its own data.
         if members.count == 1, let former = directory.revision, former > plan.revision + bump(for: plan) {
@@ -249,7 +250,11 @@ struct RestoreMemberCommand: Command {
                     + "\(MemberChoice.bump(from: plan.revision, highest: former, wish: nil))")
         }
         try await look(
-            as: members.first { $0.name == name }, among: summary.members, plan, restored: outcome.cluster.id, session)
+            as: members.first { $0.name == name }, among: summary.members, plan,
+            restored: (
+                outcome.cluster.id, applied,
+                revisionBump != nil || record?.status.incarnation == outcome.cluster.id.text
+            ), session)
         if directory.lacksLog {
             try session.warnOnce(
                 "the former data has no member/wal; if etcd runs with --wal-dir, replace that directory with "
@@ -276,7 +281,8 @@ struct RestoreMemberCommand: Command {
 
     /// Asks the disk and the other members; a dry run, which has no `restored` cluster, only warns.
     private func look(
-        as listed: EtcdMember?, among stored: [EtcdMember], _ plan: StatePlan, restored: ClusterID?, _ session: Session
+        as listed: EtcdMember?, among stored: [EtcdMember], _ plan: StatePlan,
+        restored: (id: ClusterID, index: UInt64, isFollowing: Bool)?, _ session: Session
     ) async throws {
         let engine: HTTPEngine = HTTPEngine()
         defer { engine.shutdown() }
@@ -296,8 +302,14 @@ struct RestoreMemberCommand: Command {
         // A copy at other addresses, without the files of a node, does not touch its source.
         let sightings: [PeerSighting] =
             files != nil || known.contains(where: own.hasAddress) ? await survey.ask(known) : []
-        let harm: RestoreGuard = RestoreGuard(
-            own: own, sightings: sightings, disk: facts, plan: plan, restored: restored)
+        var harm: RestoreGuard = RestoreGuard(
+            own: own, sightings: sightings, disk: facts, plan: plan, restored: restored?.id,
+            isFollowing: restored?.isFollowing ?? false)
+        if let restored, facts.revision == nil, facts.identity?.cluster.text == plan.backup.cluster.id {
+            harm.logReach =
+                plan.backup.content.revision
+                + Int64(try await BlockingTask.run { LogTail(files: disk.logFiles, after: restored.index).changes })
+        }
         let isLatest: Bool =
             source.past.point == nil && !plan.location.isEmpty
             && (source.isLatest || location?.contains(plan.backup.name) != true)

@@ -65,6 +65,9 @@ struct NodeChoiceTests {
         #expect(choice(Self.seen("abc")) { $0.disk.isDeleted = true } == "join abc -a")
         #expect(choice(Self.seen("a", of: "a")) { $0.disk.isDeleted = true } == "onlyInMemory")
         #expect(choice(Self.seen("bc")) == "join bc -a")
+        #expect(choice(Self.seen("bc", nil)) == "untrusted")
+        #expect(choice(Self.seen("bcd", of: "abcde")) == "start")
+        #expect(choice(Self.seen("bcd", of: "abcde")) { $0.disk = .init() } == "silentBeside")
         #expect(choice(Self.seen("bc"), gone: "bc") { $0.disk = .init() } == "join bc -a")
         #expect(choice(Self.seen("bc")) { $0.storageProblem = "down" } == "join bc -a")
         #expect(choice(Self.seen("bc", of: "bcd"), gone: "d") { $0.disk = .init() } == "join bc -d")
@@ -81,6 +84,7 @@ struct NodeChoiceTests {
     func noMajority() {
         #expect(choice(gone: "b") == "silent c")
         #expect(choice(gone: "bc") == "disk")
+        #expect(choice(Self.seen("b", 1, serves: false), gone: "c") { $0.stored?.revision = 5000 } == "storage")
         #expect(choice(gone: "bc") { $0.stored?.revision = 101 } == "storage")
         #expect(choice(gone: "bc") { ($0.disk.revision, $0.disk.pending) = (88, 2) } == "disk")
         #expect(choice(gone: "bc") { $0.outvoted = ["a"] } == "storage")
@@ -100,7 +104,8 @@ struct NodeChoiceTests {
     func returning() {
         let successor = Self.seen("b", 1_000_000_090, of: "b", in: Self.new)
         #expect(choice(successor, gone: "bc") == "join b -")
-        #expect(choice(successor, Self.seen("ac", 500)) == "join b -")
+        #expect(choice(successor, Self.seen("ac", 500)) { $0.recorded = Self.new } == "join b -")
+        #expect(choice(successor, Self.seen("ac", 500)) == "severalClusters")
         #expect(
             choice(Self.seen("b", 2_000_000_000, of: "b", in: Self.successor(of: Self.new))) {
                 $0.history.insert(Self.new)
@@ -108,7 +113,9 @@ struct NodeChoiceTests {
         #expect(choice(gone: "bc") { $0.successors = [.init(cluster: Self.new, member: "b")] } == "silentSuccessor")
         #expect(choice(gone: "bc") { $0.stored = .init(cluster: Self.new, revision: 95) } == "storage")
         #expect(
-            choice(Self.seen("bc", 500)) { $0.disk = .init(identity: RaftIdentity(member: 1, cluster: Self.new)) }
+            choice(Self.seen("bc", 500)) {
+                $0.disk = .init(identity: RaftIdentity(member: 1, cluster: Self.new), revision: 1_000_000_090)
+            }
                 == "otherCluster")
     }
 
@@ -141,6 +148,7 @@ struct NodeChoiceTests {
             return [found.split != nil, found.newerData != nil]
         }
         #expect(harm(Self.seen("bc", 90)) == [true, false])
+        #expect(harm(Self.members("bc").map { PeerSighting(member: $0, distrust: "unknown CA") }) == [true, false])
         #expect(harm(Self.seen("bc", 1_000_000_090, in: Self.new)) == [false, false])
         #expect(harm(Self.seen("b", serves: false)) == [false, true])
         #expect(harm([], .init(revision: 90, pending: 1)) == [false, true])
