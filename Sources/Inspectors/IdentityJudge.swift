@@ -29,6 +29,15 @@ struct IdentityJudge {
 
     private var unused: Finding? {
         guard !observation.unusedEndpoints.isEmpty, !observation.areEndpointsOutdated else { return nil }
+        // A former member that returns has no quorum, so it answers no client either.
+        if let cluster = remedies.cluster, !cluster.formerClusterIDs.isEmpty {
+            return Finding(
+                .endpointsOutdated, .warning,
+                "the nodes at \(observation.unusedEndpoints.listed) have not joined since the recovery; they are off, or run with the former data",
+                remedy:
+                    "Run \(cluster.nodeRecovery) as root on each of them. If they are gone for good: \(remedies.correctEndpoints)"
+            )
+        }
         return Finding(
             .endpointsOutdated, .info,
             "not checked, because nothing answers there and no member has that URL: \(observation.unusedEndpoints.listed)",

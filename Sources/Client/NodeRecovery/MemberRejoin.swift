@@ -60,7 +60,7 @@ struct MemberRejoin {
             do throws(EtcdError) {
                 return try await client.status().header.memberID == id
             } catch {
-                return [.permissionDenied, .unauthenticated].contains(error.code)
+                return error.isDenial
             }
         }
         try await change("promote the learner") { client, list in
@@ -90,7 +90,7 @@ struct MemberRejoin {
                 return try await body(client, try await client.memberList().members)
             } catch let error as EtcdError {
                 // A follower does not pass the user on to the leader for every call.
-                denials = [.permissionDenied, .unauthenticated, .wrongPassword].contains(error.code) ? denials + 1 : 0
+                denials = error.isDenial ? denials + 1 : 0
                 guard denials < urls.count else {
                     throw CommandFailure(
                         "cannot \(action.inert); name a user with the role root: --user NAME --password-file FILE (\(error))"

@@ -101,9 +101,7 @@ struct MemberStarter {
                 ["initial-cluster-token": "recovered-\(Hex.encode(RandomBytes.make(count: 4)))"], at: time)
             try Files<FileError>.makeDirectory(File.parent(manifest))
             try Files<FileError>.rename(parked, to: manifest)
-            // The kubelet may run in another way.
-            try? await systemctl("start", "kubelet")
-            return
+            return await startKubelet()
         }
         try await systemctl("daemon-reload")
         // A unit may have no failure, and no section [Install].
@@ -111,7 +109,12 @@ struct MemberStarter {
         try? await systemctl("enable", unit)
         // Without a quorum, etcd never reports that it has started.
         try await systemctl("start", "--no-block", unit)
-        if node.distribution != NodeLayout.systemd { try? await systemctl("start", "kubelet") }
+        if node.distribution != NodeLayout.systemd { await startKubelet() }
+    }
+
+    /// A failure is ignored, because the kubelet may run in another way.
+    private func startKubelet() async {
+        for verb in ["enable", "start"] { try? await systemctl(verb, "kubelet") }
     }
 
     /// Waits for a condition; it gives up when no etcd has run for `patience`, which includes the download of an image.

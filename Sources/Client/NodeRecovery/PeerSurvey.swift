@@ -125,7 +125,7 @@ struct PeerSurvey: Sendable {
         } catch {
             if error.code == .untrusted { seen.distrust = error.description }
             // etcd checks the user only after a majority has confirmed the read.
-            guard [.permissionDenied, .unauthenticated, .corrupt].contains(error.code) else {
+            guard error.isDenial || error.code == .corrupt else {
                 guard seen.cluster == nil,
                     let list = try? await anonymous.memberList(linearizable: false, timeout: .seconds(2))
                 else { return }
@@ -151,4 +151,9 @@ struct PeerSurvey: Sendable {
         (seen.cluster, seen.members, seen.member) = (list.header.clusterID, list.members, own)
         return true
     }
+}
+
+extension EtcdError {
+    /// Whether a running member has refused the user, who can also be the name in a certificate.
+    var isDenial: Bool { [.permissionDenied, .unauthenticated, .wrongPassword, .authPrecondition].contains(code) }
 }
