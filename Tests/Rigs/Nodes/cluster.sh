@@ -9,7 +9,9 @@ layout=${NODES_LAYOUT:-kubeadm}
 ssl=/etc/ssl/etcd/ssl
 # Where a machine has the data of etcd.
 data=/var/lib/etcd
-validity=8760h
+# The seconds until a new certificate expires.
+validity=31536000
+controller_options=
 
 member() { if [ "$layout" = kubeadm ]; then echo "cp$1"; else echo "etcd$1"; fi; }
 
@@ -31,7 +33,7 @@ apiVersion: kubeadm.k8s.io/v1beta4
 kind: ClusterConfiguration
 kubernetesVersion: v1.34.0
 encryptionAlgorithm: ECDSA-P256
-certificateValidityPeriod: $validity
+certificateValidityPeriod: ${validity}s
 apiServer: {extraArgs: [{name: encryption-provider-config, value: /etc/kubernetes/enc.yaml}]}
 $("${layout}_settings" "$1")
 END
@@ -58,8 +60,10 @@ ctl() {
 }
 
 certify() { # NAME CERTIFICATE KEY [OPTION]...
-    openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 900 -subj "/CN=$1" -out "$2" -keyout "$3" \
-        "${@:4}" 2>"$scratch/openssl.log"
+    # openssl counts whole days, so its clock is set back.
+    LD_PRELOAD=$(echo /usr/lib/*/faketime/libfaketime.so.1) FAKETIME=-$((366 * 86400 - validity)) \
+        openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 366 -subj "/CN=$1" -out "$2" \
+        -keyout "$3" "${@:4}" 2>"$scratch/openssl.log"
 }
 
 issue() { # NAME CERTIFICATE KEY [OPTION]...
@@ -71,7 +75,6 @@ kubeadm_etcd() {
     local files=$scratch/cp$1/etc/kubernetes
     install -Dm 600 -t "$files/pki/etcd" "$scratch"/client/ca.{crt,key}
     kubeadm "$1" init phase etcd local
-    sed -i "s|path: /var/lib/etcd|path: $data|" "$files/manifests/etcd.yaml"
     [ "$1" = 1 ] || sed -i "s|--initial-cluster=.*|--initial-cluster=$(peers "$1")\n    - --initial-cluster-state=existing|" \
         "$files/manifests/etcd.yaml"
 }
@@ -150,9 +153,14 @@ END
     for n in "${api_servers[@]}"; do eventually kubectl "$n" get namespace default; done
 }
 
+install_controller() {
+    echo "LODESTONE_OPTIONS=\"$controller_options\"" | install -Dm 644 /dev/stdin "$scratch/cp1/etc/lodestone/controller.env"
+    on 1 ./install controller
+}
+
 # The two commands of the README, on cp1.
 protect() { # [OPTION OF THE IMPORT]...
-    on 1 ./install controller
+    install_controller
     on 1 install -d -o lodestone -m 700 /mnt/vault
     on 1 lodestone import prod --kubeadm --to /mnt/vault "$@"
 }

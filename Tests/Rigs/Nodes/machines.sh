@@ -122,6 +122,7 @@ new_machine() { # N [ADDRESS]
     local disk=$scratch/cp$1
     [ -z "${first_process[$1]:-}" ] || power_off "$1"
     address[$1]=${2:-10.0.0.1$1}
+    ! mountpoint -q "$disk/srv/etcd" || umount "$disk/srv/etcd"
     rm -rf "$disk"
     mkdir -p "$disk"/{opt,srv,usr/local/bin,var/lib,var/log}
     cp -a "$scratch/etc" "$disk/"
