@@ -12,7 +12,7 @@ from etcd import Etcd
 from guarded import PREFIX, guarded_writes
 from life import Life
 from monitor import metrics
-from replacing import follow_replacement
+from nodes.owner import follow_replacement
 from restores import await_check, check_point, promises
 from settling import check_writes, difference, settle
 from system import block, unblock, within
@@ -77,7 +77,7 @@ class Divergence:
             remedy = findings[0].get('remedy', '')
             life.log(f'  named after {time.time() - began:.0f} s: {findings[0]["message"]}; {remedy}')
             if life.imported:
-                follow_replacement(life, remedy)
+                follow_replacement(life, name, remedy)
         elif within(15, self.is_removed):
             life.note(f'{name} was replaced before the monkey saw a finding')
         else:

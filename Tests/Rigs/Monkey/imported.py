@@ -4,7 +4,8 @@ import os
 
 from etcd import PASSWORD, Etcd
 from lab import SetUpFailed
-from system import Service, shell, within
+from nodes.machine import Machine
+from system import shell, within
 
 
 class ImportedCluster:
@@ -57,19 +58,18 @@ class ImportedCluster:
         flags = {'name': f'a-{number}', 'data-dir': self.directory(number),
                  'listen-client-urls': self.url(number), 'advertise-client-urls': self.url(number),
                  'listen-peer-urls': self.peer(number), 'initial-advertise-peer-urls': self.peer(number),
-                 'initial-cluster': ','.join(f'a-{member}={self.peer(member)}' for member in members),
-                 'initial-cluster-state': state, 'auto-compaction-retention': '1h', 'bcrypt-cost': 4}
+                 'auto-compaction-retention': '1h', 'bcrypt-cost': 4}
         if self.scheme == 'https':
             flags.update({'trusted-ca-file': f'{self.folder}/ca.crt', 'cert-file': f'{self.folder}/tls.crt',
                           'key-file': f'{self.folder}/tls.key', 'client-cert-auth': 'true'})
-        self.services[number] = Service(
+        self.services[number] = Machine(
+            f'{self.folder}/machine-{number}', f'{self.lab.out}/imported-{number}',
             [f'{os.environ["ETCD_DIR"]}/{self.plan.version}/etcd', *(f'--{k}={v}' for k, v in flags.items())],
-            f'{self.lab.out}/imported-{number}.log')
+            {'ETCD_INITIAL_CLUSTER': ','.join(f'a-{member}={self.peer(member)}' for member in members),
+             'ETCD_INITIAL_CLUSTER_STATE': state})
 
-    def supervise(self):
-        for service in list(self.services.values()):
-            if service.has_ended():
-                service.start()
+    def machine(self, name):
+        return self.services[int(name.removeprefix('a-'))]
 
     def stop(self):
         while self.services:

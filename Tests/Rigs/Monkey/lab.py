@@ -78,12 +78,12 @@ class Lab:
         self.agents[name] = self.service(name, 20000 + 1000 * number, 'host')
         self.require('wait', f'eh/{name}')
 
-    def command(self, *words, text='', limit=150, quiet=False):
+    def command(self, *words, text='', limit=150, quiet=False, before=()):
         """Runs lodestone; returns its exit code and all that it said."""
         words = [str(word) for word in words]
         try:
-            done = subprocess.run([os.environ['LODESTONE'], *words], input=text, env=self.environment, text=True,
-                                  stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=limit)
+            done = subprocess.run([*before, os.environ['LODESTONE'], *words], input=text, env=self.environment,
+                                  text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=limit)
             code, said = done.returncode, done.stdout.strip()
         except subprocess.TimeoutExpired:
             code, said = 124, f'no end within {limit} s'

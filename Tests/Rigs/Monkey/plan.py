@@ -12,7 +12,8 @@ LOCAL = {'scale': 8, 'upgrade': 6, 'setting': 5, 'bad_setting': 2, 'switch_users
          'hibernate': 3, 'delete': 3, 'wipe': 6, 'lose_majority': 4, 'kill_gateway': 2}
 MACHINES = {**LOCAL, 'lose_machine': 8, 'drain': 4}
 STEPS = {'local': {**LOCAL, 'switch_tls': 4}, 'hosts': MACHINES, 'controllers': MACHINES,
-         'imported': {'owner_replaces': 10, 'owner_compacts': 8}}
+         'imported': {'owner_replaces': 10, 'owner_compacts': 8, 'break_node': 6, 'erase_node': 6, 'cut_off_node': 4,
+                      'lose_nodes': 6}}
 
 Step = collections.namedtuple('Step', 'number name pause seed')
 

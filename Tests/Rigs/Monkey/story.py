@@ -17,11 +17,12 @@ import settling
 import storages
 from etcd import PASSWORD
 from lab import SetUpFailed
+from nodes import nights
 from system import within
 
 STEPS = {name.removeprefix('step_'): step
          for module in (clients, divergence, faults, fields, imported, merging, migration, operations, restores,
-                        storages)
+                        storages, nights)
          for name, step in vars(module).items() if name.startswith('step_')}
 
 
@@ -51,7 +52,6 @@ def create_cluster(life):
             'backup': backup_spec(life, directory)}
     if plan.place == 'imported':
         life.imported = imported.ImportedCluster(lab, plan)
-        life.repeat(2, life.imported.supervise)
         life.tolerated.add('BackupsNotEncrypted')  # The import begins its backup before this edit.
         return lab.change('ec', 'a', lambda former: {**former, **spec})
     for user in ('root', 'app'):

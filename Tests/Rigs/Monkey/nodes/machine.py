@@ -1,0 +1,66 @@
+"""The machine of an imported member: its own processes, /etc, /run and /var, and etcd as a service."""
+import itertools
+import os
+import shutil
+import signal
+from pathlib import Path
+
+from system import Service, send, shell, within
+
+SYSTEMCTL = Path(__file__).resolve().parents[2] / 'Nodes/stand-ins/systemctl'
+# All machines share one network, which knows the sockets of each by their group.
+GROUPS = itertools.count(60000)
+BOOT = '''cd "$0"
+mount -t overlay -o lowerdir=/etc,upperdir=etc,workdir=work none /etc
+for path in run var/lib usr/local/bin; do mount --bind $path /$path; done
+mount --bind "$1" /var/log
+systemctl start etcd
+: >/run/booted
+sleep infinity & wait'''
+
+
+class Machine:
+    def __init__(self, disk: str, logs: str, command: list[str], variables: dict[str, str]) -> None:
+        self.group = next(GROUPS)
+        self.disk, self.logs, self.command, self.variables = Path(disk), logs, command, variables
+        self.service = self.pid = None
+        os.makedirs(logs, exist_ok=True)
+        self.install()
+        self.start()
+
+    def install(self) -> None:
+        """Only the files of the first day are left, as after a run of the owner's playbook."""
+        shutil.rmtree(self.disk, ignore_errors=True)
+        for path in 'etc/systemd/system', 'etc/default', 'work', 'var/lib', 'usr/local/bin':
+            (self.disk / path).mkdir(parents=True)
+        (self.disk / 'usr/local/bin/systemctl').symlink_to(SYSTEMCTL)
+        (self.disk / 'etc/default/etcd').write_text(''.join(f'{k}={v}\n' for k, v in self.variables.items()))
+        (self.disk / 'etc/systemd/system/etcd.service').write_text(
+            f'[Service]\nEnvironmentFile=/etc/default/etcd\nExecStart={" ".join(self.command)}\n'
+            f'Group={self.group}\nRestart=always\nRestartSec=2\n')
+
+    def start(self) -> None:
+        shutil.rmtree(self.disk / 'run', ignore_errors=True)
+        (self.disk / 'run/systemd/system').mkdir(parents=True)
+        self.service = Service(['unshare', '--mount', '--pid', '--fork', '--kill-child', '--mount-proc', 'bash', '-ec',
+                                BOOT, self.disk, self.logs], f'{self.logs}/boot.log')
+        if not within(60, (self.disk / 'run/booted').exists, 0.2):
+            raise RuntimeError(f'a machine does not start; see {self.logs}')
+        self.pid = int(shell('pgrep', '-P', str(self.service.process.pid)).stdout)
+
+    def kill(self) -> None:
+        if self.pid:
+            send(self.pid, signal.SIGKILL)
+            self.service.process.wait()
+        self.pid = None
+
+    def login(self) -> list[str]:
+        """The words before a command that runs on this machine."""
+        return ['nsenter', '--target', str(self.pid), '--mount', '--pid', '--setgid', str(self.group),
+                'env', 'PATH=/usr/local/bin:/usr/bin:/bin']
+
+    def cut_off(self, ports: str) -> None:
+        """Until unblock(), the machine reaches only its own ports, and no other reaches these."""
+        shell('nft', '-f', '-', text=f'''table inet monkey {{ chain out {{ type filter hook output priority 0
+            meta skgid {self.group} tcp dport != {{ {ports} }} tcp sport != {{ {ports} }} drop
+            meta skgid != {self.group} tcp dport {{ {ports} }} drop; }}; }}''')

@@ -1,0 +1,52 @@
+"""The owner of an Imported cluster runs on its machines what Lodestone prints."""
+import re
+import shlex
+import time
+
+from life import Life
+from records import dig
+from system import within
+
+RECOVER = re.compile(r'`lodestone (recover\b[^`]*)`')
+
+
+def run_on(life: Life, name: str, words: list[str], before: tuple[str, ...] = ()) -> tuple[int, str]:
+    cluster = life.imported
+    if 'users' in life.plan.features and '--user' not in words:
+        words = [*words, '--user', 'root', '--password-file', f'{cluster.folder}/password']
+    code, said = life.lab.command(*words, *{'--yes'} - set(words), limit=400, quiet=True,
+                                  before=[*cluster.machine(name).login(), *before])
+    life.log(f'  {name}$ {" ".join([*before, "lodestone", *words])} -> {code}\n{said}')
+    return code, said
+
+
+def recover(life: Life, name: str, text: str, before: tuple[str, ...] = ()) -> bool:
+    """Runs the command in a text, and after a refusal the one that this names. No command gets a second try."""
+    tried = []
+    while len(tried) < 3 and (commands := [found for found in RECOVER.findall(text) if found not in tried]):
+        tried.append(commands[0])
+        code, text = run_on(life, name, shlex.split(commands[0]), before)
+        if code == 0:
+            life.judged['recoveries'] += 1
+            return True
+    life.complain('stuck', f'{name} is not recovered after {tried}: {text[-400:]}')
+    return False
+
+
+def await_remedy(life: Life) -> str:
+    """The first remedy of the report that names the command."""
+    def found() -> str:
+        remedies = (finding.get('remedy', '') for finding in dig(life.lab.report('a'), 'findings', []))
+        return next(filter(RECOVER.search, remedies), '')
+    began = time.time()
+    remedy = within(150, found, 2) or 'no remedy of the report names `recover`'
+    life.log(f'  after {time.time() - began:.0f} s: {remedy}')
+    return remedy
+
+
+def follow_replacement(life: Life, name: str, remedy: str) -> None:
+    """Replaces a member that has wrong data."""
+    for command in re.findall(r'`lodestone (backup [^`]*)`', remedy):
+        if not life.lab.insist(*shlex.split(command)):
+            return life.complain('stuck', f'`{command}` of the remedy fails')
+    recover(life, name, remedy)
