@@ -6,6 +6,8 @@ PATH=$PWD/.build-companions/helm-4.3:$PWD/.build-companions/kubectl-1.33:$LODEST
 # The addresses of the virtual machine and of kube-apiserver in QEMU's network.
 node=10.0.2.15
 api=10.0.2.100
+# Further options of that network, each after a comma.
+forwards=
 
 # Runs a command in the virtual machine. Its words are joined, and a shell reads them.
 guest() {
@@ -38,7 +40,7 @@ boot() { # DISK [OPTION OF THE EMULATOR]...
     ip link set lo up
     ip route replace local "$node" dev lo src 127.0.0.1
     network+=,hostfwd=tcp:127.0.0.1:2222-:22,hostfwd=tcp:$node:10250-:10250
-    network+=",guestfwd=tcp:$api:6443-cmd:socat - TCP:127.0.0.1:6443"
+    network+=",guestfwd=tcp:$api:6443-cmd:socat - TCP:127.0.0.1:6443$forwards"
     # With fixed addresses (norandmaps), the emulator translates each program only once.
     background qemu-system-x86_64 "${processor[@]}" -m 6G -nodefaults -display none -no-reboot -serial stdio \
         -kernel "$LODESTONE_GUEST/kernel" -initrd "$LODESTONE_GUEST/initrd" \
