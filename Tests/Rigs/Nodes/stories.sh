@@ -34,8 +34,10 @@ lead() {
     for n in "${!first_process[@]}"; do ctl "$n" move-leader "$(printf %x "$(status "$1" MemberID)")" && return; done
 }
 
+# As after the steps of kubeadm's installation, the kubelet is enabled, and fails until it has its files.
 erase() { # N [ADDRESS]
     new_machine "$1" "${2:-${address[$1]}}"
+    on "$1" systemctl enable --now kubelet
     install_programs "$1"
 }
 
@@ -76,12 +78,19 @@ story_broken_leader() {
 }
 
 # kubeadm's first manifest names no other member, so etcd starts a cluster of its own, which has the same ID.
+# It takes a write before it hears from the others.
 story_wiped_first_member() {
-    power_off 1
-    rm -r "cp1$data/member"
-    power_on 1
+    local pid pki=/etc/kubernetes/pki/etcd
+    eventually lead 1
+    unplug 1
+    pid=$(on 1 pgrep -x etcd)
+    on 1 sh -c "kill -s STOP $pid && rm -r $data/member && kill -s KILL $pid"
     eventually test -e "cp1$data/member/snap/db"
+    [ "$layout" != kubeadm ] || eventually on 1 "$programs/etcdctl" --endpoints https://127.0.0.1:2379 \
+        --cacert $pki/ca.crt --cert $pki/peer.crt --key $pki/peer.key put /stray value
+    plug_in 1
     undisturbed 2 3 recover 1
+    equal "the key of the empty cluster" "$(ctl 1 get /stray)" ''
 }
 
 story_erased_node() {
@@ -169,7 +178,8 @@ lose_all() { # [START OF THE NEW ADDRESSES]
     eventually is_logged
     power_off 1 2 3
     for n in 1 2 3; do erase "$n" "${1:+$1$n}"; done
-    recover 1 prod "${storage[@]}" --gone "$(others 1)"
+    # At a new address, the former machine of this member could still run too.
+    recover 1 prod "${storage[@]}" --gone "$(others 1)${1:+,$(member 1)}"
     recover 2 prod "${storage[@]}"
     recover 3 prod "${storage[@]}"
     restore_controller
