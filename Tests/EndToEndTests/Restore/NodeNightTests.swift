@@ -16,7 +16,7 @@ struct NodeNightTests {
         "two_nodes_lost survivor_is_behind",
         "all_lost all_lost_at_new_addresses",
         "all_lost_a_year_later",
-        "link_nodes erased_node nodes_return all_lost_at_new_addresses",
+        "nodes_return erased_node all_lost_at_new_addresses",
         "killed_command users",
     ]
     static let nights: [String] = Soak.isLong ? allNights : ["broken_member"]

@@ -251,23 +251,22 @@ story_all_lost_a_year_later() {
     equal "the certificates" "$(certificates)" "$before"
 }
 
-# Two members that were called gone return with their data, first one and then the other.
+# Two members that were called gone return with their data. Together they are a majority of the former cluster.
 story_nodes_return() {
-    local n id
-    write_at 1
+    local n
+    story_link_nodes
     power_off 2 3
     recover 1 prod --here --gone "$(others 1)"
-    id=$(status 1 ClusterID)
-    for n in 2 3; do
-        undisturbed 1 1 come_back "$n"
-        undisturbed 1 1 recover "$n" prod "${storage[@]}"
-    done
-    equal "the cluster" "$(status 3 ClusterID)" "$id"
+    for n in 2 3; do undisturbed 1 1 come_back "$n"; done
+    eventually ctl 3 get any
+    for n in 2 3; do undisturbed 1 1 recover "$n" prod "${storage[@]}"; done
 }
 
 come_back() {
     power_on "$1"
     eventually on "$1" bash -c ": </dev/tcp/${address[$1]}/2380"
+    # The service of the timer may fail here; only the report counts.
+    on "$1" systemctl elapse || true
     eventually is_reported "$1"
 }
 
@@ -302,13 +301,22 @@ story_users() {
     shows 'authentication failed' eval '! ctl 3 --user root:wrong get any'
 }
 
+# Reads the ID of a process and its output, and kills it a time after the last line of its plan.
+kill_after_plan() { # N SECONDS
+    local pid
+    read -r pid
+    sed -u '/^Loss/q'
+    timeout "$2" cat || on "$1" kill -s KILL "$pid" || echo "it has just ended"
+}
+
 # Kills the command ever later, until it ends by itself.
 recover_with_kills() { # N [OPTION]...
-    local tenths=0 code=137 kills=-1
-    while [ "$code" = 137 ] && [ "$tenths" -lt 1800 ]; do
-        tenths=$((tenths * 5 / 4 + 1 + RANDOM % 8)) code=0 kills=$((kills + 1))
-        printf '\ncp%s, killed after %d tenths of a second:\n' "$1" "$tenths"
-        on "$1" timeout --foreground -s KILL "${tenths}e-1" lodestone recover "${@:2}" "${login[@]}" --yes || code=$?
+    local delay=0 code=137 kills=-1
+    while [ "$code" = 137 ] && [ "$delay" -lt 180000 ]; do
+        delay=$((delay * 3 / 2 + 1 + RANDOM % 1500)) code=0 kills=$((kills + 1))
+        printf '\ncp%s, killed %d ms after its plan:\n' "$1" "$delay"
+        on "$1" sh -c 'echo $$ && exec "$@"' - lodestone recover "${@:2}" "${login[@]}" --yes 2>&1 |
+            kill_after_plan "$1" "${delay}e-3" || code=$?
     done
     equal "the exit code" "$code" 0
     [ "$kills" -gt 0 ]
