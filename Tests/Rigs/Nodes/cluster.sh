@@ -135,7 +135,6 @@ start_node() {
 
 start_cluster() { # SIZE
     local n
-    [ -n "${version:-}" ] || use_etcd "${NODES_ETCD:-$companions/etcd-3.5.30}"
     mkdir "$scratch/client"
     certify etcd-ca "$scratch"/client/ca.{crt,key}
     issue root "$scratch"/client/tls.{crt,key}
