@@ -55,6 +55,20 @@ struct EtcdProcess: Sendable {
         return owner == 0 || isEtcd || users.contains(owner) || unit?.contains("etcd") == true
     }
 
+    /// Whether it has the database of a data directory open, and belongs to the owner of that file or to root.
+    ///
+    /// Anybody can start a program named etcd, so its name and its flags prove nothing.
+    func serves(_ dataDirectory: String) -> Bool {
+        var (database, open): (stat, stat) = (stat(), stat())
+        guard stat("\(dataDirectory)/member/snap/db", &database) == 0, let owner,
+            [0, Int(database.st_uid)].contains(owner)
+        else { return false }
+        return ((try? File.entries(of: "\(directory)/fd")) ?? []).contains { name in
+            stat("\(directory)/fd/\(name)", &open) == 0
+                && (open.st_dev, open.st_ino) == (database.st_dev, database.st_ino)
+        }
+    }
+
     /// How it was started; without the right to read its environment, the files of its service stand in for that.
     func launch() throws(CommandFailure) -> EtcdLaunch {
         var service: EtcdLaunch?

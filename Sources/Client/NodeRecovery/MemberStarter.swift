@@ -1,3 +1,4 @@
+import Glibc
 import Crypto
 import Etcd
 import Model
@@ -74,15 +75,31 @@ struct MemberStarter {
             try Files<FileError>.rename(manifest, to: parked)
         }
         var free: Int = 0
-        let end: ContinuousClock.Instant = .now + .seconds(120)
+        let start: ContinuousClock.Instant = .now
         // The kubelet may just be starting a container that has crashed.
         while free < (node.starter == .staticPod ? 6 : 1) {
-            guard .now < end else {
+            guard .now < start + .seconds(120) else {
                 throw CommandFailure(
                     "etcd still uses \(data.inert); \(whereToLook), stop it, and run the command again")
             }
             try await Task.sleep(for: .milliseconds(500))
-            free = DataDirectory.isUsed(data) ? 0 : free + 1
+            let running: [EtcdProcess] = processes
+            // A kubelet that has reached no API server since its start does not end a Pod whose manifest is gone.
+            for process in running where .now > start + .seconds(3) {
+                kill(pid_t(process.id), .now > start + .seconds(20) ? SIGKILL : SIGTERM)
+            }
+            free = running.isEmpty && !DataDirectory.isUsed(data) ? free + 1 : 0
+        }
+    }
+
+    /// The etcd of this member; one whose data was deleted is known by its name and its address.
+    private var processes: [EtcdProcess] {
+        EtcdProcess.all(in: machine).filter { process in
+            process.serves(data)
+                || !process.hasOwnNetwork
+                    && ["name", "listen-peer-urls"].allSatisfy {
+                        node.flags[$0] != nil && process.flags[$0] == node.flags[$0]
+                    }
         }
     }
 
@@ -101,7 +118,8 @@ struct MemberStarter {
                 ["initial-cluster-token": "recovered-\(Hex.encode(RandomBytes.make(count: 4)))"], at: time)
             try Files<FileError>.makeDirectory(File.parent(manifest))
             try Files<FileError>.rename(parked, to: manifest)
-            return await startKubelet()
+            // Without an API server, the kubelet waits for the end of the former Pod. Its restart stops no container.
+            return await kubelet("restart")
         }
         try await systemctl("daemon-reload")
         // A unit may have no failure, and no section [Install].
@@ -109,12 +127,12 @@ struct MemberStarter {
         try? await systemctl("enable", unit)
         // Without a quorum, etcd never reports that it has started.
         try await systemctl("start", "--no-block", unit)
-        if node.distribution != NodeLayout.systemd { await startKubelet() }
+        if node.distribution != NodeLayout.systemd { await kubelet("start") }
     }
 
     /// A failure is ignored, because the kubelet may run in another way.
-    private func startKubelet() async {
-        for verb in ["enable", "start"] { try? await systemctl(verb, "kubelet") }
+    private func kubelet(_ action: String) async {
+        for verb in ["enable", "reset-failed", action] { try? await systemctl(verb, "kubelet") }
     }
 
     /// Waits for a condition; it gives up when no etcd has run for `patience`, which includes the download of an image.

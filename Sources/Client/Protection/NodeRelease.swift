@@ -8,26 +8,9 @@ struct NodeRelease {
     private let process: EtcdProcess
 
     /// Finds the process that serves a data directory.
-    ///
-    /// Anybody can start a program named etcd, and the controller will run this one. So the process must have the
-    /// member's database open, and belong to the owner of that file or to root.
+
     init(serving dataDirectory: String) throws(CommandFailure) {
-        func status(_ path: String) -> stat? {
-            var found: stat = stat()
-            return stat(path, &found) == 0 ? found : nil
-        }
-        let database: stat? = status("\(dataDirectory)/member/snap/db")
-        let found: EtcdProcess? = EtcdProcess.all(in: NodeFiles()).first { process in
-            guard let database, let owner = process.owner, [0, Int(database.st_uid)].contains(owner) else {
-                return false
-            }
-            return ((try? File.entries(of: "\(process.directory)/fd")) ?? []).contains { name in
-                status("\(process.directory)/fd/\(name)").map {
-                    ($0.st_dev, $0.st_ino) == (database.st_dev, database.st_ino)
-                } ?? false
-            }
-        }
-        guard let found else {
+        guard let found = EtcdProcess.all(in: NodeFiles()).first(where: { $0.serves(dataDirectory) }) else {
             throw CommandFailure("no process named etcd that you may read uses \(dataDirectory.inert)")
         }
         process = found

@@ -117,7 +117,8 @@ final class DataDirectory: Sendable {
 
     private static func lockDatabase(in path: String, server: RancherServer?) throws -> FileLock? {
         let database: String = "\(path)/member/snap/db"
-        let kubeadm = "with kubeadm, move etcd.yaml from /etc/kubernetes/manifests to /etc/kubernetes"
+        let kubeadm =
+            "with kubeadm, move etcd.yaml from /etc/kubernetes/manifests to /etc/kubernetes; if etcd keeps running, use `crictl stop`, and restart the kubelet when the manifest is back"
         let remedy = "stop it first; \(server?.stopping ?? kubeadm)"
         if let pid = processWithFormerDatabase(in: path) {
             throw CommandFailure("etcd (process \(pid)) still runs on the deleted or moved data of \(path); \(remedy)")
