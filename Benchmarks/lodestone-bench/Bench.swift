@@ -24,10 +24,10 @@ struct Bench {
 
     /// Those that work on one database, and those that start what they need.
     private static let onDatabase = [
-        "load", "snapshot", "range", "verify", "keyspace", "pages", "restore", "copy", "compare", "migrate",
+        "load", "snapshot", "range", "verify", "keyspace", "pages", "restore", "copy", "compare",
     ]
     private static let onTheirOwn = [
-        "exact", "legacy", "fleet", "protected", "realistic", "members", "start", "list", "watch", "records",
+        "migrate", "exact", "legacy", "fleet", "protected", "realistic", "members", "start", "list", "watch", "records",
         "dashboard", "logs", "gateway", "flood", "harm", "merge",
     ]
     private static let all = onDatabase + onTheirOwn
@@ -54,6 +54,7 @@ struct Bench {
 
     private static func run(_ name: String, _ options: BenchOptions) async throws -> String {
         switch name {
+        case "migrate": try await MigrateBenchmark.run(options)
         case "exact": try await ExactBenchmark(options).run()
         case "legacy": try await EtcdV2Benchmark(options).run()
         case "fleet": try await FleetBenchmark(options).run()
@@ -78,7 +79,7 @@ struct Bench {
         case "load": try await LoadBenchmark(options, database).run()
         case "snapshot": try await SnapshotBenchmark(options, database).run()
         case "restore": try await RestoreBenchmark(options, database).run()
-        case "migrate": try await MigrateBenchmark(options, database).run()
+
         case "copy": try await CopyBenchmark(options, database).run()
         case "compare": try await CompareBenchmark(options, database).run()
         case "range": try await RangeBenchmark(options, database).run()

@@ -39,19 +39,10 @@ struct HarmBenchmark {
 
     /// Loads one member, gives its data to three, and returns the table.
     static func run(_ options: BenchOptions) async throws -> String {
-        let (keys, snapshot) = (options.givenKeys ?? Self.keys, "\(options.directory)/harm.db")
-        defer { unlink(snapshot) }
-        options.say("loading \(keys) keys of \(options.valueSize) bytes")
-        try await withRealEtcd(version: options.etcd, quota: 8 << 30) { first in
-            _ = try await Database.loader(first.endpoints[0], keys: keys, options).run(in: options.directory)
-            _ = try await MeasuredCommand.etcdctl(first.endpoints[0], "snapshot", "save", snapshot)
-                .run(in: options.directory)
-        }
-        let size = try Database.mebibytes(snapshot)
-        let table = try await withRealEtcd(
-            members: 3, version: options.etcd, quota: 8 << 30, environment: RealEtcd.durable, snapshot: snapshot
-        ) { etcd in
-            unlink(snapshot)
+        var size: Double = 0
+        let table = try await Database.withDurableCluster(keys: options.givenKeys ?? Self.keys, options) {
+            etcd, mebibytes in
+            size = mebibytes
             return try await withRealEtcd(members: 3, version: options.etcd, environment: RealEtcd.durable) {
                 try await HarmBenchmark(options: options, etcd: etcd, bystander: $0).table()
             }
@@ -74,14 +65,14 @@ struct HarmBenchmark {
         }
         var table = Table(
             "", "in the cache", "time", "p99", "to that without Lodestone", "the same ratio of the bystander",
-            "slowest write", "own pause", "longest hold", "failed", "hashes", "snapshots")
+            "slowest write", "own pause", "longest hold", "failed", "of them by the freeze", "hashes", "snapshots")
         func add(_ name: String, _ window: Window, _ base: Window, hold: Double? = nil) {
             let cells = [
                 name, "\(Text.fixed(window.cached * 100, 0)) %", Text.seconds(window.seconds),
                 Text.seconds(window.watched.p99), Text.ratio(window.watched.p99 / base.watched.p99),
                 Text.ratio(window.bystander.p99 / base.bystander.p99), Text.seconds(window.watched.longest),
                 Text.seconds(window.watched.longestPause(beyond: window.bystander)), hold.map(Text.seconds) ?? "",
-                "\(window.watched.failures)",
+                "\(window.watched.failures)", "\(window.watched.frozen)",
                 "\(window.hashes)", "\(window.snapshots)",
             ]
             options.say(cells.joined(separator: " | "))

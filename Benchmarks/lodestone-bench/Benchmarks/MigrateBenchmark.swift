@@ -12,15 +12,17 @@ struct MigrateBenchmark {
     private static let writesPerSecond = 500
 
     private let options: BenchOptions
-    private let database: Database
-
-    init(_ options: BenchOptions, _ database: Database) {
-        self.options = options
-        self.database = database
-    }
+    private let etcd: RealEtcd
+    private let mebibytes: Double
 
     /// Runs it and returns a table.
-    func run() async throws -> String {
+    static func run(_ options: BenchOptions) async throws -> String {
+        try await Database.withDurableCluster(keys: options.keys, options) {
+            try await MigrateBenchmark(options: options, etcd: $0, mebibytes: $1).run()
+        }
+    }
+
+    private func run() async throws -> String {
         let data = "\(options.directory)/migrations"
         defer {
             endMembers(under: data)
@@ -32,10 +34,10 @@ struct MigrateBenchmark {
             options.etcd.directory ?? "/usr/bin",
         ]
         let routes = try await Controller.with(in: data, options, arguments: arguments) { controller in
-            try await controller.importSource([database.endpoint])
+            try await controller.importSource(etcd.endpoints)
             var routes: [[Round]] = options.isBrief ? [[], []] : [[], [], []]
             for round in 1...options.rounds {
-                routes[1].append(try await migrate("direct\(round)", writingTo: database.endpoint, controller))
+                routes[1].append(try await migrate("direct\(round)", writingTo: etcd.endpoints[0], controller))
                 routes[0].append(try await migrate("idle\(round)", writingTo: nil, controller))
                 guard !options.isBrief else { continue }
                 routes[2].append(try await migrateBehindGateway("gateway\(round)", controller))
@@ -58,8 +60,9 @@ struct MigrateBenchmark {
         add("writes that failed", { Double($0.writer.failures) }, { Text.fixed($0, 0) })
         add("peak memory of the controller", \.memory, Text.mebibytes)
         return
-            "Method Exact, one member each, \(Text.grouped(options.keys)) keys of \(options.valueSize) bytes, one client that "
-            + "writes \(Self.writesPerSecond) times a second. Only the destination has `fsync` on.\n\n\(table.text)"
+            "Method Exact, three members of \(Text.fixed(mebibytes, 0)) MiB each, "
+            + "\(Text.grouped(options.keys)) keys of \(options.valueSize) bytes, one client that "
+            + "writes up to \(Self.writesPerSecond) times a second. Both clusters have `fsync` on.\n\n\(table.text)"
     }
 
     /// What the client saw.
@@ -96,7 +99,7 @@ struct MigrateBenchmark {
         let start = ContinuousClock.now
         try await controller.client(
             [
-                "migrate", "source", name, "--name", name, "--automatic", "--release-source", "--size", "1",
+                "migrate", "source", name, "--name", name, "--automatic", "--release-source",
             ], interval: .milliseconds(20))
         let total = (ContinuousClock.now - start).seconds
         writing.cancel()

@@ -26,6 +26,27 @@ struct Database: Sendable {
         }
     }
 
+    /// Loads one member, gives its data to three that sync, and lends them with their size in MiB.
+    static func withDurableCluster(
+        keys: Int, _ options: BenchOptions, _ body: (RealEtcd, Double) async throws -> String
+    ) async throws -> String {
+        let snapshot: String = "\(options.directory)/durable.db"
+        defer { unlink(snapshot) }
+        options.say("loading \(keys) keys of \(options.valueSize) bytes")
+        try await withRealEtcd(version: options.etcd, quota: 8 << 30) { first in
+            _ = try await loader(first.endpoints[0], keys: keys, options).run(in: options.directory)
+            _ = try await MeasuredCommand.etcdctl(first.endpoints[0], "snapshot", "save", snapshot).run(
+                in: options.directory)
+        }
+        let size: Double = try mebibytes(snapshot)
+        return try await withRealEtcd(
+            members: 3, version: options.etcd, quota: 8 << 30, environment: RealEtcd.durable, snapshot: snapshot
+        ) { etcd in
+            unlink(snapshot)
+            return try await body(etcd, size)
+        }
+    }
+
     /// The command that loads keys with our own client.
     static func loader(
         _ endpoint: String, prefix: String = Work.prefix, keys: Int, _ options: BenchOptions

@@ -9,7 +9,7 @@ struct WriteTimes: Sendable {
     struct Write: Sendable {
         let start: ContinuousClock.Instant
         let end: ContinuousClock.Instant
-        let hasFailed: Bool
+        let error: EtcdError?
 
         var seconds: Double { (end - start).seconds }
     }
@@ -19,7 +19,9 @@ struct WriteTimes: Sendable {
 
     var p99: Double { writes.isEmpty ? .nan : writes[writes.count * 99 / 100].seconds }
     var longest: Double { writes.last?.seconds ?? .nan }
-    var failures: Int { writes.count(where: \.hasFailed) }
+    var failures: Int { writes.count { $0.error != nil } }
+    /// The writes that the alarm of a cut-over has rejected.
+    var frozen: Int { writes.count { $0.error?.code == .corrupt } }
 
     /// Writes until the task is cancelled, and waits for the last answers.
     static func measure(at urls: [String], valueSize: Int) async throws -> WriteTimes {
@@ -33,8 +35,12 @@ struct WriteTimes: Sendable {
             sent.append(
                 Task {
                     let start = ContinuousClock.now
-                    let answer = try? await client.put(key, value, timeout: .seconds(60))
-                    return Write(start: start, end: .now, hasFailed: answer == nil)
+                    do throws(EtcdError) {
+                        _ = try await client.put(key, value, timeout: .seconds(60))
+                        return Write(start: start, end: .now, error: nil)
+                    } catch {
+                        return Write(start: start, end: .now, error: error)
+                    }
                 })
             due += .seconds(1) / rate
         }

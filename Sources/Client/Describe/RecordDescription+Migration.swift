@@ -35,6 +35,7 @@ extension RecordDescription {
             ),
             ("Removed", status.removedKeys.map { "\($0) keys from the source" }),
             ("Reverses", migration.spec.reverses.map { "EtcdMigration \($0.name), whose way back this is" }),
+            ("Leases", status.leases.map(leases)),
             ("Way back", migration.wayBackSummary),
             (
                 "Rollback",
@@ -45,6 +46,12 @@ extension RecordDescription {
         ]
         rows += optional.compactMap { name, value in value.flatMap { $0.isEmpty ? nil : (name, $0) } }
         return facts(rows) + section("Comparison", proof(status.proof))
+    }
+
+    private func leases(_ leases: MigrationLeases) -> String {
+        let (carried, renewed): (String?, String?) = (leases.carried?.description, leases.renewedAtSource?.description)
+        return "carried: \(carried ?? "unknown"); still renewed at \(leases.from): \(renewed ?? "unknown"); "
+            + "ended by the move: \(leases.ended)"
     }
 
     private func rollback(until end: Timestamp, keepsWrites: Bool) -> String {

@@ -13,6 +13,9 @@ struct MigrateApproveCommand: Command {
 
         Gateways of the source let writes wait meanwhile, and then send their clients to the destination. Every instance
         must answer.
+
+        The controller then renews each lease until its holder has had time to arrive, and for as long as a client
+        renews it at the source. Keep the controller running until all clients have moved.
         """
     static let operands = [MigrationChange.operand.within(\MigrateApproveCommand.change)]
     static let options: [CommandOption<MigrateApproveCommand>] =
@@ -30,6 +33,7 @@ struct MigrateApproveCommand: Command {
                     "etcdmigration/\(change.name) needs no approval: its spec.cutover.mode is "
                         + record.spec.cutover.mode.rawValue)
             }
+            try MigrationChange.warnOfOpenSource(of: record, in: session)
             record.spec.cutover.approved = true
         }
     }

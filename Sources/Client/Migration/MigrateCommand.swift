@@ -123,9 +123,12 @@ struct MigrateCommand: Command {
     func run(in session: Session) async throws -> ExitCode {
         let connection = try await connection.connect(in: session)
         var record = self.record(connection)
-        if freeze == nil, record.spec.movesGateways, try await needsGatewayFreeze(connection) {
+        if freeze == nil, record.spec.movesGateways,
+            try await MigrationFreeze.withUsers(for: record.spec, connection) == .gateway
+        {
             record.spec.cutover.freeze = .gateway
         }
+        if automatic, !dryRun { try MigrationChange.warnOfOpenSource(of: record, in: session) }
         var document = record.document
         document["status"] = nil
         if dryRun {
@@ -142,22 +145,6 @@ struct MigrateCommand: Command {
         }
         return try await MigrationFollower(name: record.metadata.name, limit: timeout).follow(
             created, until: automatic ? .moved : .ready, connection, session)
-    }
-
-    /// Whether the source has users, so that no alarm may freeze it, and a gateway that can hold its writes.
-    ///
-    /// A user may lack the right to read these records; the controller then names the remedy.
-    private func needsGatewayFreeze(_ connection: Connection) async throws -> Bool {
-        let (client, namespace) = (connection.client, connection.namespace)
-        do {
-            guard let found = try await client.find(RecordQuery(EtcdCluster.kind, namespace: namespace, name: source)),
-                (try? EtcdCluster(answer: found))?.spec.auth != nil
-            else { return false }
-            let gateways = try await client.list(RecordQuery(EtcdGateway.kind, namespace: namespace))
-            return gateways.items.contains { (try? EtcdGateway(answer: $0))?.clusterName == source }
-        } catch let error as APIError where error.hidesKind {
-            return false
-        }
     }
 
     private func record(_ connection: Connection) -> EtcdMigration {

@@ -1,17 +1,21 @@
 import Model
 
-/// `lodestone migrate failover`: opens the destination after the loss of the source.
+/// `lodestone migrate failover`: lets a standby serve the clients.
 struct MigrateFailoverCommand: Command {
     var isSure = false
+    var losesWrites: Bool = false
     var revisionBump: Int?
     var change = MigrationChange()
 
     static let name = "migrate failover"
-    static let summary = "Open the destination with the data it has, if the source is lost"
+    static let summary = "Open the destination now, with the data it has if the source is lost"
     static let discussion = """
-        Use this command only if the source is lost. The controller opens the destination for clients without waiting
-        for the source. Writes that were not copied are lost. The command shows how many revisions are missing and needs
-        --yes.
+        The controller first looks at the source. If it serves, the failover is a cut-over that keeps all writes, leases
+        and revisions. Use --lose-writes if that cut-over is not possible, or takes too long.
+
+        If the source is lost, the controller stops its gateways and opens the destination. Writes that were not copied
+        are lost, and a client that still reaches the source can hold a lock that the destination gives to another.
+        The command shows how many revisions are missing and needs --yes. The rest of this text is about that case.
 
         With method Exact, the revision of Kubernetes' data is raised, so that its clients read everything again.
 
@@ -30,6 +34,7 @@ struct MigrateFailoverCommand: Command {
     static let options: [CommandOption<MigrateFailoverCommand>] =
         [
             CommandOption("yes", short: "y", \.isSure, "Confirm the loss of writes that were not copied"),
+            CommandOption("lose-writes", \.losesWrites, "Give up the source and its newer writes, even if it serves"),
             CommandOption(
                 "revision-bump", \.revisionBump, placeholder: "NUMBER",
                 "Add this number to the revision and compact all older ones; 1000000000 for Kubernetes "
@@ -42,11 +47,13 @@ struct MigrateFailoverCommand: Command {
     static let exitCodes = [ExitCode.unreachable, .timedOut]
 
     func run(in session: Session) async throws -> ExitCode {
-        try await change.make(until: .moved, in: session) { record in
+        let safeFreeze: MigrationFreeze? = try await freezeWithUsers(in: session)
+        return try await change.make(until: .moved, in: session) { record in
             let status = record.status
             // During a refill, the former copy is still there.
             let hasCopy =
                 [.replaying, .ready, .opening].contains(status.phase)
+                || status.phase == .cutOver && record.spec.goal == .failedOver
                 || status.phase == .seeding && record.spec.method == .exact && status.applied != nil
             guard record.spec.method != .snapshot, hasCopy else {
                 throw CommandFailure(
@@ -59,11 +66,32 @@ struct MigrateFailoverCommand: Command {
             let former = status.recordedElsewhere.map {
                 "; a former leader has the changes up to revision \($0), which are kept only if it answers"
             }
+            let (source, destination): (String, String) = (record.spec.sourceRef.name, record.spec.destinationRef.name)
+            let isHeard: Bool = status.lagRevisions != nil && !losesWrites
+            let locks: String =
+                "a client that still reaches \(source) can lose its lease at \(destination), so a lock can have two holders"
             try change.confirm(
-                "\(record.spec.destinationRef.name) will have revision \(loss.kept); \(loss.text("would be lost"))"
-                    + (former ?? ""), isSure: isSure, in: session)
+                (isHeard ? "\(source) serves, so the failover is a cut-over without loss. If it stops serving, " : "")
+                    + "\(destination) will have revision \(loss.kept); \(loss.text("would be lost"))"
+                    + (former ?? "") + "; \(locks)", isSure: isSure || losesWrites, in: session)
+            if !isHeard, !change.isDryRun { try session.warnOnce("\(locks); stop such clients") }
+            if let safeFreeze, isHeard, record.spec.cutover.freeze == .alarm, status.freezeTime == nil {
+                record.spec.cutover.freeze = safeFreeze
+            }
+            if isHeard { try MigrationChange.warnOfOpenSource(of: record, in: session) }
             record.spec.goal = .failedOver
+            if losesWrites { record.spec.failoverLosesWrites = true }
             record.spec.failoverRevisionBump = revisionBump.map { Int64($0) } ?? record.spec.failoverRevisionBump
         }
+    }
+
+    /// The freeze for a source with users, which a standby did not need; nil if the spec can stay.
+    private func freezeWithUsers(in session: Session) async throws -> MigrationFreeze? {
+        let connection: Connection = try await change.connection.connect(in: session)
+        let query: RecordQuery = RecordQuery(EtcdMigration.kind, namespace: connection.namespace, name: change.name)
+        guard let spec = try await connection.client.find(query).map(EtcdMigration.init(answer:))?.spec,
+            spec.reverses == nil, spec.cutover.freeze == .alarm
+        else { return nil }
+        return try await MigrationFreeze.withUsers(for: spec, connection)
     }
 }

@@ -46,10 +46,15 @@ struct MigrateRollbackCommand: Command {
             let wayBack = record.status.wayBack
             if record.spec.wayBack, wayBack?.isActive == true, !losesWrites { return }
             let revision = wayBack?.applied ?? record.status.frozenRevision ?? record.status.applied ?? 0
+            let locks: String = "leases and locks that are newer end, so a lock can have two holders"
             try change.confirm(
                 (wayBack == nil || losesWrites ? "" : "the way back has ended: ")
                     + "writes to \(record.spec.destinationRef.name) after revision \(revision) are missing in "
-                    + "\(record.spec.sourceRef.name) and would be lost", isSure: isSure || losesWrites, in: session)
+                    + "\(record.spec.sourceRef.name) and would be lost; \(locks)", isSure: isSure || losesWrites,
+                in: session)
+            if !change.isDryRun {
+                try session.warnOnce("\(record.spec.sourceRef.name) returns at revision \(revision); \(locks)")
+            }
             record.spec.wayBack = false
         }
     }

@@ -32,6 +32,16 @@ struct MigrationChange: Sendable {
         }
     }
 
+    /// Warns before a cut-over after which clients can still take a lock at the source.
+    static func warnOfOpenSource(of record: EtcdMigration, in session: Session) throws {
+        let spec: EtcdMigrationSpec = record.spec
+        guard spec.method != .v2ToV3, spec.cutover.freeze == MigrationFreeze.none || spec.cutover.source != .frozen
+        else { return }
+        try session.warnOnce(
+            "\(spec.sourceRef.name) takes writes after the cut-over; until all clients have moved, a lock that is free "
+                + "can get a holder in each cluster")
+    }
+
     /// Changes the record and follows the migration.
     ///
     /// - Throws: `CommandFailure` if `change` refuses the record or the migration does not exist.

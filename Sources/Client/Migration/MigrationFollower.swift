@@ -45,6 +45,11 @@ struct MigrationFollower {
             }.record
         }
         for line in MigrationText(finished).lines(session.console.paint) { try session.console.print(line) }
+        if let leases = finished.status.leases, finished.status.proof?.leases != nil {
+            try session.console.note(
+                "the controller carries the leases until their clients use \(leases.to); keep it running, and see "
+                    + "\(finished.metadata.command("describe em \(name)"))")
+        }
         switch finished.status.phase {
         case .failed: throw CommandFailure("etcdmigration/\(name) failed: \(finished.status.message)")
         case .completed where finished.isRollbackBlocked:

@@ -12,6 +12,7 @@ final class MigrationBoard: Sendable {
     private let allProgress = Mutex<[String: Report]>([:])
     private let sources = Mutex<[RecordID: Set<RecordID>]>([:])
     private let freezes = Mutex<Freezes>(Freezes())
+    private let allClaims: Mutex<[RecordID: LeaseClaims]> = Mutex([:])
     private let allShared: Mutex<[String: Shared]> = Mutex([:])
 
     /// What the jobs of one migration share; the keys name the filling or the attempt to which a value belongs.
@@ -20,6 +21,7 @@ final class MigrationBoard: Sendable {
         var replications: [Int64: UserReplication] = [:]
         var users: (seeding: Int64, state: MigrationUsers)?
         var verified: [[Int64]: Verified] = [:]
+        var leaseReport: LeaseReport?
     }
 
     private struct Report {
@@ -69,6 +71,7 @@ final class MigrationBoard: Sendable {
     func forget(_ migration: EtcdMigration) {
         let (source, tag) = (Self.source(of: migration), migration.freezeTag)
         allShared.withLock { $0[migration.metadata.uid] = nil }
+        allClaims.withLock { $0[RecordID(of: migration)] = nil }
         freezes.withLock { freezes in
             freezes.owners[tag] = nil
             freezes.seen.remove(tag)
@@ -85,6 +88,23 @@ final class MigrationBoard: Sendable {
 
     /// The way to the leases of a migration's replication.
     func leases(of migration: EtcdMigration) -> LeaseSynchronizer { shared(migration) { $0.leases } }
+
+    /// The claims that the migration of this name shares with its way back.
+    func claims(of name: String, in namespace: String) -> LeaseClaims {
+        let id: RecordID = RecordID(EtcdMigration.kind, namespace: namespace, name: name)
+        return allClaims.withLock { all in
+            let claims: LeaseClaims = all[id] ?? LeaseClaims()
+            all[id] = claims
+            return claims
+        }
+    }
+
+    /// Stores the figures of the leases after the move; nil when their job has ended.
+    func note(leases report: LeaseReport?, of migration: EtcdMigration) {
+        shared(migration) { $0.leaseReport = report }
+    }
+
+    func leaseReport(of migration: EtcdMigration) -> LeaseReport? { shared(migration) { $0.leaseReport } }
 
     /// Stores the verification of the present attempt to cut over; nil when it has ended.
     func note(_ verified: Verified?, of migration: EtcdMigration) {

@@ -70,6 +70,10 @@ struct MigrationExecutor: Sendable {
         case .remove: KeyRemovalJob(work: work)
         case .tidy: TidyingJob(work: work)
         case .sealGateways: CutOverJob(work: work, purpose: .lossyRollback)
+        case .lookAtSource: CutOverJob(work: work, purpose: .look)
+        case .watchSource: CutOverJob(work: work, purpose: .watch)
+        case .stopGateways: CutOverJob(work: work, purpose: .lossyFailover)
+        case .bridgeLeases: LeaseBridgeJob(work: work)
         case .switchGateways: GatewaySwitchJob(work: work)
         }
     }

@@ -33,9 +33,12 @@ final class MigrationGatewayAccess: Sendable {
 
     /// Ends the holds of attempts that are over; an instance that does not answer is released by its own reconciler.
     func releaseAbandonedHolds(of migration: EtcdMigration) async {
+        await release(migration.abandonedHolds, at: (try? await moving(with: migration)) ?? [], of: migration)
+    }
+
+    func release(_ holds: [String], at gateways: [EtcdGateway], of migration: EtcdMigration) async {
         _ = takeStart(of: migration)
-        guard let gateways = try? await moving(with: migration), !gateways.isEmpty else { return }
-        for id in migration.abandonedHolds.reversed() {
+        for id in holds.reversed() {
             var order = GatewayOrder(.release, id: id)
             order.patience = .zero
             _ = await instances.send(order, to: gateways)

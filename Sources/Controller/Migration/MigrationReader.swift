@@ -28,6 +28,7 @@ struct MigrationReader: Sendable {
         if let problem = board.userProblem(of: migration), facts.progress?.lastingFailure == nil {
             facts.progress?.lastingFailure = problem
         }
+        facts.leases = board.leaseReport(of: migration)
         facts.hasOtherControllers = ends.store.standing != nil
         if migration.dependsOnGateways {
             facts.gateways = try await ends.store.list(EtcdGateway.self, in: migration.metadata.namespace)

@@ -296,7 +296,7 @@ struct RestoreWork: Job {
     private func isFailover() async throws -> Bool {
         // The migration may be deleted while the revision is raised.
         guard cluster.spec.restore?.migrationRef != nil, !cluster.isRaised(restore) else { return false }
-        return try await migration().spec.goal == .failedOver
+        return try await migration().givesUpSource
     }
 
     private func migration() async throws -> EtcdMigration {

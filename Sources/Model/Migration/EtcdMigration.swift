@@ -193,7 +193,7 @@ public enum MigrationGoal: String, Choice {
     case cancelled = "Cancelled"
     /// After the cut-over, the source accepts writes again.
     case rolledBack = "RolledBack"
-    /// The destination serves with the data it has, without waiting for the source.
+    /// The destination serves now: after a cut-over if the source serves, and otherwise with the data it has.
     case failedOver = "FailedOver"
 }
 
@@ -219,6 +219,8 @@ public struct EtcdMigrationSpec: Structure {
     public var reverses: LocalReference?
     /// By how much a failover increases the revision of the destination; nil leaves it to ``RevisionRaise``.
     public var failoverRevisionBump: Int64?
+    /// Whether a failover gives up a source that still serves.
+    public var failoverLosesWrites: Bool = false
     public var goal = MigrationGoal.migrated
     /// Whether the migration starts no new phase; changes are still copied.
     public var paused = false
@@ -277,10 +279,14 @@ public struct EtcdMigrationSpec: Structure {
                 + "and otherwise 0.",
             .range(0...1_000_000_000_000)),
         Field(
+            "failoverLosesWrites", \.failoverLosesWrites,
+            "Whether a failover leaves the newer writes of a source that still serves behind, instead of cutting over."),
+        Field(
             "goal", \.goal,
             "The goal: Migrated; Cancelled, to end the migration before the cut-over; RolledBack, to return to the "
                 + "source "
-                + "after the cut-over; FailedOver, to let the destination serve with the data it has."),
+                + "after the cut-over; FailedOver, to let the destination serve now, with the data it has if the source "
+                + "is lost."),
         Field("paused", \.paused, "Whether the migration starts no new phase; changes are still copied."),
     ]
 }

@@ -79,6 +79,8 @@ public struct EtcdMigrationStatus: Structure {
     public var removedKeys: Int64?
     /// The gateways that the migration sends to another cluster; missing if there are none.
     public var gateways: MigrationGateways?
+    /// The leases after the move; missing before it.
+    @Indirect public var leases: MigrationLeases?
     public var startTime: Timestamp?
     public var completionTime: Timestamp?
     public var failures: Int64 = 0
@@ -147,6 +149,7 @@ public struct EtcdMigrationStatus: Structure {
             "removedKeys", \.removedKeys,
             "How many moved keys were deleted from the source; missing until all are deleted."),
         Field("gateways", \.gateways, "The gateways that the migration sends to another cluster."),
+        Field("leases", \.leases, "The leases after a cut-over, a failover or a rollback."),
         Field("startTime", \.startTime, "When the migration started."),
         Field("completionTime", \.completionTime, "When the migration ended."),
         Field("failures", \.failures, "How many times the present phase failed and was retried."),

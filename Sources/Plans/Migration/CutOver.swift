@@ -16,6 +16,12 @@ package struct CutOver {
         case freeze
         /// Seal the gateways of the destination before a rollback that loses writes, so that only one cluster serves.
         case lossyRollback
+        /// Find out whether the source of a failover serves, while its gateways let writes wait; fail if it does not.
+        case look
+        /// Look again after a pause, without the gateways.
+        case watch
+        /// Seal the gateways that answer before a failover gives up their cluster.
+        case lossyFailover
     }
 
     package enum Turn {
@@ -24,13 +30,14 @@ package struct CutOver {
         case end(Result<MigrationResult, any Error>)
     }
 
-    private enum Part {
+    private enum Part: Equatable {
         case findSource, findDestination, excludeOtherFreeze, readAlarm, findGateways, prepareGateways
         case prepare(EtcdGateway)
         case takeVerification, approach, awaitSmallLag
         case beginPause, awaitRest, hold, confirmRecord, raiseAlarm, readRevision
         case catchUp, pad, compare, seal, check, liftCopiedAlarm, endWatches
         case refuse, liftAlarm
+        case pause, requireHistory, release, releaseFormer
     }
 
     /// The order of an attempt; ``call(for:at:)`` leaves out the parts that a migration does not need.
@@ -48,6 +55,12 @@ package struct CutOver {
         case .freeze where status.hasFailedOver: return [.findSource, .readAlarm] + freeze
         case .freeze: return (status.phase == .cutOver ? [.findSource, .findGateways, .hold] : [.findSource]) + freeze
         case .lossyRollback: return [.findGateways, .findSource, .prepareGateways, .hold, .seal]
+        case .look: return [.findGateways, .hold, .findSource, .readRevision, .requireHistory, .release]
+        case .watch: return [.pause, .findSource, .readRevision, .requireHistory]
+        case .lossyFailover:
+            // A source that is still heard sends the last writes that the gateways have acknowledged.
+            let last: [Part] = status.lagRevisions == nil ? [] : [.findSource, .readRevision, .catchUp]
+            return [.findGateways, .releaseFormer, .hold, .seal] + last
         }
     }
 
@@ -55,6 +68,17 @@ package struct CutOver {
     private static let holdMargin: Duration = .seconds(10)
     /// How long the gateways may take to hold and seal before a rollback that loses writes.
     private static let rollbackPause: Duration = .seconds(10)
+
+    /// How long a failover waits for a source that may be electing a leader, and for its last changes.
+    private static let failoverPatience: Duration = .seconds(5)
+
+    /// Whether the leases of the source are renewed just before the pause.
+    ///
+    /// An expiry would end the way back, or fail an attempt whose source is not frozen. Attempts that fail for another
+    /// reason must not keep abandoned leases alive.
+    package static func renewsLeases(of migration: EtcdMigration) -> Bool {
+        migration.spec.wayBack || migration.spec.cutover.freeze == .gateway && migration.status.cutoverFailures < 3
+    }
 
     package private(set) var turn: Turn = .call(.findSource)
 
@@ -91,7 +115,12 @@ package struct CutOver {
         self.hasOtherControllers = hasOtherControllers
         freezeAge = migration.status.freezeTime.map { now - $0 }
         parts = Self.parts(for: purpose, migration.status)
-        ballot = GatewayBallot([], id: migration.holdID)
+        // A failover can be withdrawn and asked for again, and no instance begins a hold twice.
+        let isFailover: Bool = purpose == .look || purpose == .lossyFailover
+        ballot = GatewayBallot(
+            [],
+            id: isFailover ? "\(purpose == .look ? "look" : "failover")-\(now.nanosecondsSinceEpoch)" : migration.holdID
+        )
         proceed(at: .zero)
     }
 
@@ -112,6 +141,16 @@ package struct CutOver {
 
     /// Completes the call with an error, which may be a cancellation.
     package mutating func fail(with error: any Error, at time: Duration) {
+        if !(error is CancellationError), !needsAllVotes, !parts.contains(.hold) {
+            if purpose == .lossyFailover, !parts.contains(.seal) {
+                turn = .end(.success(.sealed))
+                return
+            }
+            if purpose == .look, time - partStart < Self.failoverPatience {
+                turn = .call(.sleep(.milliseconds(500)))
+                return
+            }
+        }
         // The next pass lifts the freeze again and confirms it; this attempt only makes it sooner.
         // With shared records, another controller may already have completed the cut-over, unknown to this one.
         guard failure == nil, purpose == .cutOver, pauseStart != nil, usesAlarm, !hasOtherControllers else {
@@ -126,6 +165,8 @@ package struct CutOver {
     // MARK: Calls
 
     private var spec: EtcdMigrationSpec { migration.spec }
+    /// A failover cannot wait for an instance, which may be lost with the source.
+    private var needsAllVotes: Bool { purpose != .look && purpose != .lossyFailover }
     private var usesAlarm: Bool { spec.cutover.freeze == .alarm }
     private var maxPause: Duration { spec.cutover.maxPause ?? MigrationCutover.usualPause }
     /// Whether writes stopped before this attempt: with method Snapshot, or before a restart of the controller.
@@ -195,6 +236,14 @@ package struct CutOver {
         case .endWatches: return padded.map { .endWatches(before: $0) }
         case .refuse: throw MigrationFailure("EndsDiffer", proof.message, .again, proof: proof)
         case .liftAlarm: return .liftAlarm
+        case .pause: return time < .seconds(2) ? .sleep(.seconds(2) - time) : nil
+        case .requireHistory:
+            guard revision < migration.status.applied ?? 0 else { return nil }
+            throw MigrationFailure("SourceHistoryChanged", "the source went back to revision \(revision)", .again)
+        case .release: return ballot.gateways.isEmpty ? nil : .release([ballot.id], ballot.gateways)
+        // The seal of a failed cut-over would refuse this one, and be released later.
+        case .releaseFormer:
+            return migration.abandonedHolds.isEmpty ? nil : .release(migration.abandonedHolds, ballot.gateways)
         }
     }
 
@@ -204,9 +253,12 @@ package struct CutOver {
             case .cutOver: max(.zero, deadline - time)
             case .freeze: maxPause
             case .lossyRollback: Self.rollbackPause
+            case .look, .watch, .lossyFailover: MigrationCutover.usualPause
             }
         var order: GatewayOrder = GatewayOrder(.hold, id: ballot.id)
         order.duration = pause + Self.holdMargin
+        // A lost source never answers the writes that are under way.
+        if !needsAllVotes { order.patience = purpose == .look ? .zero : .seconds(1) }
         holdStart = time
         return .hold(order, ballot.gateways)
     }
@@ -216,7 +268,8 @@ package struct CutOver {
         case .cutOver:
             .cutOver(revision: revision, pause: (wasFrozen ? usedPause : .zero) + time - (pauseStart ?? time), proof)
         case .freeze: .frozen(revision)
-        case .lossyRollback: .sealed
+        case .lossyRollback, .lossyFailover: .sealed
+        case .look, .watch: .ended
         }
     }
 
@@ -236,6 +289,8 @@ package struct CutOver {
         case (.prepare, .votes(let votes)): try ballot.requirePrepared(votes)
         case (.awaitSmallLag, .progress(let progress)): return try awaitSmallLag(progress, waited: time - partStart)
         case (.awaitRest, .revision(let present)): return try awaitRest(at: present, time)
+        case (.hold, .votes) where !needsAllVotes, (.seal, .votes) where !needsAllVotes:
+            deadline = time + Self.failoverPatience
         // The destination of a rollback may be broken, so its writes under way are waited for, but not required.
         case (.hold, .votes(let votes)): try ballot.requireHeld(votes, isDrained: purpose != .lossyRollback)
         case (.confirmRecord, .record(let stored)): try migration.requireFreezeWanted(by: stored)
@@ -247,7 +302,7 @@ package struct CutOver {
         case (.seal, .votes(let votes)): try ballot.requireSealed(votes)
         case (.check, .revision(let present)): try requireUnchanged(present)
         case (.takeVerification, .done), (.approach, .done), (.liftCopiedAlarm, .done), (.endWatches, .done),
-            (.liftAlarm, .done):
+            (.liftAlarm, .done), (.release, .done), (.releaseFormer, .done):
             break
         default: preconditionFailure("the answer does not belong to the call of the cut-over")
         }
@@ -257,10 +312,12 @@ package struct CutOver {
     /// The attempt is stored, so these gateways get no new instances.
     private mutating func choose(among all: [EtcdGateway]) throws(MigrationFailure) {
         let gateways: [EtcdGateway] = GatewayHandover.moving(migration, among: all)
-        if migration.status.phase != .completed, let objection = GatewayHandover.objection(migration, gateways) {
+        if needsAllVotes, migration.status.phase != .completed,
+            let objection = GatewayHandover.objection(migration, gateways)
+        {
             throw objection
         }
-        ballot = GatewayBallot(gateways, id: migration.holdID)
+        ballot = GatewayBallot(gateways, id: ballot.id)
     }
 
     /// Waits for a moment when the destination is nearly up to date, because clients cannot write while it catches up.

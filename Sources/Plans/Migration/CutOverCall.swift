@@ -27,6 +27,8 @@ package indirect enum CutOverCall: Sendable {
     case hold(GatewayOrder, [EtcdGateway])
     /// Stop reads and streams too, until the decision is stored; answer `votes`.
     case seal(GatewayOrder, [EtcdGateway])
+    /// End the holds with these names.
+    case release([String], [EtcdGateway])
 
     /// Answer `alarm`: whether this migration freezes the source.
     case readAlarm

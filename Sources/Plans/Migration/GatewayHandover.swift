@@ -255,7 +255,8 @@ extension EtcdMigration {
         case .completed where returnsWithLoss && status.nextCutoverTime == nil: true
         case .completed, .rolledBack: status.isSwitchingGateways
         // A release before the freeze is lifted would turn waiting writes into errors.
-        default: status.freezeTime != nil
+        case .failed, .cancelled, .preflight: status.freezeTime != nil
+        default: status.freezeTime != nil || givesUpSource
         }
     }
 

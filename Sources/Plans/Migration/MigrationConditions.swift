@@ -6,7 +6,7 @@ enum MigrationConditions {
     /// `failure` says why the replication has been waiting for some time.
     static func set(in migration: inout EtcdMigration, failure: String? = nil, at now: Timestamp) {
         let generation = migration.metadata.generation
-        let cutover: MigrationCutover = migration.spec.cutover
+        let cutover: MigrationCutover = migration.pursued.spec.cutover
         if migration.status.phase.isOver || cutover.mode == .never || cutover.mode == .manual && !cutover.approved {
             migration.status.conditions.removeAll { $0.type == .cutOver }
         }

@@ -82,6 +82,12 @@ package struct MigrationFacts: Sendable {
     var jobs: [String: MigrationJobState] = [:]
     /// Whether the source's record is kept until the freeze is lifted, or needs no keeping, or can still be kept.
     var canHoldSource: Bool = true
+    /// What the job that looks after the leases has last reported.
+    package var leases: LeaseReport?
+    /// Whether clients may have to log in.
+    var hasUsers: Bool = false
+    /// The size of the source's largest database in bytes; 0 if it is unknown.
+    var sourceSize: Int64 = 0
     /// The addresses of the destination's members.
     var destinationEndpoints: [String] = []
     /// The gateways in the namespace; they are read only when the migration may end.
@@ -140,6 +146,8 @@ package struct MigrationFacts: Sendable {
         func state(_ kind: MigrationJobID.Kind) -> MigrationJobState { jobs[name(kind)] ?? .none }
         (self.jobs, doubtedMembers) = (jobs, source?.status.doubtedMembers ?? [])
         isWayBack = migration.spec.reverses != nil
+        hasUsers = source?.spec.auth != nil || destination?.spec.auth != nil
+        sourceSize = source?.status.members.compactMap { $0.dbSize?.bytes }.max() ?? 0
         (verification, sourceClusterID) = (state(.verify), source?.status.clusterID ?? "")
         (check, recording, following) = (state(.check), state(.record), state(.follow))
         (recovery, leaseKeeping, proof) = (state(.applyRecorded), state(.keepLeases), state(.prove))

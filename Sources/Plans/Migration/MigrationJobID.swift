@@ -9,6 +9,7 @@ package struct MigrationJobID: Sendable, Equatable {
         case check, record, follow, applyRecorded, keepLeases, prove, freeze, cutOver, lateWrites, remove, tidy, thaw,
             checkFreeze, verify, keepSourceLeases
         case sealGateways, switchGateways
+        case lookAtSource, watchSource, stopGateways, bridgeLeases
     }
 
     package let kind: Kind
@@ -31,6 +32,10 @@ package struct MigrationJobID: Sendable, Equatable {
             case .cutOver: "cut over \(status.seeding).\(status.cutoverFailures)"
             case .verify: "verify \(status.seeding).\(status.cutoverFailures)"
             case .keepSourceLeases: "keep the source's leases"
+            case .bridgeLeases: "bridge leases"
+            case .lookAtSource: "look at the source"
+            case .watchSource: "watch the source"
+            case .stopGateways: "stop gateways"
             case .lateWrites: "late writes"
             case .remove: "remove"
             case .tidy: "tidy"

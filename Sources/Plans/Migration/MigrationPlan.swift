@@ -97,7 +97,10 @@ package enum MigrationPlan {
             return .end(.cancelled, "cancelled; the source is unchanged and the destination is not used")
         }
         // A standby and a failover do not need the source.
-        guard !facts.isSourceLeaving || spec.goal == .failedOver || spec.cutover.mode == .never else {
+        guard
+            !facts.isSourceLeaving || spec.goal == .failedOver || status.conditions[.sourceServes] != nil
+                || spec.cutover.mode == .never
+        else {
             return .end(.failed, "EtcdCluster \"\(spec.sourceRef.name)\" is being deleted")
         }
         // A freeze without a running cut-over is lifted.
@@ -220,7 +223,8 @@ package enum MigrationPlan {
                 ? .advance(.replaying)
                 : .wait(progress.failure ?? "\(progress.lagRevisions) revisions behind the source")
         }
-        guard let proof = status.proof, !isDue(proof, spec, status, at: now) else {
+        if ProofSchedule.leavesToVerification(migration, facts) { return cutover(migration, facts, at: now) }
+        guard let proof = status.proof, !ProofSchedule.isDue(proof, spec, status, at: now) else {
             return facts.proof.isUnderway ? .wait("comparing source and destination") : .prove
         }
         guard allows(proof, spec) else {
@@ -367,22 +371,6 @@ package enum MigrationPlan {
     }
 
     // MARK: Comparisons
-
-    /// The longest time until a difference that blocks the cut-over is looked for again.
-    static let longestBlock = Duration.seconds(600)
-
-    /// Whether a new comparison is due: after the interval, or shortly after one that was not possible.
-    static func isDue(
-        _ proof: MigrationProof, _ spec: EtcdMigrationSpec, _ status: EtcdMigrationStatus, at now: Timestamp
-    ) -> Bool {
-        guard let time = proof.time else { return true }
-        // A destination that had to free its space waits for the source's next compaction, and hashes are costly.
-        let waitsForCompaction = spec.cutover.mode == .never && proof.differences.contains { $0.code == "Compaction" }
-        if proof.verdict == .unknown { return now - time > (waitsForCompaction ? .seconds(60) : .seconds(10)) }
-        // The interval is that of a standby. A repaired difference must not block the cut-over for days.
-        let isBlocking = proof.verdict == .different && !allows(proof, spec) && spec.cutover.mode != .never
-        return now - time > (isBlocking ? min(longestBlock, spec.verification.interval) : spec.verification.interval)
-    }
 
     /// Why a comparison is left out to spare the source; nil if it is made.
     ///

@@ -61,7 +61,10 @@ package struct MigrationStep {
     }
 
     private mutating func finalize() -> Outcome {
-        GatewayHandover.switching(step.record, facts).flatMap { take($0) } ?? MigrationDeletion.finalize(&self)
+        guard let switching = GatewayHandover.switching(step.record, facts).flatMap({ take($0) }) else {
+            return LeaseStep.beforeDeletion(&self) ?? MigrationDeletion.finalize(&self)
+        }
+        return LeaseStep.follow(&self, after: switching)
     }
 
     private mutating func proceed() -> Outcome? {
@@ -75,17 +78,22 @@ package struct MigrationStep {
         MigrationFigures.update(&step.record.status, by: facts, at: now)
         if MigrationRefill.isStable(status, at: now) { status.refills = 0 }
         WayBackFigures.update(&step.record, by: facts.partner)
-        let planned: MigrationPlan.Decision = MigrationPlan.next(step.record, facts, at: now)
-        let doubt: SourceDoubt = SourceDoubt(of: step.record, facts)
+        if let preparing = FailoverStep.prepare(&self) {
+            MigrationConditions.set(in: &step.record, failure: facts.progress?.lastingFailure, at: now)
+            return preparing
+        }
+        let planned: MigrationPlan.Decision = MigrationPlan.next(step.record.pursued, facts, at: now)
+        let doubt: SourceDoubt = SourceDoubt(of: step.record.pursued, facts)
         let decision: MigrationPlan.Decision = doubt.overruling(planned) ?? planned
         doubt.note(decision, in: &step)
         guard let outcome = take(decision) else { return nil }
         let isWaiting: Bool = if case .wait = decision { true } else { false }
         CatchUpFigures.show(facts.catchUp, in: &step, isWaiting: isWaiting, at: now)
+        FailoverStep.advise(&self)
         WayBackStep.keepLeases(&self)
         status.rollbackUntil = status.lacksMovedKeys ? nil : step.record.wayBackEnds
         MigrationConditions.set(in: &step.record, failure: facts.progress?.lastingFailure, at: now)
-        return outcome
+        return LeaseStep.follow(&self, after: outcome)
     }
 
     /// Returns nil if the pass fails.
@@ -172,10 +180,14 @@ package struct MigrationStep {
         return .again(after: .milliseconds(100), because: "the replication to former addresses is stopping")
     }
 
-    /// Stops all jobs; returns how long to wait for them, or nil if none was running.
+    /// Stops all jobs but the one for the leases; returns how long to wait for them, or nil if none was running.
     mutating func stopJobs() -> Outcome? {
-        step.effects.append(.forgetJobs)
-        guard !facts.jobs.values.contains(.underway) else {
+        let others: [String: MigrationJobState] = facts.jobs.filter {
+            status.leases == nil || $0.key != job(.bridgeLeases).name
+        }
+        step.effects +=
+            others.count == facts.jobs.count ? [.forgetJobs] : others.keys.sorted().map(MigrationEffect.forget)
+        guard !others.values.contains(.underway) else {
             return .again(after: Self.pollInterval, because: "its jobs are stopping")
         }
         step.effects.append(.forgetProgress)
@@ -229,13 +241,14 @@ package struct MigrationStep {
         return .again(after: pause, because: failure.description)
     }
 
-    private mutating func set(_ condition: Condition) {
+    mutating func set(_ condition: Condition) {
         let generation = step.record.metadata.generation
         step.record.status.conditions.set(condition, at: now, generation: generation)
     }
 
     mutating func end(_ phase: MigrationPhase, _ message: String) -> Outcome {
         GatewayHandover.note(end: phase, in: &step.record, facts)
+        LeaseStep.note(end: phase, in: &step.record)
         (status.phase, status.message, status.completionTime) = (phase, message, now.wholeSeconds)
         if phase == .failed { step.warning("MigrationFailed", message) } else { step.normal(phase.rawValue, message) }
         return .again(after: .zero, because: "the end is stored before anything is removed")
@@ -341,7 +354,7 @@ package struct MigrationStep {
 
     private mutating func complete(at revision: Int64, pause: Duration, _ proof: MigrationProof) -> Outcome {
         endFollowing()
-        forget([.cutOver, .verify])
+        forget([.cutOver, .verify] + (facts.leaseKeeping == .none ? [] : [.keepLeases]))
         if spec.wayBack { status.wayBack = MigrationWayBack() }
         (status.frozenRevision, status.pause, status.proof) = (revision, pause.wholeMilliseconds, proof)
         (status.applied, status.sourceRevision) = (revision, revision)

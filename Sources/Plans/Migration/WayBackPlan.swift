@@ -60,6 +60,7 @@ enum WayBackPlan {
         wanted.spec = spec(reversing: migration)
         // A cut-over that is under way may still complete, so the second migration reports its own end.
         wanted.spec.goal = end == nil ? back.spec.goal : .cancelled
+        wanted.spec.failoverLosesWrites = back.spec.failoverLosesWrites
         if back.status.freezeTime != nil { wanted.spec.cutover.freeze = back.spec.cutover.freeze }
         guard wanted.spec == back.spec else { return .wayBack(.store(wanted)) }
         let follows = ![.preflight, .seeding].contains(back.status.phase) && back.spec.goal != .cancelled
@@ -146,10 +147,14 @@ enum WayBackPlan {
             case .failed(let failure):
                 return failure.course == .again ? .retry(failure) : .end(.failed, failure.description)
             case .underway:
-                guard facts.progress?.isDestinationQuiet != true else { return .advance(.replaying) }
+                // A client that renews a lease there will write again. A rollback does not wait for it to leave.
+                let hasHolders: Bool =
+                    forward.status.leases?.renewedAtSource ?? 0 > 0 && spec.cutover.mode == .manual
+                    && !spec.cutover.approved
+                guard facts.progress?.isDestinationQuiet != true || hasHolders else { return .advance(.replaying) }
                 return .wait(
-                    "\(spec.destinationRef.name) stays frozen until no client sends writes to it; connect all clients "
-                        + "to \(spec.sourceRef.name)")
+                    "\(spec.destinationRef.name) stays frozen until no client writes or renews a lease there; "
+                        + "connect all clients to \(spec.sourceRef.name)")
             }
         case .replaying where forward.isSourceFrozen, .ready where forward.isSourceFrozen:
             return .wait("lifting the freeze of \(spec.destinationRef.name)")

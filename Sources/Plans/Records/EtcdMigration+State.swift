@@ -26,6 +26,24 @@ extension EtcdMigration {
         return max(0, status.lastRecorded - (status.applied ?? 0))
     }
 
+    /// Whether a failover has found that its source serves.
+    package var failsOverByCutOver: Bool {
+        spec.goal == .failedOver && status.conditions[.sourceServes]?.status == .true
+    }
+
+    /// Whether a failover does not wait for its source.
+    package var givesUpSource: Bool { spec.goal == .failedOver && !failsOverByCutOver }
+
+    /// The record with the spec that is carried out: a failover whose source serves is an automatic cut-over.
+    package var pursued: EtcdMigration {
+        guard failsOverByCutOver else { return self }
+        var record: EtcdMigration = self
+        record.spec.goal = .migrated
+        record.spec.cutover.mode = .automatic
+        record.spec.paused = false
+        return record
+    }
+
     /// The member ID of the alarm by which this migration freezes its source.
     package var freezeTag: MemberID { RaisedAlarm.freezeTag(of: metadata.uid) }
 
@@ -109,7 +127,7 @@ extension EtcdMigration {
     /// A failover that waits for the destination has not failed, so it does not give up recorded changes sooner.
     mutating func count(_ failure: MigrationFailure) {
         let isWaiting =
-            spec.goal == .failedOver && !status.phase.isOver && failure.reason == MigrationFailure.clusterUnavailable
+            givesUpSource && !status.phase.isOver && failure.reason == MigrationFailure.clusterUnavailable
         status.failures = isWaiting ? max(1, status.failures) : status.failures + 1
     }
 }

@@ -34,7 +34,7 @@ enum FillingStep {
             if facts.isHostSilent { order = .stayOpen }
         }
         // A cut-over needs all members, and only a standby or a serving cluster completes their change.
-        if order == .open, cluster.isChangingMembership, migration?.spec.goal != .failedOver { order = .follow }
+        if order == .open, cluster.isChangingMembership, migration?.givesUpSource != true { order = .follow }
         if draft.restore.phase == .following, order != .follow {
             try facts.after(.endUpkeep)
             guard facts.isUpkeepOver else { return stopping("the standby") }

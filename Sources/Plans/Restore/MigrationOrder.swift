@@ -55,7 +55,7 @@ package enum MigrationOrder: Equatable {
         case .following: return [.opening, .cutOver].contains(status.phase) ? .open : .follow
         case .opening where restore.isOpen:
             // A failover would open them again at once.
-            let isClosing = [.replaying, .ready].contains(status.phase) && migration.spec.goal != .failedOver
+            let isClosing = [.replaying, .ready].contains(status.phase) && !migration.givesUpSource
             return isClosing ? .close : .stayOpen
         default: return .proceed
         }

@@ -54,7 +54,7 @@ extension RecordRules {
             ]
         }
         var kept = new.spec
-        kept.goal = old.spec.goal
+        (kept.goal, kept.failoverLosesWrites) = (old.spec.goal, old.spec.failoverLosesWrites)
         guard let name = old.spec.reverses?.name, !old.status.phase.isOver, kept != old.spec else { return [] }
         return [
             FieldProblem(

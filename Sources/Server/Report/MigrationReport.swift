@@ -34,6 +34,7 @@ public struct MigrationReport: Structure {
         let steady = status.conditions[.steady]
         message = steady?.status == .false ? steady?.message ?? "" : status.message
         if let wayBack = Self.troubledWayBack(migration) { message = "the way back is not in step: \(wayBack.message)" }
+        if let leases = status.conditions[.leasesKept], leases.status == .false { message = leases.message }
         if let late = Self.lateWrites(migration) { message = late.message }
         state = Self.state(migration)
         finding = MigrationFinding.finding(of: migration, self, at: now).map { ReportedFinding($0) }
@@ -47,6 +48,8 @@ public struct MigrationReport: Structure {
         if status.proof?.verdict == .different, !isProven, ![.cancelled, .rolledBack].contains(status.phase) {
             return .critical
         }
+        let leases: Condition? = status.conditions[.leasesKept]
+        if leases?.reason == "LeasesSplit" { return .critical }
         let synced = status.conditions[.synced]
         if synced?.status == .false, synced?.reason == "SourceHistoryChanged" { return .critical }
         if status.conditions[.steady]?.status == .false { return .attention }
@@ -59,7 +62,7 @@ public struct MigrationReport: Structure {
         case .failed: return .attention
         case .completed where lateWrites(migration) != nil: return .critical
         case .completed where troubledWayBack(migration) != nil: return .attention
-        case .completed, .cancelled, .rolledBack: return .ok
+        case .completed, .cancelled, .rolledBack: return leases?.status == .false ? .attention : .ok
         case .ready where synced?.status == .true && isProven: return .ok
         // After the first comparison, a destination that is far behind is a problem and not the normal start.
         case .replaying where status.proof != nil && synced?.status == .false,

@@ -63,7 +63,7 @@ struct ReachFieldsTests {
         "EtcdMigration": """
         spec: sourceRef.name destinationRef.name method hiddenPaths[] conflictPolicy padRevisions rollbackWindow
         spec: wayBack reverses.name
-        spec: failoverRevisionBump goal paused
+        spec: failoverRevisionBump failoverLosesWrites goal paused
         spec.destination: version size quota authSecretRef.name pool without[]
         spec.selection[]: prefix rewriteTo
         spec.cutover: mode approved maxLag maxPause freeze source

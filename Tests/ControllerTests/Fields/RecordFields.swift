@@ -148,6 +148,11 @@ enum RecordFields {
             ready.decided(["failoverRevisionBump": 7, "verification.kubernetesPrefix": "/registry/"]) { record, _ in
                 FailoverRaise.rule(for: record, isKubernetes: false).amount
             },
+            ready.with(["goal": "FailedOver"]).decided(["failoverLosesWrites": true]) { record, _ in
+                var (migration, facts) = (record, MigrationFacts())
+                (migration.metadata.finalizers, facts.destinationUID) = ([EtcdMigration.finalizer], "uid")
+                return MigrationStep.step(migration, facts, now: now).record.status.conditions[.sourceServes]?.reason
+            },
             ready.decided(["rollbackWindow": "7h"]) { record, _ in completed(record).wayBackEnds },
             ready.decided(["cutover.maxPause": "1h"]) { next(frozen($0), $1) },
             ready.refused(["cutover.freeze": "None", "wayBack": true]) { rules($0, $1.map(frozen)) },

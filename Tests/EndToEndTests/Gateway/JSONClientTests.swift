@@ -72,7 +72,7 @@ struct JSONClientTests {
             defer { watcher.process.signal(SIGTERM) }
             let stages = [
                 ("start", []), ("cutover", ["migrate a b --automatic"]), ("standby", ["migrate b c --standby"]),
-                ("failover", ["migrate failover b-to-c --yes"]),
+                ("failover", ["migrate failover b-to-c --lose-writes"]),
             ]
             for (stage, commands) in stages {
                 for command in commands { try await run(command) }

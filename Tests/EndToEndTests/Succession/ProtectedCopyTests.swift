@@ -45,7 +45,7 @@ struct ProtectedCopyTests {
 
             async let restore = fixture.lodestone("restore", "restored", "--from-backup", "first", "--size", "1")
             try await fixture.succeed("migrate", "orders", "standby", "--standby")
-            let failover = try await fixture.lodestone("migrate", "failover", "orders-to-standby", "--yes")
+            let failover = try await fixture.lodestone("migrate", "failover", "orders-to-standby", "--lose-writes")
             for (name, output) in [("restored", try await restore), ("standby", failover)] {
                 #expect(output.status == 0 && output.errors.contains("raised by 1000000000"), "\(output)")
                 let copy = try await fixture.waitForCluster(name)

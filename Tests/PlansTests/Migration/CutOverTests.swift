@@ -22,6 +22,8 @@ struct CutOverTests {
         var revision: (Duration, [String]) -> Int64 = { _, _ in 7 }
         /// The calls that are cancelled.
         var cancelled: [String] = []
+        /// Until when the source does not answer.
+        var silence = Duration.zero
 
         private(set) var calls: [String] = []
         private(set) var time = Duration.zero
@@ -53,6 +55,8 @@ struct CutOverTests {
                     time += .milliseconds(10)
                     if cancelled.contains(name) {
                         cutOver.fail(with: CancellationError(), at: time)
+                    } else if name == "findSource", time < silence {
+                        cutOver.fail(with: MigrationFailure("ClusterUnavailable", "silent", .again), at: time)
                     } else {
                         let answer = answer(to: call)
                         cutOver.take(answer, at: time)
@@ -90,7 +94,7 @@ struct CutOverTests {
             case .sleep(let duration):
                 time += duration
                 return .done
-            case .liftAlarm, .liftCopiedAlarm, .takeVerification, .approach, .endWatches: return .done
+            case .liftAlarm, .liftCopiedAlarm, .takeVerification, .approach, .endWatches, .release: return .done
             }
         }
 
@@ -261,5 +265,30 @@ struct CutOverTests {
         #expect(try attempt.run() == .sealed)
         #expect(attempt.order == "listGateways findSource prepare hold seal")
         #expect(attempt.holdDuration == .seconds(20))
+    }
+
+    @Test(
+        "A failover holds writes while it looks, outwaits an election, and releases them only if the source serves",
+        arguments: [(0, 7, nil), (3, 7, nil), (60, 7, "ClusterUnavailable"), (0, 8, "SourceHistoryChanged")]
+            as [(Int, Int64, String?)])
+    func look(silence: Int, applied: Int64, reason: String?) {
+        var attempt = Attempt()
+        (attempt.purpose, attempt.silence, attempt.migration.status.applied) = (.look, .seconds(silence), applied)
+        #expect(attempt.failure()?.reason == reason)
+        #expect(attempt.order.hasPrefix("listGateways hold findSource"))
+        #expect(attempt.calls.contains("release") == (reason == nil))
+    }
+
+    @Test(
+        "A failover with loss seals the gateways whatever they answer, and then takes the last changes that it can get",
+        arguments: [(nil, 0, ""), (0, 0, " findSource readRevision readProgress"), (0, 60, " findSource")]
+            as [(Int64?, Int, String)])
+    func lossyFailover(lag: Int64?, silence: Int, rest: String) throws {
+        var attempt = Attempt()
+        (attempt.purpose, attempt.silence, attempt.migration.status.lagRevisions) = (
+            .lossyFailover, .seconds(silence), lag
+        )
+        #expect(try attempt.run() == .sealed)
+        #expect(attempt.order == "listGateways hold seal" + rest)
     }
 }

@@ -22,6 +22,6 @@ struct MigrationProofTests {
         var spec = EtcdMigrationSpec()
         spec.verification.interval = .seconds(86_400)
         spec.cutover.mode = mode
-        #expect(MigrationPlan.isDue(proof, spec, EtcdMigrationStatus(), at: Self.now) == isDue)
+        #expect(ProofSchedule.isDue(proof, spec, EtcdMigrationStatus(), at: Self.now) == isDue)
     }
 }

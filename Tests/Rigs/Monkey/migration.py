@@ -1,7 +1,9 @@
 """A migration or a standby, as its owner leads it."""
+import random
 import threading
 import time
 
+from contest import LAG_SECONDS, Contest
 from records import dig
 from system import within
 
@@ -16,7 +18,9 @@ class Migration:
         self.source, self.destination = life.current, f'b{life.step}'
         self.name = f'{self.source}-to-{self.destination}'
         self.goal = self.safe = None
+        self.may_lose = False
         self.moving = threading.Lock()
+        self.contest = Contest(life, random.Random(f'{life.plan.seed} {life.step}'))
         self.spec = {'sourceRef': {'name': self.source}, 'destinationRef': {'name': self.destination},
                      'wayBack': not is_standby and chance.random() < 0.7,
                      'destination': {'size': chance.choice([1, 1, 3])},
@@ -31,6 +35,8 @@ class Migration:
             self.spec['cutover']['freeze'] = 'Gateway'
         if self.lab.apply('EtcdMigration', self.name, self.spec):
             self.life.migration = self
+        elif not self.life.migration:
+            self.contest.end('the migration is refused')
 
     def status(self):
         return dig(self.lab.get('em', self.name), 'status', {})
@@ -54,10 +60,10 @@ class Migration:
             self.ask('cancel', 'Cancelled')
         elif not self.is_standby:
             self.ask('approve', 'Completed')
-        elif phase == 'Ready':  # Only what the standby has confirmed must survive.
-            self.life.reuses_revisions |= not self.lab.all('eg')
-            self.safe = status.get('applied', 0)
-            self.ask('failover', 'Completed', '--yes')
+        elif phase == 'Ready':
+            self.apply()  # The source may have got users since.
+            self.safe, self.may_lose = status.get('applied', 0), chance.random() < 0.4
+            self.ask('failover', 'Completed', '--lose-writes' if self.may_lose else '--yes')
 
     def follow(self):
         """Moves the client to the cluster that serves, or waits for the thread that is doing so."""
@@ -69,14 +75,24 @@ class Migration:
         target = {'Completed': self.destination, 'RolledBack': self.source}.get(status.get('phase'))
         if target and target != life.current and not is_switching(status):
             life.log(f'  the client moves to {target}')
+            is_lossy = self.safe is not None and 'frozenRevision' not in status
+            if is_lossy:  # Only what the standby has confirmed must survive.
+                life.reuses_revisions |= not self.lab.all('eg')
+                if not self.may_lose:
+                    self.contest.end('the source was lost')
             life.current, life.history = target, []
-            if self.safe is not None:
+            if is_lossy:
                 time.sleep(4)  # The last write to the source ends.
                 life.clients.forfeit(self.safe, self.source)
+
+    def end_contest(self):
+        within(LAG_SECONDS + 20, self.contest.has_settled)
+        self.contest.end('the migration ends')
 
     def end(self):
         within(60, lambda: not is_switching(self.status()))
         self.follow()
+        self.end_contest()
         life = self.life
         unused = self.source if life.current == self.destination else self.destination
         within(20, lambda: life.clients.acknowledged[-1].cluster == life.current)

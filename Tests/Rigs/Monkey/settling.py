@@ -123,6 +123,8 @@ def check_report(life):
 
 
 def check_leftovers(life):
+    if life.migration:
+        life.migration.end_contest()
     life.migration = None
     for kind in ('em', 'eg', 'ec'):
         for name in [item['metadata']['name'] for item in life.lab.all(kind) if not dig(item, 'spec.reverses')]:

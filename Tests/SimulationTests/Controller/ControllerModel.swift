@@ -129,12 +129,12 @@ final class ControllerModel {
     // MARK: Mishaps
 
     /// Loses everything that is only in memory; the members continue.
-    func kill() {
+    func kill(for seconds: Int? = nil) {
         life.count("the controller is killed", "FAULT the controller is killed")
         for board in boards { board.kill() }
         for loss in losses { loss() }
         for home in world.hosts[0].homes { home.forget() }
-        startTime = life.now + .seconds(life.either(1, 1, 1, 20, 200))
+        startTime = life.now + .seconds(seconds ?? life.either(1, 1, 1, 20, 200))
         for loop in loops { loop.restart() }
     }
 

@@ -62,6 +62,8 @@ final class CutOverModel {
         case .hold(let order, let records), .seal(let order, let records):
             work.life.note("the gateways get the order \(order.action.rawValue) \(order.id)")
             return .votes(gateways.send(order, to: records))
+        case .release(let holds, let records):
+            for id in holds { _ = gateways.send(GatewayOrder(.release, id: id), to: records) }
         case .readAlarm: return .alarm(isActive: try source().reach().isFrozen(by: migration.freezeTag))
         case .raiseAlarm:
             try work.raiseAlarm(at: try source())

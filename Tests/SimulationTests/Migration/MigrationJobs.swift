@@ -26,11 +26,13 @@ final class MigrationJobs {
     }
 
     private static let lasting: [MigrationJobID.Kind] = [
-        .record, .follow, .keepLeases, .keepSourceLeases, .verify, .lateWrites,
+        .record, .follow, .keepLeases, .keepSourceLeases, .verify, .lateWrites, .bridgeLeases,
     ]
 
     let owner: ObjectMeta
     var progress: MigrationProgress?
+    var leases: LeaseReport?
+    var claims: [Int64: Timestamp] = [:]
     /// The names of the verifications that have done their bulk.
     var verified: Set<String> = []
     private let life: Life
@@ -70,6 +72,7 @@ final class MigrationJobs {
         entries = []
         progress = nil
         verified = []
+        (leases, claims) = (nil, [:])
     }
 
     /// Lets the jobs work, and returns whether one has ended.

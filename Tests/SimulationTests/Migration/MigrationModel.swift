@@ -18,6 +18,8 @@ final class MigrationModel: Activity {
     var spools: [String: [Int64: Spool]] = [:]
     /// The source's revision that method Copy has reached, by the uid of the migration; the destination stores it.
     var checkpoints: [String: Int64] = [:]
+    /// By the name of the cluster; only ``LockClients`` have leases.
+    var lessors: [String: Lessor] = [:]
     /// Gets the result of each pass that has not failed.
     var didPass: (EtcdMigration) -> Void = { _ in }
     /// Is called before recorded changes are removed permanently.
@@ -85,6 +87,7 @@ final class MigrationModel: Activity {
             && new.cutoverFailures == old.cutoverFailures && new.frozenRevision == old.frozenRevision
             && new.gateways == old.gateways && new.wayBack?.state == old.wayBack?.state
             && new.wayBack?.closeTime == old.wayBack?.closeTime && new.lateWrites == old.lateWrites
+            && new.leases == old.leases && new.conditions[.sourceServes] == old.conditions[.sourceServes]
             && migration.metadata.finalizers == base.metadata.finalizers
     }
 
@@ -131,6 +134,7 @@ final class MigrationModel: Activity {
         var facts = MigrationFacts(
             migration, source: work.sourceRecord, destination: work.destinationRecord, jobs: jobs.states)
         facts.progress = jobs.progress
+        facts.leases = jobs.leases
         facts.seesFreeze = seenFreezes.contains(migration.freezeTag)
         facts.isVerified = jobs.verified.contains(work.verificationName)
         if let name = migration.spec.reverses?.name ?? migration.status.wayBack.map({ _ in migration.wayBackName }) {

@@ -37,6 +37,10 @@ struct MigrationWork {
         case .freeze: CutOverModel(.freeze, self).job
         case .cutOver: CutOverModel(.cutOver, self).job
         case .sealGateways: CutOverModel(.lossyRollback, self).job
+        case .lookAtSource: CutOverModel(.look, self).job
+        case .watchSource: CutOverModel(.watch, self).job
+        case .stopGateways: CutOverModel(.lossyFailover, self).job
+        case .bridgeLeases: LeaseBridgeModel(self).job
         case .switchGateways: MigrationJob(proceed: switchNextGateway)
         case .checkFreeze: MigrationJob { .freeze(isActive: try source().raft.isFrozen(by: migration.freezeTag)) }
         case .thaw: MigrationJob(proceed: thaw)
@@ -77,7 +81,7 @@ struct MigrationWork {
         let (original, copy) = (try source.keys(), try destination.keys())
         var proof = MigrationProof()
         proof.time = life.now
-        guard source.isWhole, destination.isWhole, !strikes(18) else { return proof }
+        guard source.isWhole || migration.failsOverByCutOver, destination.isWhole, !strikes(18) else { return proof }
         let hasUsers = migration.spec.method == .copy || revision == 0 || original.users == copy.users
         let isEqual = original.continues(copy) && copied(to: destination.raft) >= revision && hasUsers
         proof.verdict = isEqual ? .equal : .different

@@ -284,7 +284,7 @@ final class RestoreModel {
         let serving = cluster.plannedMembers.compactMap { member in
             restore.phase == .opening ? world.listener(at: member.endpoint) : world.home(of: member, in: cluster)
         }.filter(\.serves)
-        let isFailover = migration(of: cluster)?.spec.goal == .failedOver && !cluster.isRaised(restore)
+        let isFailover = migration(of: cluster)?.givesUpSource == true && !cluster.isRaised(restore)
         guard serving.count == cluster.plannedMembers.count || isFailover && !serving.isEmpty else {
             throw RestoreFailure("MembersDoNotServe", "\(serving.count) restored members serve", .again)
         }

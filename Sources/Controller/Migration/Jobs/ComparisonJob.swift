@@ -12,13 +12,13 @@ import Replication
 struct ComparisonJob: MigrationJob {
     let work: MigrationWork
 
-    private var isStandby: Bool { migration.spec.cutover.mode == .never }
+    private var isStandby: Bool { migration.pursued.spec.cutover.mode == .never }
 
     func run() async throws -> MigrationResult {
         let source = try await work.source()
         let destination = try await work.destination()
         let start = clock.instant
-        if let reason = MigrationPlan.deferral(ofComparison: migration, by: HoldRule(of: source.cluster)) {
+        if let reason = MigrationPlan.deferral(ofComparison: migration.pursued, by: HoldRule(of: source.cluster)) {
             return .proof(unknown(reason))
         }
         do {
@@ -89,9 +89,12 @@ struct ComparisonJob: MigrationJob {
 
     /// The result of an exact comparison that is not possible because a member does not serve; nil if all serve.
     func silence(_ source: MigrationEnd, _ destination: MigrationEnd) -> MigrationProof? {
-        let silent = source.silent + destination.silent
+        // People fail over to leave a source that is losing its members, so its quorum is enough.
+        let silent = (migration.failsOverByCutOver ? [] : source.silent) + destination.silent
         guard !silent.isEmpty else { return nil }
-        return unknown("the comparison needs every member, but \(silent.joined(separator: ", ")) does not serve now")
+        return unknown(
+            "the comparison needs every member, but \(silent.joined(separator: ", ")) does not serve now; "
+                + "start it, or remove it from its cluster if it is gone for good")
     }
 
     private func unknown(_ reason: String) -> MigrationProof {

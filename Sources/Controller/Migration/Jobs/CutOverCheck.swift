@@ -22,13 +22,14 @@ struct CutOverCheck {
     init(work: MigrationWork, _ source: MigrationEnd, _ destination: MigrationEnd) throws(MigrationFailure) {
         let verified = work.board.verified(work.migration)
         if verified == nil, [.exact, .copy].contains(work.migration.spec.method),
-            work.migration.status.proof?.duration ?? .zero > Self.longestComparison
+            work.migration.status.proof.map({ $0.duration ?? .zero > Self.longestComparison }) ?? true
         {
             throw MigrationFailure(
                 "NotVerified", "the controller was restarted after it verified both clusters", .again)
         }
         if let verified, case .revisions = verified.rest,
-            verified.members != Verified.members(source, destination) || !(source.silent + destination.silent).isEmpty
+            verified.members != Verified.members(source, destination)
+                || ComparisonJob(work: work).silence(source, destination) != nil
         {
             throw MigrationFailure(
                 MigrationFailure.clusterUnavailable, "a member has stopped or joined since both clusters were verified",
@@ -39,8 +40,7 @@ struct CutOverCheck {
 
     /// Does what can still be done before writes stop.
     func approach(until deadline: ContinuousClock.Instant) async throws {
-        // A lease that expires under the freeze would end the way back.
-        if work.migration.spec.wayBack { try await OldSource(source.endpoints).renewLeases() }
+        if CutOver.renewsLeases(of: work.migration) { try await OldSource(source.endpoints).renewLeases() }
         if work.migration.spec.padRevisions { try await work.pad(destination, to: try await work.revision(of: source)) }
         switch rest {
         case .revisions(let verification):

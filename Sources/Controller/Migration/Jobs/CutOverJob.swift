@@ -68,6 +68,7 @@ private struct CutOverCaller {
             try Task.checkCancellation()
             try work.gateways.seals.admit(gateways)
             return await votes(on: order, of: gateways)
+        case .release(let holds, let gateways): await work.gateways.release(holds, at: gateways, of: migration)
         case .readAlarm: return .alarm(isActive: try await work.freeze(of: try await source()).isActive())
         case .raiseAlarm(let replacesSharedTag):
             let former: MemberID? = replacesSharedTag ? SourceFreeze.commonTag : nil

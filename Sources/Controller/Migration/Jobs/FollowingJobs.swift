@@ -125,6 +125,7 @@ struct FollowingJob: MigrationJob {
         defer { roomy.close() }
         var options = ExactReplication.Options()
         options.care = work.care(of: source)
+        options.claims = work.claims
         // After a cut-over, clients continue their watches in the history of the destination.
         options.space = ExactReplication.Space(
             patience: migration.spec.cutover.mode == .never ? Self.patience : nil)
@@ -182,8 +183,9 @@ struct RecordedReplayJob: MigrationJob {
         let destination = try await work.destination()
         let roomy = destination.largeRequestEndpoints(work.ends.engine)
         defer { roomy.close() }
-        let isLost = migration.spec.goal == .failedOver
+        let isLost = migration.givesUpSource
         var options = ExactReplication.Options()
+        options.claims = work.claims
         options.space = ExactReplication.Space(patience: isLost ? .seconds(3) : nil)
         progress.applied = try await RecordedReplay(to: roomy, spool: spool, isSourceLost: isLost, options: options)
             .run()
@@ -205,7 +207,7 @@ struct LeaseKeepingJob: MigrationJob {
 
     func run() async throws -> MigrationResult {
         // The recorded changes are not opened here, because the replication may be writing them.
-        try await RecordedReplay.keepLeases(of: try await work.destination().endpoints) {
+        try await RecordedReplay.keepLeases(of: try await work.destination().endpoints, sparing: work.claims) {
             work.progress?.isFollowing ?? false
         }
         return .ended

@@ -31,7 +31,7 @@ struct QueuedMigrationJob: Job {
     var name: String { id.name }
     var retries: Backoff { .urgentJobs }
     /// Replications of many standbys must not keep a freeze from being lifted.
-    var resource: String { isLasting ? "replication" : "" }
+    var resource: String { isLasting || id.kind == .bridgeLeases ? "replication" : "" }
     private var isLasting: Bool {
         [.follow, .record, .keepLeases, .lateWrites, .verify, .keepSourceLeases].contains(id.kind)
     }
@@ -97,6 +97,13 @@ struct MigrationWork: Sendable {
         options.sparesDestination = migration.spec.reverses != nil
         (options.care, options.destinationCare) = (care(of: source), care(of: destination))
         return options
+    }
+
+    /// The leases of the old source that the jobs of a way back leave alone; for other migrations, none.
+    var claims: LeaseClaims {
+        guard migration.spec.wayBack || migration.spec.reverses != nil else { return LeaseClaims() }
+        return board.claims(
+            of: migration.spec.reverses?.name ?? migration.metadata.name, in: migration.metadata.namespace)
     }
 
     /// The replication of users; it waits briefly for one that is starting.

@@ -13,7 +13,7 @@ struct SourceLeaseJob: MigrationJob {
             do {
                 let source = OldSource(try await work.source().endpoints)
                 while true {
-                    try await source.renewLeases()
+                    try await source.renewLeases(sparing: work.claims)
                     // No lease of etcd lives for less than 2 seconds by default.
                     try await clock.sleep(for: .milliseconds(500))
                 }

@@ -98,7 +98,7 @@ final class LeaseCarrier: Sendable {
     private func bringMissing(_ missing: Set<Int64>) async throws {
         try await withThrowingTaskGroup(of: (Int64, Lease).self) { group in
             var waiting = missing.sorted()[...]
-            for _ in 0..<8 { if let id = waiting.popFirst() { group.addTask { (id, try await self.carry(id)) } } }
+            for _ in 0..<64 { if let id = waiting.popFirst() { group.addTask { (id, try await self.carry(id)) } } }
             while let (id, lease) = try await group.next() {
                 leases.withLock { $0[id] = lease }
                 if let id = waiting.popFirst() { group.addTask { (id, try await self.carry(id)) } }

@@ -36,6 +36,8 @@ public struct ExactReplication: Sendable {
         public var space: Space?
         /// What may be asked of the source.
         public var care: MemberCare = MemberCare()
+        /// The leases of the destination that another task renews.
+        public var claims: LeaseClaims = LeaseClaims()
         /// Whether a key that one revision deletes and writes again may keep its creation revision.
         ///
         /// Without this, such a revision ends the replication.

@@ -11,10 +11,11 @@ public struct OldSource: Sendable {
     /// Renews all leases once; their clients do that at the destination now.
     ///
     /// - Throws: `ReplicationError`.
-    public func renewLeases() async throws {
+    public func renewLeases(sparing claims: LeaseClaims = LeaseClaims()) async throws {
         do throws(EtcdError) {
             try await endpoints.perform { (client) throws(EtcdError) in
-                _ = try await client.leaseKeepAliveOnce(each: try await client.leases(), silence: .seconds(3))
+                _ = try await client.leaseKeepAliveOnce(
+                    each: claims.unclaimed(try await client.leases()), silence: .seconds(3))
             }
         } catch {
             throw ReplicationError(error, ClusterHead.name(endpoints))

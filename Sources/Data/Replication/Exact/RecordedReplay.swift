@@ -28,7 +28,7 @@ public struct RecordedReplay: Sendable {
 
     /// Renews the leases of a destination until `isDone`; without a replication, they would expire with their keys.
     public static func keepLeases(
-        of destination: EtcdEndpoints, until isDone: @escaping @Sendable () -> Bool
+        of destination: EtcdEndpoints, sparing claims: LeaseClaims, until isDone: @escaping @Sendable () -> Bool
     ) async throws {
         let keeper = LeaseKeeper(
             source: nil, destination: destination, board: ReplayBoard(),
@@ -40,7 +40,7 @@ public struct RecordedReplay: Sendable {
         }
         try await withThrowingTaskGroup(of: Void.self) { group in
             defer { group.cancelAll() }
-            group.addTask { try await keeper.keepAlive() }
+            group.addTask { try await keeper.keepAlive(sparing: claims) }
             group.addTask {
                 while !isDone() { try await Task.sleep(for: .milliseconds(200)) }
             }

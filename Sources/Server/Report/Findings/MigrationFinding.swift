@@ -56,7 +56,9 @@ enum MigrationFinding {
     /// The conditions that are not met, or else the message of the report.
     private static func trouble(of migration: EtcdMigration, _ report: MigrationReport, _ stall: Condition?) -> String {
         let conditions = migration.status.conditions
-        let types: [ConditionType] = [.proven, .catchingUp, .synced, .sourceFrozen, .steady, .wayBack, .cutOver]
+        let types: [ConditionType] = [
+            .leasesKept, .proven, .catchingUp, .synced, .sourceFrozen, .steady, .wayBack, .cutOver,
+        ]
         let unmet: [Condition] = types.compactMap { type in
             // A source that accepts writes is no problem by itself.
             guard let condition = conditions[type], condition.status == .false, condition.reason != "NotFrozen",

@@ -7,7 +7,7 @@ import Transport
 /// It grants them before a key needs them, renews them and revokes them.
 ///
 /// If a lease expired at the destination, this would create a revision that the source does not have, and that cannot
-/// be corrected. All leases are therefore renewed after a third of the shortest time to live. A lease that the source
+/// be corrected. Each lease is therefore renewed from a tenth of its time to live on. A lease that the source
 /// no longer has is revoked only when it has no keys, because that creates no revision. The keeper must continue during
 /// short interruptions of the replay. If it stops for longer than the shortest time to live, the members of the
 /// destination must be stopped.
@@ -15,6 +15,8 @@ final class LeaseKeeper: Sendable {
     private struct State {
         /// The leases of the destination and their times to live.
         var known: [Int64: Duration] = [:]
+        /// When each of them is renewed next; at once if it is missing.
+        var renewals: [Int64: ContinuousClock.Instant] = [:]
         /// The last revision that needs each lease.
         var needed: [Int64: Int64] = [:]
         /// The leases that are being revoked.
@@ -23,6 +25,10 @@ final class LeaseKeeper: Sendable {
         var atSource: [Int64: Duration] = [:]
         /// The last list of the source's leases, and the revision that it contains.
         var listed: (revision: Int64, ids: Set<Int64>) = (0, [])
+
+        mutating func note(_ id: Int64, _ life: Duration, renewedAt time: ContinuousClock.Instant?) {
+            (known[id], renewals[id]) = (life, time.map { $0 + min(life / 10, .seconds(30)) })
+        }
 
         /// Whether the last list shows that the source no longer has a lease.
         func isGone(_ id: Int64) -> Bool {
@@ -34,7 +40,7 @@ final class LeaseKeeper: Sendable {
     /// The time to live of a lease whose own one is unknown: the source no longer has the lease, and its keys will be
     /// deleted soon, or the source is lost.
     private static let forgotten = Duration.seconds(3600)
-    private static let concurrency = 8
+    private static let concurrency: Int = 64
 
     /// The source; nil if it does not answer.
     private let source: EtcdEndpoints?
@@ -82,9 +88,9 @@ final class LeaseKeeper: Sendable {
 
     /// Grants leases at the destination with the same IDs and times to live as at the source.
     func grant(_ ids: Set<Int64>) async throws(EtcdError) {
-        for id in ids {
+        try await LeaseCalls.each(Array(ids), concurrency: Self.concurrency) { [self] (id) throws(EtcdError) in
             while state.withLock({ $0.condemned.contains(id) }) { try await pause(.milliseconds(5)) }
-            guard state.withLock({ $0.known[id] == nil }) else { continue }
+            guard state.withLock({ $0.known[id] == nil }) else { return }
             try await grant(id, timeToLive(atSource: id))
         }
     }
@@ -97,9 +103,13 @@ final class LeaseKeeper: Sendable {
     }
 
     /// Renews all leases continuously.
-    func keepAlive() async throws {
+    func keepAlive(sparing claims: LeaseClaims = LeaseClaims()) async throws {
         while true {
-            let (ids, shortest) = state.withLock { ($0.known.keys.sorted(), $0.known.values.min()) }
+            let now: ContinuousClock.Instant = .now
+            let (due, shortest) = state.withLock { state in
+                (state.known.keys.filter { state.renewals[$0] ?? now <= now }, state.known.values.min())
+            }
+            let ids: [Int64] = claims.unclaimed(due)
             // A member that does not answer must not delay the renewal until leases expire. Another member can renew
             // them.
             let silence = min(max((shortest ?? interval) / 4, .milliseconds(300)), .seconds(8))
@@ -108,8 +118,8 @@ final class LeaseKeeper: Sendable {
                     try await client.leaseKeepAliveOnce(each: ids, silence: silence)
                 }
                 state.withLock { state in
-                    for (id, life) in lives where state.known[id] != nil { state.known[id] = life }
-                    for id in ids where lives[id] == nil { state.known[id] = nil }
+                    for (id, life) in lives where state.known[id] != nil { state.note(id, life, renewedAt: now) }
+                    for id in ids where lives[id] == nil { (state.known[id], state.renewals[id]) = (nil, nil) }
                 }
             } catch {
                 guard error.code != .cancelled else { throw CancellationError() }
@@ -139,6 +149,8 @@ final class LeaseKeeper: Sendable {
     func synchronize() async throws(EtcdError) {
         guard let source else { return }
         let applied = board.now.applied
+        // A lease that the replay grants meanwhile can be newer than the list.
+        let granted: [Int64] = state.withLock { Array($0.known.keys) }
         let (header, ids) = try await source.perform { (client) throws(EtcdError) in try await client.leaseList() }
         // A source that lost its data has no leases either.
         guard header.revision >= applied else { return }
@@ -146,19 +158,23 @@ final class LeaseKeeper: Sendable {
         let (unknown, old) = state.withLock { state in
             state.atSource = state.atSource.filter { present.contains($0.key) }
             state.listed = (header.revision, present)
-            return (ids.filter { state.known[$0] == nil }, state.known.keys.filter { !present.contains($0) })
+            return (ids.filter { state.known[$0] == nil }, granted.filter { !present.contains($0) })
         }
         let fresh = try await timesToLive(
-            of: ids.filter { id in state.withLock { $0.atSource[id] == nil } }, in: source)
+            of: unknown.filter { id in state.withLock { $0.atSource[id] == nil } }, in: source)
         state.withLock { $0.atSource.merge(fresh) { _, new in new } }
-        for id in unknown {
-            guard let life = state.withLock({ $0.atSource[id] }) else { continue }
-            try await grant(id, life)
+        try await LeaseCalls.each(unknown, concurrency: Self.concurrency) { [self] (id) throws(EtcdError) in
+            if let life = state.withLock({ $0.known[id] == nil ? $0.atSource[id] : nil }) { try await grant(id, life) }
         }
         // Changes up to the revision of the answer may still use a lease that the source no longer has. Later changes
         // cannot.
-        guard !old.isEmpty, board.now.applied >= header.revision else { return }
-        for id in old { try await revoke(id) }
+        for _ in 0..<100 where !old.isEmpty && board.now.applied < header.revision {
+            try await pause(.milliseconds(10))
+        }
+        guard board.now.applied >= header.revision else { return }
+        try await LeaseCalls.each(old, concurrency: Self.concurrency) { [self] (id) throws(EtcdError) in
+            try await revoke(id)
+        }
     }
 
     /// Revokes a lease if no change needs it and it has no keys.
@@ -180,24 +196,24 @@ final class LeaseKeeper: Sendable {
             guard error.code == .leaseNotFound else { throw error }
         }
         let count = state.withLock { state in
-            state.known[id] = nil
-            state.needed[id] = nil
+            (state.known[id], state.renewals[id], state.needed[id]) = (nil, nil, nil)
             return state.known.count
         }
         board.change { $0.leases = count }
     }
 
     private func grant(_ id: Int64, _ life: Duration) async throws(EtcdError) {
-        var granted = life
+        var (granted, time): (Duration, ContinuousClock.Instant?) = (life, .now)
         do throws(EtcdError) {
             granted = try await destination.perform { (client) throws(EtcdError) in
                 try await client.leaseGrant(timeToLive: life, id: id)
             }.timeToLive
         } catch {
             guard error.code == .leaseExists else { throw error }
+            time = nil
         }
         let count = state.withLock { state in
-            state.known[id] = granted
+            state.note(id, granted, renewedAt: time)
             return state.known.count
         }
         board.change { $0.leases = count }

@@ -26,7 +26,7 @@ struct ReplayRunner: Sendable {
         try await withThrowingTaskGroup(of: Void.self) { group in
             defer { group.cancelAll() }
             // A separate thread is used: if other tasks delayed the renewal, expired leases could not be restored.
-            group.addTask { try await BlockingTask.run { try await keeper.keepAlive() } }
+            group.addTask { try await BlockingTask.run { try await keeper.keepAlive(sparing: options.claims) } }
             group.addTask { try await keeper.follow() }
             if let space = options.space {
                 group.addTask {

@@ -1,0 +1,30 @@
+/// The leases after a move, which the controller keeps alive in both clusters while a client renews them in one.
+public struct MigrationLeases: Structure {
+    public var from: String = ""
+    public var to: String = ""
+    /// Missing until the clients can arrive.
+    public var arrivalEnd: Timestamp?
+    public var carried: Int64?
+    public var renewedAtSource: Int64?
+    public var ended: Int64 = 0
+
+    public init() {}
+
+    public static let fields: [Field<MigrationLeases>] = [
+        Field("from", \.from, "The cluster that the clients leave: the source, or the destination after a rollback."),
+        Field("to", \.to, "The cluster that serves the clients now."),
+        Field("arrivalEnd", \.arrivalEnd, "Until when no moved lease expires, so that its holder has time to arrive."),
+        Field("carried", \.carried, "How many leases the controller renews for their holders; missing if unknown."),
+        Field(
+            "renewedAtSource", \.renewedAtSource,
+            "How many leases clients still renew at the cluster that they should leave; missing if unknown."),
+        Field("ended", \.ended, "How many leases the move is known to have ended."),
+    ]
+}
+
+extension ConditionType {
+    /// No lease has ended because of a migration, and no client stays behind with one.
+    public static let leasesKept: ConditionType = "LeasesKept"
+    /// The source of a failover serves, so that the failover is a cut-over without loss.
+    public static let sourceServes: ConditionType = "SourceServes"
+}
