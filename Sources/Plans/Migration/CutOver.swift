@@ -16,7 +16,7 @@ package struct CutOver {
         case freeze
         /// Seal the gateways of the destination before a rollback that loses writes, so that only one cluster serves.
         case lossyRollback
-        /// Find out whether the source of a failover serves, while its gateways let writes wait; fail if it does not.
+        /// Find out whether the source of a failover serves, while its gateways let writes wait; if not, seal them and fail.
         case look
         /// Look again after a pause, without the gateways.
         case watch
@@ -141,7 +141,7 @@ package struct CutOver {
 
     /// Completes the call with an error, which may be a cancellation.
     package mutating func fail(with error: any Error, at time: Duration) {
-        if !(error is CancellationError), !needsAllVotes, !parts.contains(.hold) {
+        if failure == nil, !(error is CancellationError), !needsAllVotes, !parts.contains(.hold) {
             if purpose == .lossyFailover, !parts.contains(.seal) {
                 turn = .end(.success(.sealed))
                 return
@@ -149,6 +149,11 @@ package struct CutOver {
             if purpose == .look, time - partStart < Self.failoverPatience {
                 turn = .call(.sleep(.milliseconds(500)))
                 return
+            }
+            // A hold lets the answers to earlier writes pass, which a source that returns would still send.
+            if purpose == .look {
+                (failure, parts) = (error, [.seal])
+                return proceed(at: time)
             }
         }
         // The next pass lifts the freeze again and confirms it; this attempt only makes it sooner.

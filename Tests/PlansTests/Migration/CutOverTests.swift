@@ -276,7 +276,7 @@ struct CutOverTests {
         (attempt.purpose, attempt.silence, attempt.migration.status.applied) = (.look, .seconds(silence), applied)
         #expect(attempt.failure()?.reason == reason)
         #expect(attempt.order.hasPrefix("listGateways hold findSource"))
-        #expect(attempt.calls.contains("release") == (reason == nil))
+        #expect(attempt.calls.last == (reason == nil ? "release" : "seal"))
     }
 
     @Test(

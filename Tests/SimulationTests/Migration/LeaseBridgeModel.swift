@@ -36,7 +36,8 @@ final class LeaseBridgeModel {
 
     private func proceed() -> MigrationResult? {
         let (store, model, now) = (work.controller.store, work.model, work.life.now)
-        guard let stored = store.migrations[work.migration.metadata.name], let move = stored.status.leases,
+        guard model.bridgesLeases, let stored = store.migrations[work.migration.metadata.name],
+            let move = stored.status.leases,
             let orders = LeaseOrders(stored, among: store.migrations.all, former: store.clusters[move.from], at: now)
         else { return nil }
         var ledger =

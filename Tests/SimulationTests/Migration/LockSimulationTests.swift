@@ -17,7 +17,9 @@ import Testing
             "the lock passes on",
         ]
 
-        static func live(_ life: Life) {
+        static func live(_ life: Life) { live(life, bridgesLeases: true) }
+
+        static func live(_ life: Life, bridgesLeases: Bool) {
             let (course, hasGateways) = (Course.allCases[life.index % Course.allCases.count], life.index % 3 == 2)
             guard let story = MigrationStory(MigrationStory.world(life), hasGateways: hasGateways) else { return }
             let clients = LockClients(
@@ -25,6 +27,7 @@ import Testing
                 contender: .init(at: hasGateways ? nil : "old"))
             story.simulator.add(clients)
             story.directWrites = 0
+            story.controller.migrations.bridgesLeases = bridgesLeases
             story.begin { spec in
                 spec.wayBack = course == .wayBack
                 spec.cutover.mode = course == .failover ? .never : .automatic
@@ -71,6 +74,17 @@ import Testing
             life.count("a holder is counted")
             order[1].cluster = cluster
         }
+    }
+
+    @Test("Without the job for the leases, a lock gets two holders, directly and through a gateway", arguments: [0, 5])
+    func unprotected(index: Int) {
+        let isFound = (1...40 as ClosedRange<UInt64>).contains { seed in
+            let life = Life(seed: seed)
+            life.index = index
+            LockScenario.live(life, bridgesLeases: false)
+            return life.violation?.invariant == .oneHolder
+        }
+        #expect(isFound)
     }
 
     @Test func lives() async { await Simulation<LockScenario>.check(lives: 15, long: 1_000) }

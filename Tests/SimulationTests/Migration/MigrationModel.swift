@@ -20,6 +20,8 @@ final class MigrationModel: Activity {
     var checkpoints: [String: Int64] = [:]
     /// By the name of the cluster; only ``LockClients`` have leases.
     var lessors: [String: Lessor] = [:]
+    /// Whether the job for the leases does its work.
+    var bridgesLeases = true
     /// Gets the result of each pass that has not failed.
     var didPass: (EtcdMigration) -> Void = { _ in }
     /// Is called before recorded changes are removed permanently.

@@ -209,11 +209,13 @@ package struct LeaseLedger: Sendable {
     package func report(at now: Timestamp) -> LeaseReport {
         let carried: [MovedLease] = leases.filter { isCarried($0.key, $0.value, at: now) }.map(\.value)
         let renewed: [MovedLease] = leases.values.filter { $0.isRenewed(at: now) }
+        // A source that stays in use grants new leases all the time.
+        let isUndecided: Bool = now - start < MovedLease.patience && carried.contains { $0.isUndecided(at: now) }
         var report: LeaseReport = LeaseReport(serving: orders.serving, moved: movedCount)
         report.carried = served.map { _ in Int64(carried.count) }
         report.hearsFormer = now - (formerList?.time ?? start) < Self.freshness
         if formerList != nil, report.hearsFormer,
-            !renewed.isEmpty || !carried.contains(where: { $0.isUndecided(at: now) })
+            !renewed.isEmpty || !isUndecided
         {
             report.renewed = Int64(renewed.count)
         }
@@ -221,8 +223,9 @@ package struct LeaseLedger: Sendable {
         report.ended = max(Int64(ended.count), (first.expected ?? 0) - (movedCount ?? .max))
         report.isNeeded =
             served == nil && !first.wasQuiet && now - start < Self.freshness
+            || isUndecided
             || carried.contains {
-                $0.isRenewed(at: now) || $0.isUndecided(at: now) || $0.isShort && orders.isArriving(at: now)
+                $0.isRenewed(at: now) || $0.isShort && orders.isArriving(at: now)
             }
         return report
     }

@@ -70,8 +70,8 @@ struct MovedLease: Sendable {
         return now - clientRenewal.before < max(Self.patience, granted / 2)
     }
 
-    /// Whether it is too early to say that no client renews the lease at the former cluster.
-    func isUndecided(at now: Timestamp) -> Bool { isPromised(at: now) && isShort && now - firstSeen < Self.patience }
+    /// Whether a renewal at the former cluster may still show within ``patience``.
+    func isUndecided(at now: Timestamp) -> Bool { isPromised(at: now) && isShort }
 
     /// Only a look ends a promise in time, because the holder may have renewed the lease since the last one.
     func isPromised(at now: Timestamp) -> Bool {

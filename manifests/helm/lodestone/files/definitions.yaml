@@ -1979,6 +1979,9 @@ spec:
                 minimum: 0
                 maximum: 1000000000000
                 description: By how much a failover with method Exact increases the revision of the destination; all earlier revisions are compacted. If not given, 1000000000 for the data of Kubernetes and behind a gateway, and otherwise 0.
+              failoverLosesWrites:
+                type: boolean
+                description: Whether a failover leaves the newer writes of a source that still serves behind, instead of cutting over.
               goal:
                 type: string
                 enum:
@@ -1986,7 +1989,7 @@ spec:
                 - Cancelled
                 - RolledBack
                 - FailedOver
-                description: "The goal: Migrated; Cancelled, to end the migration before the cut-over; RolledBack, to return to the source after the cut-over; FailedOver, to let the destination serve with the data it has."
+                description: "The goal: Migrated; Cancelled, to end the migration before the cut-over; RolledBack, to return to the source after the cut-over; FailedOver, to let the destination serve now, with the data it has if the source is lost."
               paused:
                 type: boolean
                 description: Whether the migration starts no new phase; changes are still copied.

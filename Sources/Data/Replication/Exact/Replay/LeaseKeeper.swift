@@ -7,7 +7,7 @@ import Transport
 /// It grants them before a key needs them, renews them and revokes them.
 ///
 /// If a lease expired at the destination, this would create a revision that the source does not have, and that cannot
-/// be corrected. Each lease is therefore renewed from a tenth of its time to live on. A lease that the source
+/// be corrected. Each lease is therefore renewed after at most a third of its time to live. A lease that the source
 /// no longer has is revoked only when it has no keys, because that creates no revision. The keeper must continue during
 /// short interruptions of the replay. If it stops for longer than the shortest time to live, the members of the
 /// destination must be stopped.
@@ -19,6 +19,8 @@ final class LeaseKeeper: Sendable {
         var renewals: [Int64: ContinuousClock.Instant] = [:]
         /// The last revision that needs each lease.
         var needed: [Int64: Int64] = [:]
+        /// The leases that the source no longer has, with the revision of the first list that lacked them.
+        var gone: [Int64: Int64] = [:]
         /// The leases that are being revoked.
         var condemned: Set<Int64> = []
         /// The leases of the source from the last answer.
@@ -27,7 +29,9 @@ final class LeaseKeeper: Sendable {
         var listed: (revision: Int64, ids: Set<Int64>) = (0, [])
 
         mutating func note(_ id: Int64, _ life: Duration, renewedAt time: ContinuousClock.Instant?) {
-            (known[id], renewals[id]) = (life, time.map { $0 + min(life / 10, .seconds(30)) })
+            // Early renewals leave more time for a restart of the controller, but many of them slow the replay.
+            let pause: Duration = known.count > 500 ? life / 3 : min(life / 10, .seconds(30))
+            (known[id], renewals[id]) = (life, time.map { $0 + pause })
         }
 
         /// Whether the last list shows that the source no longer has a lease.
@@ -65,7 +69,8 @@ final class LeaseKeeper: Sendable {
     /// Reads the leases of the destination.
     func prepare() async throws(EtcdError) {
         let ids = try await destination.perform { (client) throws(EtcdError) in try await client.leases() }
-        let lives = try await timesToLive(of: ids, in: destination)
+        // The first renewal shows each time to live, and costs far less than a call for each lease.
+        let lives: [Int64: Duration] = ids.reduce(into: [:]) { $0[$1] = interval * 3 }
         state.withLock { state in
             state.known = lives
             state.condemned = []
@@ -88,9 +93,24 @@ final class LeaseKeeper: Sendable {
 
     /// Grants leases at the destination with the same IDs and times to live as at the source.
     func grant(_ ids: Set<Int64>) async throws(EtcdError) {
-        try await LeaseCalls.each(Array(ids), concurrency: Self.concurrency) { [self] (id) throws(EtcdError) in
+        let unseen: [Int64] = try await LeaseCalls.each(Array(ids), concurrency: Self.concurrency) {
+            [self] (id) throws(EtcdError) -> Int64? in
             while state.withLock({ $0.condemned.contains(id) }) { try await pause(.milliseconds(5)) }
-            guard state.withLock({ $0.known[id] == nil }) else { return }
+            guard state.withLock({ $0.known[id] == nil }) else { return nil }
+            guard let source, !state.withLock({ $0.isGone(id) }),
+                let status = try? await source.preferred.leaseTimeToLive(id, timeout: .seconds(2)),
+                status.granted > .zero
+            else { return id }
+            try await grant(id, status.granted)
+            return nil
+        }.compactMap(\.self)
+        // Only a list proves that a lease has ended, and one serves for all. Without it, each lease asks and reports the error.
+        if let source, state.withLock({ state in !unseen.allSatisfy(state.isGone) }),
+            let (header, present) = try? await source.preferred.leaseList(timeout: .seconds(2))
+        {
+            state.withLock { $0.listed = (header.revision, Set(present)) }
+        }
+        try await LeaseCalls.each(unseen, concurrency: Self.concurrency) { [self] (id) throws(EtcdError) in
             try await grant(id, timeToLive(atSource: id))
         }
     }
@@ -155,10 +175,14 @@ final class LeaseKeeper: Sendable {
         // A source that lost its data has no leases either.
         guard header.revision >= applied else { return }
         let present = Set(ids)
-        let (unknown, old) = state.withLock { state in
+        let unknown: [Int64] = state.withLock { state in
             state.atSource = state.atSource.filter { present.contains($0.key) }
             state.listed = (header.revision, present)
-            return (ids.filter { state.known[$0] == nil }, granted.filter { !present.contains($0) })
+            let earlier: [Int64: Int64] = state.gone
+            state.gone = granted.filter { !present.contains($0) }.reduce(into: [:]) {
+                $0[$1] = earlier[$1] ?? header.revision
+            }
+            return ids.filter { state.known[$0] == nil }
         }
         let fresh = try await timesToLive(
             of: unknown.filter { id in state.withLock { $0.atSource[id] == nil } }, in: source)
@@ -168,10 +192,8 @@ final class LeaseKeeper: Sendable {
         }
         // Changes up to the revision of the answer may still use a lease that the source no longer has. Later changes
         // cannot.
-        for _ in 0..<100 where !old.isEmpty && board.now.applied < header.revision {
-            try await pause(.milliseconds(10))
-        }
-        guard board.now.applied >= header.revision else { return }
+        let reached: Int64 = board.now.applied
+        let old: [Int64] = state.withLock { Array($0.gone.filter { $0.value <= reached }.keys) }
         try await LeaseCalls.each(old, concurrency: Self.concurrency) { [self] (id) throws(EtcdError) in
             try await revoke(id)
         }
