@@ -7,7 +7,7 @@ import Transport
 /// It grants them before a key needs them, renews them and revokes them.
 ///
 /// If a lease expired at the destination, this would create a revision that the source does not have, and that cannot
-/// be corrected. All leases are therefore renewed after a third of the shortest time to live. A lease that the source
+/// be corrected. Each lease is therefore renewed after at most a third of its time to live. A lease that the source
 /// no longer has is revoked only when it has no keys, because that creates no revision. The keeper must continue during
 /// short interruptions of the replay. If it stops for longer than the shortest time to live, the members of the
 /// destination must be stopped.
@@ -15,14 +15,24 @@ final class LeaseKeeper: Sendable {
     private struct State {
         /// The leases of the destination and their times to live.
         var known: [Int64: Duration] = [:]
+        /// When each of them is renewed next; at once if it is missing.
+        var renewals: [Int64: ContinuousClock.Instant] = [:]
         /// The last revision that needs each lease.
         var needed: [Int64: Int64] = [:]
+        /// The leases that the source no longer has, with the revision of the first list that lacked them.
+        var gone: [Int64: Int64] = [:]
         /// The leases that are being revoked.
         var condemned: Set<Int64> = []
         /// The leases of the source from the last answer.
         var atSource: [Int64: Duration] = [:]
         /// The last list of the source's leases, and the revision that it contains.
         var listed: (revision: Int64, ids: Set<Int64>) = (0, [])
+
+        mutating func note(_ id: Int64, _ life: Duration, renewedAt time: ContinuousClock.Instant?) {
+            // Early renewals leave more time for a restart of the controller, but many of them slow the replay.
+            let pause: Duration = known.count > 500 ? life / 3 : min(life / 10, .seconds(30))
+            (known[id], renewals[id]) = (life, time.map { $0 + pause })
+        }
 
         /// Whether the last list shows that the source no longer has a lease.
         func isGone(_ id: Int64) -> Bool {
@@ -34,7 +44,7 @@ final class LeaseKeeper: Sendable {
     /// The time to live of a lease whose own one is unknown: the source no longer has the lease, and its keys will be
     /// deleted soon, or the source is lost.
     private static let forgotten = Duration.seconds(3600)
-    private static let concurrency = 8
+    private static let concurrency: Int = 64
 
     /// The source; nil if it does not answer.
     private let source: EtcdEndpoints?
@@ -59,7 +69,8 @@ final class LeaseKeeper: Sendable {
     /// Reads the leases of the destination.
     func prepare() async throws(EtcdError) {
         let ids = try await destination.perform { (client) throws(EtcdError) in try await client.leases() }
-        let lives = try await timesToLive(of: ids, in: destination)
+        // The first renewal shows each time to live, and costs far less than a call for each lease.
+        let lives: [Int64: Duration] = ids.reduce(into: [:]) { $0[$1] = interval * 3 }
         state.withLock { state in
             state.known = lives
             state.condemned = []
@@ -82,9 +93,24 @@ final class LeaseKeeper: Sendable {
 
     /// Grants leases at the destination with the same IDs and times to live as at the source.
     func grant(_ ids: Set<Int64>) async throws(EtcdError) {
-        for id in ids {
+        let unseen: [Int64] = try await LeaseCalls.each(Array(ids), concurrency: Self.concurrency) {
+            [self] (id) throws(EtcdError) -> Int64? in
             while state.withLock({ $0.condemned.contains(id) }) { try await pause(.milliseconds(5)) }
-            guard state.withLock({ $0.known[id] == nil }) else { continue }
+            guard state.withLock({ $0.known[id] == nil }) else { return nil }
+            guard let source, !state.withLock({ $0.isGone(id) }),
+                let status = try? await source.preferred.leaseTimeToLive(id, timeout: .seconds(2)),
+                status.granted > .zero
+            else { return id }
+            try await grant(id, status.granted)
+            return nil
+        }.compactMap(\.self)
+        // Only a list proves that a lease has ended, and one serves for all. Without it, each lease asks and reports the error.
+        if let source, state.withLock({ state in !unseen.allSatisfy(state.isGone) }),
+            let (header, present) = try? await source.preferred.leaseList(timeout: .seconds(2))
+        {
+            state.withLock { $0.listed = (header.revision, Set(present)) }
+        }
+        try await LeaseCalls.each(unseen, concurrency: Self.concurrency) { [self] (id) throws(EtcdError) in
             try await grant(id, timeToLive(atSource: id))
         }
     }
@@ -97,9 +123,13 @@ final class LeaseKeeper: Sendable {
     }
 
     /// Renews all leases continuously.
-    func keepAlive() async throws {
+    func keepAlive(sparing claims: LeaseClaims = LeaseClaims()) async throws {
         while true {
-            let (ids, shortest) = state.withLock { ($0.known.keys.sorted(), $0.known.values.min()) }
+            let now: ContinuousClock.Instant = .now
+            let (due, shortest) = state.withLock { state in
+                (state.known.keys.filter { state.renewals[$0] ?? now <= now }, state.known.values.min())
+            }
+            let ids: [Int64] = claims.unclaimed(due)
             // A member that does not answer must not delay the renewal until leases expire. Another member can renew
             // them.
             let silence = min(max((shortest ?? interval) / 4, .milliseconds(300)), .seconds(8))
@@ -108,8 +138,8 @@ final class LeaseKeeper: Sendable {
                     try await client.leaseKeepAliveOnce(each: ids, silence: silence)
                 }
                 state.withLock { state in
-                    for (id, life) in lives where state.known[id] != nil { state.known[id] = life }
-                    for id in ids where lives[id] == nil { state.known[id] = nil }
+                    for (id, life) in lives where state.known[id] != nil { state.note(id, life, renewedAt: now) }
+                    for id in ids where lives[id] == nil { (state.known[id], state.renewals[id]) = (nil, nil) }
                 }
             } catch {
                 guard error.code != .cancelled else { throw CancellationError() }
@@ -139,26 +169,34 @@ final class LeaseKeeper: Sendable {
     func synchronize() async throws(EtcdError) {
         guard let source else { return }
         let applied = board.now.applied
+        // A lease that the replay grants meanwhile can be newer than the list.
+        let granted: [Int64] = state.withLock { Array($0.known.keys) }
         let (header, ids) = try await source.perform { (client) throws(EtcdError) in try await client.leaseList() }
         // A source that lost its data has no leases either.
         guard header.revision >= applied else { return }
         let present = Set(ids)
-        let (unknown, old) = state.withLock { state in
+        let unknown: [Int64] = state.withLock { state in
             state.atSource = state.atSource.filter { present.contains($0.key) }
             state.listed = (header.revision, present)
-            return (ids.filter { state.known[$0] == nil }, state.known.keys.filter { !present.contains($0) })
+            let earlier: [Int64: Int64] = state.gone
+            state.gone = granted.filter { !present.contains($0) }.reduce(into: [:]) {
+                $0[$1] = earlier[$1] ?? header.revision
+            }
+            return ids.filter { state.known[$0] == nil }
         }
         let fresh = try await timesToLive(
-            of: ids.filter { id in state.withLock { $0.atSource[id] == nil } }, in: source)
+            of: unknown.filter { id in state.withLock { $0.atSource[id] == nil } }, in: source)
         state.withLock { $0.atSource.merge(fresh) { _, new in new } }
-        for id in unknown {
-            guard let life = state.withLock({ $0.atSource[id] }) else { continue }
-            try await grant(id, life)
+        try await LeaseCalls.each(unknown, concurrency: Self.concurrency) { [self] (id) throws(EtcdError) in
+            if let life = state.withLock({ $0.known[id] == nil ? $0.atSource[id] : nil }) { try await grant(id, life) }
         }
         // Changes up to the revision of the answer may still use a lease that the source no longer has. Later changes
         // cannot.
-        guard !old.isEmpty, board.now.applied >= header.revision else { return }
-        for id in old { try await revoke(id) }
+        let reached: Int64 = board.now.applied
+        let old: [Int64] = state.withLock { Array($0.gone.filter { $0.value <= reached }.keys) }
+        try await LeaseCalls.each(old, concurrency: Self.concurrency) { [self] (id) throws(EtcdError) in
+            try await revoke(id)
+        }
     }
 
     /// Revokes a lease if no change needs it and it has no keys.
@@ -180,24 +218,24 @@ final class LeaseKeeper: Sendable {
             guard error.code == .leaseNotFound else { throw error }
         }
         let count = state.withLock { state in
-            state.known[id] = nil
-            state.needed[id] = nil
+            (state.known[id], state.renewals[id], state.needed[id]) = (nil, nil, nil)
             return state.known.count
         }
         board.change { $0.leases = count }
     }
 
     private func grant(_ id: Int64, _ life: Duration) async throws(EtcdError) {
-        var granted = life
+        var (granted, time): (Duration, ContinuousClock.Instant?) = (life, .now)
         do throws(EtcdError) {
             granted = try await destination.perform { (client) throws(EtcdError) in
                 try await client.leaseGrant(timeToLive: life, id: id)
             }.timeToLive
         } catch {
             guard error.code == .leaseExists else { throw error }
+            time = nil
         }
         let count = state.withLock { state in
-            state.known[id] = granted
+            state.note(id, granted, renewedAt: time)
             return state.known.count
         }
         board.change { $0.leases = count }
