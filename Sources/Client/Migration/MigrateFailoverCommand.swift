@@ -67,7 +67,7 @@ struct MigrateFailoverCommand: Command {
                 "; a former leader has the changes up to revision \($0), which are kept only if it answers"
             }
             let (source, destination): (String, String) = (record.spec.sourceRef.name, record.spec.destinationRef.name)
-            let isHeard: Bool = status.lagRevisions != nil && !losesWrites
+            let isHeard: Bool = status.lagRevisions != nil && !losesWrites && !record.spec.failoverLosesWrites
             let locks: String =
                 "a client that still reaches \(source) can lose its lease at \(destination), so a lock can have two holders"
             try change.confirm(

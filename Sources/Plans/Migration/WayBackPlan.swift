@@ -149,7 +149,7 @@ enum WayBackPlan {
             case .underway:
                 // A client that renews a lease there will write again. A rollback does not wait for it to leave.
                 let hasHolders: Bool =
-                    forward.status.leases?.renewedAtSource ?? 0 > 0 && spec.cutover.mode == .manual
+                    forward.status.leases.map { $0.renewedAtSource != 0 } ?? false && spec.cutover.mode == .manual
                     && !spec.cutover.approved
                 guard facts.progress?.isDestinationQuiet != true || hasHolders else { return .advance(.replaying) }
                 return .wait(

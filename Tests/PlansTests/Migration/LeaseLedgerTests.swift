@@ -89,6 +89,18 @@ struct LeaseLedgerTests {
         #expect(LeaseStep.condition(MigrationLeases(), report, at: Self.start).reason == "LeasesSplit" || ended == 0)
     }
 
+    @Test(
+        "A holder's lease that ends behind a lasting partition is counted, and a new lease of a released source is not")
+    func unseenEnds() {
+        var (cut, released) = (Move(), Move())
+        (cut.atFormer, cut.partition) = (0..<200, 50..<200)
+        #expect(cut.run(seconds: 200).ended == 1)
+        (released.orders.arrivalEnd, released.orders.isFormerInUse, released.servingEnd, released.atFormer) = (
+            Self.start, true, 0, 0..<60
+        )
+        #expect(released.run(seconds: 60).ended == 0)
+    }
+
     @Test("A silent source has no count, an election is no renewal, and a move with loss counts what it leaves behind")
     func figures() {
         var (silent, elected, lossy) = (Move(), Move(), Move())
@@ -96,6 +108,15 @@ struct LeaseLedgerTests {
         #expect(silent.run(seconds: 100).renewed == nil)
         #expect(elected.run(seconds: 50) == LeaseReport(serving: "", moved: 1, carried: 0, renewed: 0))
         #expect(lossy.run(seconds: 20).ended == 1)
+    }
+
+    @Test(
+        "A new controller reports the lease of a known holder that has ended only at the destination",
+        arguments: [([1], 0, 40, 1), ([], 0, 40, 0), ([1], 40, 40, 0), ([1], 0, -8, 0)] as [([Int64], Int, Int, Int64)])
+    func restart(known: [Int64], servingEnd: Int, formerEnd: Int, ended: Int64) {
+        var move = Move()
+        (move.orders.renewed, move.servingEnd, move.formerEnd) = (known, servingEnd, formerEnd)
+        #expect(move.run(seconds: 1).ended == ended)
     }
 
     @Test(arguments: [(0, true, 0), (300, false, 30), (300, true, 105), (100_000, true, 300)] as [(Int64, Bool, Int)])

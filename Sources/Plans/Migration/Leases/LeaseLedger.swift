@@ -97,7 +97,9 @@ package struct LeaseLedger: Sendable {
         guard let lease = leases[id], lease.missingSince == nil else { return }
         leases[id]?.missingSince = now
         // A lease that goes before its time was revoked by its holder.
-        if let (time, life) = lease.carriage, time + life <= now, orders.isArriving(at: time + life) {
+        if let (time, life) = lease.carriage, time + life <= now,
+            orders.isArriving(at: time + life) || lease.hasKnownHolder
+        {
             ended.insert(id)
         }
     }
@@ -111,13 +113,18 @@ package struct LeaseLedger: Sendable {
         // On the way back, later leases are copies of those of the serving cluster.
         for id in ids where isFirst || orders.keeping != .all && leases[id] == nil {
             guard orders.isWhole || served?.contains(id) == true else { continue }
-            leases[id, default: MovedLease(at: now, hasMoved: isFirst, isHeld: false)].isHeld =
+            // After a restart, a cluster that stays in use also has leases from after the move.
+            let mayBeNew: Bool =
+                first.arrivalEnd != nil && first.isFormerInUse && served?.contains(id) != true
+                && !first.renewed.contains(id)
+            leases[id, default: MovedLease(at: now, hasMoved: isFirst && !mayBeNew, isHeld: false)].isHeld =
                 !isFirst || !first.wasQuiet
         }
         for id in Array(leases.keys) {
             if ids.contains(id) {
                 // A new leader revives the leases that expired under a freeze.
                 if formerList?.term != term { leases[id]?.nextLook = now }
+                if served?.contains(id) == false { noteMissing(id, at: now) }
             } else if orders.isArriving(at: now) {
                 leases[id]?.noteEnd()
             } else {
@@ -148,6 +155,16 @@ package struct LeaseLedger: Sendable {
                 first.isLossy && first.arrivalEnd == nil && orders.isArriving(at: lease.firstSeen)
                 && lease.hasMoved && lease.isHeld && lease.missingSince != nil && lease.carriage == nil
             if lease.isSplit || isLeftBehind { ended.insert(id) }
+        }
+        noteOutage()
+    }
+
+    /// Counts the leases of known holders that ended at the serving cluster while no controller carried them.
+    private mutating func noteOutage() {
+        for id in first.renewed {
+            if let lease = leases[id], lease.missingSince != nil, lease.carriage == nil, lease.earliestEnd != nil {
+                ended.insert(id)
+            }
         }
     }
 
@@ -201,10 +218,16 @@ package struct LeaseLedger: Sendable {
     /// The lease of a holder that has arrived is only renewed, which costs far less than reading it.
     private func isWatched(_ lease: MovedLease, at now: Timestamp) -> Bool {
         lease.isHeld || lease.missingSince != nil || lease.earliestEnd ?? now <= now || orders.isArriving(at: now)
-            || orders.keeping == .nothing
+            || orders.keeping == .nothing || lease.carriage.map { now < $0.time + $0.life } ?? false
     }
 
     // MARK: Figures
+
+    /// Whether a known holder still counts after a restart, before its next renewal or the serving cluster's answer.
+    private func isAwaited(_ id: Int64, _ lease: MovedLease, at now: Timestamp) -> Bool {
+        guard lease.hasMoved, lease.missingSince == nil, lease.isPromised(at: now) else { return false }
+        return lease.isRenewed(at: now) || first.renewed.contains(id) && now - start < (lease.granted ?? .zero) / 2
+    }
 
     package func report(at now: Timestamp) -> LeaseReport {
         let carried: [MovedLease] = leases.filter { isCarried($0.key, $0.value, at: now) }.map(\.value)
@@ -219,11 +242,12 @@ package struct LeaseLedger: Sendable {
         {
             report.renewed = Int64(renewed.count)
         }
+        report.renewedIDs = Array(leases.filter { $0.value.isRenewed(at: now) }.keys.sorted().prefix(100))
         report.split = Int64(renewed.count(where: \.isSplit))
         report.ended = max(Int64(ended.count), (first.expected ?? 0) - (movedCount ?? .max))
         report.isNeeded =
             served == nil && !first.wasQuiet && now - start < Self.freshness
-            || isUndecided
+            || isUndecided || leases.contains { isAwaited($0.key, $0.value, at: now) }
             || carried.contains {
                 $0.isRenewed(at: now) || $0.isShort && orders.isArriving(at: now)
             }
@@ -241,6 +265,8 @@ package struct LeaseReport: Sendable, Equatable {
     var hearsFormer: Bool = true
     /// How many leases clients renew at the former cluster.
     var renewed: Int64?
+    /// The first of those.
+    var renewedIDs: [Int64] = []
     /// How many of those the serving cluster lacks.
     var split: Int64 = 0
     var ended: Int64 = 0

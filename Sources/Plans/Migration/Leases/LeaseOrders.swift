@@ -13,6 +13,9 @@ package struct LeaseOrders: Sendable, Equatable {
         case all
     }
 
+    /// The annotation with up to 100 IDs of the leases that clients were last seen to renew at the former cluster.
+    static let annotation: String = "lodestone.dev/renewed-leases"
+
     /// The name of the serving cluster.
     package var serving: String = ""
     /// Whether the former cluster has no record any more, or is being deleted.
@@ -22,12 +25,16 @@ package struct LeaseOrders: Sendable, Equatable {
     var keeping: Keeping = .served
     /// Whether all leases of the former cluster have moved, and not only those of selected keys.
     var isWhole: Bool = true
+    /// Whether the former cluster is meant to serve other clients after the move.
+    var isFormerInUse: Bool = false
     /// Whether the move has left changes behind, among which can be leases.
     var isLossy: Bool = false
     /// Whether an earlier controller has found that no client holds a lease at the former cluster.
     var wasQuiet: Bool = false
     /// How many leases the serving cluster must have, if sealed gateways have kept their clients away for long.
     var expected: Int64?
+    /// The leases of ``annotation``; a way back removes one that has ended before its next renewal can be seen.
+    var renewed: [Int64] = []
 
     init() {}
 
@@ -38,6 +45,10 @@ package struct LeaseOrders: Sendable, Equatable {
         (serving, arrivalEnd, wasQuiet) = (leases.to, leases.arrivalEnd, leases.carried == 0)
         isFormerGone = former == nil || former?.metadata.deletionTimestamp != nil
         isWhole = spec.selection.isEmpty
+        isFormerInUse = spec.cutover.source != .frozen
+        renewed = (migration.metadata.annotations[Self.annotation] ?? "").split(separator: ",").compactMap {
+            Int64($0, radix: 16)
+        }
         isLossy = status.hasFailedOver || status.phase == .rolledBack
         if !isLossy, status.isSwitchingGateways, now - (status.completionTime ?? now) > .seconds(3) {
             expected = status.proof?.leases

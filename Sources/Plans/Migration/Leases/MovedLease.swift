@@ -62,6 +62,9 @@ struct MovedLease: Sendable {
         return clientRenewal.after >= missingSince
     }
 
+    /// Whether a client was seen to renew the lease at the former cluster, and was not seen to stop.
+    var hasKnownHolder: Bool { isHeld && clientRenewal != nil }
+
     /// Whether a holder's renewal can be expected within ``patience``.
     var isShort: Bool { granted ?? carriage?.life ?? .zero <= Self.patience * 2 }
 
