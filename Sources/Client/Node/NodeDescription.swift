@@ -135,3 +135,10 @@ extension NodeDescription {
         (text ?? "").split(separator: ",").map { String($0).trimmed }.filter { !$0.isEmpty }
     }
 }
+
+extension NodeDescription {
+    /// The files for a client, by their keys in a Secret.
+    var clientFiles: [String: String] {
+        ["ca.crt": authority, "tls.crt": client?.certificate, "tls.key": client?.key].compactMapValues(\.self)
+    }
+}

@@ -141,10 +141,3 @@ struct NodeSync {
         }
     }
 }
-
-extension NodeDescription {
-    /// The files for a client, by their keys in a Secret.
-    var clientFiles: [String: String] {
-        ["ca.crt": authority, "tls.crt": client?.certificate, "tls.key": client?.key].compactMapValues(\.self)
-    }
-}

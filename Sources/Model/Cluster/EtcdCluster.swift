@@ -385,3 +385,46 @@ extension EtcdCluster {
         succeed(source.metadata.namespace == metadata.namespace ? settings : settings.limited(to: []), without: dropped)
     }
 }
+
+extension EtcdCluster {
+    /// The label of a Secret that an import and the nodes may change; its value is the name of the cluster.
+    package static let importLabel: String = "lodestone.dev/imported-for"
+    private static let formerIDsKey: String = "lodestone.dev/former-cluster-ids"
+
+    package var nodes: [ClusterNode] {
+        get {
+            guard let text = metadata.annotations[ClusterNode.key] else { return [] }
+            var decoding: Decoding = .ignoringUnknownFields
+            return ((try? Value(json: text))?.array ?? []).compactMap { ClusterNode.decode($0, &decoding) }
+        }
+        set {
+            metadata.annotations[ClusterNode.key] =
+                newValue.isEmpty ? nil : newValue.sorted { $0.name < $1.name }.encoded.json
+        }
+    }
+
+    /// The entry of a node; a new one if the record has none.
+    package subscript(node name: String) -> ClusterNode {
+        get {
+            var node: ClusterNode = nodes.first { $0.name == name } ?? ClusterNode()
+            node.name = name
+            return node
+        }
+        set { nodes = nodes.filter { $0.name != name } + [newValue] }
+    }
+
+    /// The ID of the cluster that the record is for, also before that cluster has answered; empty if it is unknown.
+    package var wantedClusterID: String { metadata.annotations[Self.acceptedClusterID] ?? status.clusterID }
+
+    /// The IDs of the clusters that the record has left, oldest first; only a person can accept one of them again.
+    package var formerClusterIDs: [String] {
+        get {
+            (metadata.annotations[Self.formerIDsKey] ?? "").split(separator: ",").map(String.init)
+                .filter { $0 != wantedClusterID }
+        }
+        set { metadata.annotations[Self.formerIDsKey] = newValue.isEmpty ? nil : newValue.joined(separator: ",") }
+    }
+
+    /// The command that repairs the member of the machine on which it runs.
+    package var nodeRecovery: ShellCommand { metadata.command("recover \(metadata.name) --here") }
+}

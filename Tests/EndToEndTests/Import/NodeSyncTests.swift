@@ -1,3 +1,4 @@
+import Archive
 import Etcd
 import Glibc
 import Model

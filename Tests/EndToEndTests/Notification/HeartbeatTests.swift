@@ -15,8 +15,8 @@ struct HeartbeatTests {
             return HTTPServerResponse(status: 404, headers: [], body: .bytes([]))
         }
         let serving = Task { await server.run() }
-defer { serving.cancel() }
-try await withTemporaryDirectory { directory in
+        defer { serving.cancel() }
+        try await withTemporaryDirectory { directory in
             try writeTextFile("\(directory)/url", "http://127.0.0.1:\(server.port)/ping/hidden-part?state=up\n")
             try await ControllerFixture.run(extraArguments: ["--heartbeat-url-file", "\(directory)/url"]) {
                 controller, _ in
@@ -27,6 +27,5 @@ try await withTemporaryDirectory { directory in
                     paths.withLock { $0.first } == "/ping/hidden-part" && !controller.lastWords.contains("hidden-part"))
             }
         }
-        
     }
 }

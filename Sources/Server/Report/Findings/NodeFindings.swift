@@ -64,7 +64,7 @@ struct NodeFindings {
         let (other, own, name): (String, String, String) = (
             node.otherClusterID.inert, cluster.wantedClusterID, node.name.inert
         )
-        // A node that was switched off for good stops syncing.
+        // A node that was switched off permanently stops syncing.
         guard !other.isEmpty, other != own, let time = node.syncTime, now - time < ClusterNode.syncPrecision * 2 else {
             return nil
         }
