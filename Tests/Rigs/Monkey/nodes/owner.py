@@ -7,7 +7,7 @@ from life import Life
 from records import dig
 from system import within
 
-RECOVER = re.compile(r'`lodestone (recover\b[^`]*)`')
+RECOVER = re.compile(r'[`"]lodestone (recover\b[^`"]*)[`"]')
 
 
 def run_on(life: Life, name: str, words: list[str], before: tuple[str, ...] = ()) -> tuple[int, str]:
