@@ -229,7 +229,7 @@ certificates() { for n in 1 2 3; do cksum "$(client_certificate "$n")"; done; }
 has_expired() { ! openssl x509 -checkend 0 -in "$1"; }
 has_backup_after() { [ "$(record '{.status.backup.revision}')" -ge "$1" ]; }
 
-# The certificate of the import expires, and etcd gets NODES_NEXT_ETCD. Only the timers tell Lodestone about it.
+# The certificate of the import expires, and etcd gets NODES_NEXT_ETCD. Only the timers report it to Lodestone.
 story_all_lost_a_year_later() {
     local n before
     story_link_nodes

@@ -65,7 +65,7 @@ def step_erase_node(life: Life, chance: random.Random) -> None:
 
 
 def step_cut_off_node(life: Life, chance: random.Random) -> None:
-    """The others go on, but are silent to this machine. Unless the owner calls them gone, nothing may change."""
+    """The others serve, but are silent to this machine. Unless the owner calls them gone, nothing may change."""
     if voters := settled_voters(life, chance):
         life.troubles.add('block')
         ports = ','.join(voters[0][f'listen-{side}-urls'].rsplit(':', 1)[1] for side in ('client', 'peer'))
