@@ -98,6 +98,15 @@ struct LeaseLedgerTests {
         #expect(lossy.run(seconds: 20).ended == 1)
     }
 
+    @Test(
+        "A new controller reports the lease of a known holder that has ended only at the destination",
+        arguments: [([1], 0, 40, 1), ([], 0, 40, 0), ([1], 40, 40, 0), ([1], 0, -8, 0)] as [([Int64], Int, Int, Int64)])
+    func restart(known: [Int64], servingEnd: Int, formerEnd: Int, ended: Int64) {
+        var move = Move()
+        (move.orders.renewed, move.servingEnd, move.formerEnd) = (known, servingEnd, formerEnd)
+        #expect(move.run(seconds: 1).ended == ended)
+    }
+
     @Test(arguments: [(0, true, 0), (300, false, 30), (300, true, 105), (100_000, true, 300)] as [(Int64, Bool, Int)])
     func arrivalTime(leases: Int64, hasUsers: Bool, seconds: Int) {
         #expect(LeaseStep.arrivalTime(leases: leases, hasUsers: hasUsers) == .seconds(seconds))

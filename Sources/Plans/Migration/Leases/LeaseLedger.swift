@@ -118,6 +118,7 @@ package struct LeaseLedger: Sendable {
             if ids.contains(id) {
                 // A new leader revives the leases that expired under a freeze.
                 if formerList?.term != term { leases[id]?.nextLook = now }
+                if served?.contains(id) == false { noteMissing(id, at: now) }
             } else if orders.isArriving(at: now) {
                 leases[id]?.noteEnd()
             } else {
@@ -148,6 +149,16 @@ package struct LeaseLedger: Sendable {
                 first.isLossy && first.arrivalEnd == nil && orders.isArriving(at: lease.firstSeen)
                 && lease.hasMoved && lease.isHeld && lease.missingSince != nil && lease.carriage == nil
             if lease.isSplit || isLeftBehind { ended.insert(id) }
+        }
+        noteOutage()
+    }
+
+    /// Counts the leases of known holders that ended at the serving cluster while no controller carried them.
+    private mutating func noteOutage() {
+        for id in first.renewed {
+            if let lease = leases[id], lease.missingSince != nil, lease.carriage == nil, lease.earliestEnd != nil {
+                ended.insert(id)
+            }
         }
     }
 
@@ -219,6 +230,7 @@ package struct LeaseLedger: Sendable {
         {
             report.renewed = Int64(renewed.count)
         }
+        report.renewedIDs = Array(leases.filter { $0.value.isRenewed(at: now) }.keys.sorted().prefix(100))
         report.split = Int64(renewed.count(where: \.isSplit))
         report.ended = max(Int64(ended.count), (first.expected ?? 0) - (movedCount ?? .max))
         report.isNeeded =
@@ -241,6 +253,8 @@ package struct LeaseReport: Sendable, Equatable {
     var hearsFormer: Bool = true
     /// How many leases clients renew at the former cluster.
     var renewed: Int64?
+    /// The first of those.
+    var renewedIDs: [Int64] = []
     /// How many of those the serving cluster lacks.
     var split: Int64 = 0
     var ended: Int64 = 0

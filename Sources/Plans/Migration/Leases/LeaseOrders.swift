@@ -13,6 +13,9 @@ package struct LeaseOrders: Sendable, Equatable {
         case all
     }
 
+    /// The annotation with up to 100 IDs of the leases that clients were last seen to renew at the former cluster.
+    static let annotation: String = "lodestone.dev/renewed-leases"
+
     /// The name of the serving cluster.
     package var serving: String = ""
     /// Whether the former cluster has no record any more, or is being deleted.
@@ -28,6 +31,8 @@ package struct LeaseOrders: Sendable, Equatable {
     var wasQuiet: Bool = false
     /// How many leases the serving cluster must have, if sealed gateways have kept their clients away for long.
     var expected: Int64?
+    /// The leases of ``annotation``; a way back removes one that has ended before its next renewal can be seen.
+    var renewed: [Int64] = []
 
     init() {}
 
@@ -38,6 +43,9 @@ package struct LeaseOrders: Sendable, Equatable {
         (serving, arrivalEnd, wasQuiet) = (leases.to, leases.arrivalEnd, leases.carried == 0)
         isFormerGone = former == nil || former?.metadata.deletionTimestamp != nil
         isWhole = spec.selection.isEmpty
+        renewed = (migration.metadata.annotations[Self.annotation] ?? "").split(separator: ",").compactMap {
+            Int64($0, radix: 16)
+        }
         isLossy = status.hasFailedOver || status.phase == .rolledBack
         if !isLossy, status.isSwitchingGateways, now - (status.completionTime ?? now) > .seconds(3) {
             expected = status.proof?.leases

@@ -158,7 +158,7 @@ final class LeaseKeeper: Sendable {
         while true {
             try await Task.sleep(for: interval)
             do throws(EtcdError) {
-                try await synchronize()
+                try await synchronize(isUrgent: false)
             } catch {
                 guard error.code != .cancelled else { throw CancellationError() }
             }
@@ -166,7 +166,9 @@ final class LeaseKeeper: Sendable {
     }
 
     /// Grants and revokes leases once to match the source.
-    func synchronize() async throws(EtcdError) {
+    ///
+    /// Unless it `isUrgent`, it leaves many new leases to the replay, which is about to grant them for their keys.
+    func synchronize(isUrgent: Bool = true) async throws(EtcdError) {
         guard let source else { return }
         let applied = board.now.applied
         // A lease that the replay grants meanwhile can be newer than the list.
@@ -177,12 +179,14 @@ final class LeaseKeeper: Sendable {
         let present = Set(ids)
         let unknown: [Int64] = state.withLock { state in
             state.atSource = state.atSource.filter { present.contains($0.key) }
+            let passed: Set<Int64> = state.listed.revision <= applied ? state.listed.ids : []
             state.listed = (header.revision, present)
             let earlier: [Int64: Int64] = state.gone
             state.gone = granted.filter { !present.contains($0) }.reduce(into: [:]) {
                 $0[$1] = earlier[$1] ?? header.revision
             }
-            return ids.filter { state.known[$0] == nil }
+            let unknown: [Int64] = ids.filter { state.known[$0] == nil }
+            return isUrgent || unknown.count <= 16 ? unknown : unknown.filter(passed.contains)
         }
         let fresh = try await timesToLive(
             of: unknown.filter { id in state.withLock { $0.atSource[id] == nil } }, in: source)
@@ -194,7 +198,7 @@ final class LeaseKeeper: Sendable {
         // cannot.
         let reached: Int64 = board.now.applied
         let old: [Int64] = state.withLock { Array($0.gone.filter { $0.value <= reached }.keys) }
-        try await LeaseCalls.each(old, concurrency: Self.concurrency) { [self] (id) throws(EtcdError) in
+        try await LeaseCalls.each(old, concurrency: isUrgent ? Self.concurrency : 16) { [self] (id) throws(EtcdError) in
             try await revoke(id)
         }
     }
