@@ -35,7 +35,7 @@ struct IdentityJudge {
                 .endpointsOutdated, .warning,
                 "the nodes at \(observation.unusedEndpoints.listed) have not joined since the recovery; they are off, or run with the former data",
                 remedy:
-                    "Run \(cluster.nodeRecovery) as root on each of them. If they are gone for good: \(remedies.correctEndpoints)"
+                    "Run \(cluster.nodeRecovery) as root on each of them. If they are lost: \(remedies.correctEndpoints)"
             )
         }
         return Finding(

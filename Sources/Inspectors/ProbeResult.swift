@@ -34,6 +34,9 @@ struct ProbeResult {
             } else {
                 outcome = .silent(failure)
             }
+        } else if let failure = member.serializableRead.failure, failure.failureClass == .unreachable {
+            // The member has ended between two probes, which says nothing about its database.
+            outcome = .unreachable(failure)
         } else if case .failed(let failure) = member.serializableRead {
             outcome = failure.failureClass == .refused ? .refused(failure) : .readFailed(failure)
         } else if member.isLearner, case .answered = member.serializableRead {

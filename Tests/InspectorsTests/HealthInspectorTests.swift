@@ -4,7 +4,7 @@ import Testing
 
 struct HealthInspectorTests {
     enum State {
-        case serving, dead, silent, hungUp, alone, slow, refused, readRefused, noRead
+        case serving, dead, silent, hungUp, alone, slow, refused, readRefused, noRead, ended
         /// A linearizable read timed out, although the member knows a leader.
         case late
         /// It serves, but it rejects a Status.
@@ -94,6 +94,10 @@ struct HealthInspectorTests {
             member.serializableRead = member.linearizableRead
             return member
         }
+        if state == .ended {
+            member.serializableRead = .failed(EvidenceFailure(.unreachable, "no connection"))
+            return member
+        }
         if state == .noRead {
             member.serializableRead = .failed(EvidenceFailure(.other, "input/output error"))
             return member
@@ -129,6 +133,7 @@ struct HealthInspectorTests {
             ([.serving, .serving, .alone], .degraded, ["MemberWithoutQuorum", "QuorumAtRisk"]),
             ([.serving, .serving, .silent], .degraded, ["MemberSilent", "QuorumAtRisk"]),
             ([.serving, .serving, .noRead], .degraded, ["MemberReadFails", "QuorumAtRisk"]),
+            ([.serving, .serving, .ended], .degraded, ["MemberUnreachable", "QuorumAtRisk"]),
             ([.serving, .slow, .serving], .degraded, ["SlowProbe"]),
             ([.serving, .serving, .late], .degraded, ["MemberWithoutQuorum"]),
             ([.serving, .late, .dead], .degraded, ["MemberUnreachable", "MemberWithoutQuorum", "QuorumAtRisk"]),
