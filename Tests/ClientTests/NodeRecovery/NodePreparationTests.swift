@@ -128,7 +128,8 @@ struct NodePreparationTests {
         let node = try #require(try NodeReader(files: new).read())
         #expect(node == preparation.node && node.name == member && node.endpoints == ["https://192.0.2.9:1"])
         let issued = try Certificate(pem: readTextFile(new.path("/s/m.pem")) ?? "")
-        #expect(try ["localhost", "::1", "192.0.2.9", "192.0.2.1"].map(issued.covers) == [true, true, true, false])
+        let covered = try ["localhost", "::1", "192.0.2.9", "192.0.2.1"].map { try issued.covers(host: $0) }
+        #expect(covered == [true, true, true, false])
         #expect(try issued.belongs(toPrivateKeyPEM: readTextFile(new.path("/s/m-key.pem")) ?? ""))
     }
 }

@@ -36,7 +36,7 @@ struct LogTailTests {
                 LogTail(files: [log], after: tail.index + 1).isDamaged && LogTail(files: [], after: applied).isDamaged)
 
             // A changed byte or a hole ends the requests; a torn last record is no damage.
-            let bytes = try File.read(log, upTo: 16_384)
+            let bytes = try #require(try File.read(log, upTo: 16_384))
             let mark = try #require(bytes.firstRange(of: Array("marked-value".utf8))).lowerBound
             for (zeros, isDamaged) in [(1, true), (64, true), (bytes.count - mark, false)] {
                 var harmed = bytes
