@@ -3,6 +3,8 @@ import Etcd
 extension ExactReplay {
     /// Reads recorded revisions, encodes their transactions and grants the required leases.
     func prepare(_ window: inout ReplayWindow, _ reader: SpoolReader, _ guarding: inout ReplayGuard) async throws {
+        // Filled after each answer, the window would wait for one new lease after the other.
+        guard board.now.leases == 0 || window.ready.count <= window.width / 4 else { return }
         var fresh: [RevisionChanges] = []
         var missing: Set<Int64> = []
         while fresh.count < window.room, let recorded = try reader.read() {
