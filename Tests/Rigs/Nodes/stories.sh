@@ -307,6 +307,7 @@ kill_after_plan() { # N SECONDS
     read -r pid
     sed -u '/^Loss/q'
     timeout "$2" cat || on "$1" kill -s KILL "$pid" || echo "it has just ended"
+    cat
 }
 
 # Kills the command ever later, until it ends by itself.
