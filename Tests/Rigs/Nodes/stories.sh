@@ -98,9 +98,16 @@ story_erased_node() {
     undisturbed 1 3 recover 2 prod "${storage[@]}"
 }
 
+# If a node of Kubespray was never linked, only its former address shows which member it had.
+recover_moved() {
+    local name=()
+    [ "$layout" = kubeadm ] || [ -n "$controller_options" ] || name=(--member "$(member "$1")")
+    recover "$1" prod "${storage[@]}" "${name[@]}"
+}
+
 story_erased_node_at_new_address() {
     erase 2 10.0.0.32
-    undisturbed 1 3 recover 2 prod "${storage[@]}"
+    undisturbed 1 3 recover_moved 2
 }
 
 story_erased_controller_node() {
@@ -180,8 +187,9 @@ lose_all() { # [START OF THE NEW ADDRESSES]
     for n in 1 2 3; do erase "$n" "${1:+$1$n}"; done
     # At a new address, the former machine of this member could still run too.
     recover 1 prod "${storage[@]}" --gone "$(others 1)${1:+,$(member 1)}"
-    recover 2 prod "${storage[@]}"
-    recover 3 prod "${storage[@]}"
+    for n in 2 3; do
+        if [ "$#" = 0 ]; then recover "$n" prod "${storage[@]}"; else recover_moved "$n"; fi
+    done
     restore_controller
 }
 
