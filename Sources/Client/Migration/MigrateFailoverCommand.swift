@@ -10,7 +10,7 @@ struct MigrateFailoverCommand: Command {
     static let name = "migrate failover"
     static let summary = "Open the destination now, with the data it has if the source is lost"
     static let discussion = """
-        The controller first looks at the source. If it serves, the failover is a cut-over that keeps all writes, leases
+        The controller first checks the source. If it serves, the failover is a cut-over that keeps all writes, leases
         and revisions. Use --lose-writes if that cut-over is not possible, or takes too long.
 
         If the source is lost, the controller stops its gateways and opens the destination. Writes that were not copied

@@ -110,7 +110,7 @@ struct MigrationPreflight: MigrationJob {
             throw refusal(
                 "NotHealthy",
                 "only \(end.members.count) of \(voters.count) members of \(which) \"\(name)\" serve; run \(describe) "
-                    + "to see the state of \(missing.joined(separator: ", ")); remove a member that is gone for good")
+                    + "to see the state of \(missing.joined(separator: ", ")); remove a member that is lost")
         }
         if end.cluster.status.inspections.contains(where: { $0.type == .consistency && $0.verdict == .diverged }) {
             throw refusal(

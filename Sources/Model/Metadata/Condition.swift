@@ -37,6 +37,10 @@ public struct ConditionType: OpenName {
     public static let steady: ConditionType = "Steady"
     /// The destination of a migration applies revisions faster than the source makes them; only while it is behind.
     public static let catchingUp: ConditionType = "CatchingUp"
+    /// No lease has ended because of a migration, and no client stays behind with one.
+    public static let leasesKept: ConditionType = "LeasesKept"
+    /// The source of a failover serves, so that the failover is a cut-over without loss.
+    public static let sourceServes: ConditionType = "SourceServes"
     /// False, with the cause, from a failed cut-over until the migration ends or no cut-over is wanted.
     public static let cutOver: ConditionType = "CutOver"
     /// The old source follows the destination, so that a rollback keeps all writes.

@@ -21,10 +21,3 @@ public struct MigrationLeases: Structure {
         Field("ended", \.ended, "How many leases the move is known to have ended."),
     ]
 }
-
-extension ConditionType {
-    /// No lease has ended because of a migration, and no client stays behind with one.
-    public static let leasesKept: ConditionType = "LeasesKept"
-    /// The source of a failover serves, so that the failover is a cut-over without loss.
-    public static let sourceServes: ConditionType = "SourceServes"
-}

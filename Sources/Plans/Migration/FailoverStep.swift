@@ -1,6 +1,6 @@
 import Model
 
-/// The steps that come before those of a failover: it looks at the source, and stops the gateways if it gives that up.
+/// The steps that come before those of a failover: it checks the source, and stops the gateways if it gives that up.
 ///
 /// While the source serves, the failover is an automatic cut-over. The look is repeated, because the source can still
 /// get lost. The condition SourceServes stores the verdict.

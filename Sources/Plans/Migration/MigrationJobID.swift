@@ -33,7 +33,7 @@ package struct MigrationJobID: Sendable, Equatable {
             case .verify: "verify \(status.seeding).\(status.cutoverFailures)"
             case .keepSourceLeases: "keep the source's leases"
             case .bridgeLeases: "bridge leases"
-            case .lookAtSource: "look at the source"
+            case .lookAtSource: "check the source"
             case .watchSource: "watch the source"
             case .stopGateways: "stop gateways"
             case .lateWrites: "late writes"

@@ -90,7 +90,7 @@ enum Invariant: String, Sendable {
     case writesKept = "no acknowledged write is lost beyond what was stated"
     case revisionsRise = "no revision goes back unannounced at an address"
     case oneWriter = "two clusters of a migration never both take writes unnoticed"
-    case oneHolder = "at no moment of a planned move are two clients told that they hold one lock"
+    case oneHolder = "at no moment of a planned move is one lock confirmed to two clients"
     case leasesKept = "a planned move ends no lease that is renewed, and an abandoned one ends"
     case freshEvidence = "nothing is green or 0 without fresh evidence"
     case likePasses = "after a probe without a pass, a reader sees what the passes would have written"

@@ -11,7 +11,7 @@ final class LockClients: Activity {
         fileprivate var lease: Int64 = 0
         fileprivate var nextTurn = Life.start
         fileprivate var login = "old"
-        /// Until when it was told that it holds the lock.
+        /// Until when the lock is confirmed to it.
         fileprivate(set) var holdsUntil = Life.start
 
         init(at cluster: String?) { self.cluster = cluster }

@@ -94,7 +94,7 @@ struct ComparisonJob: MigrationJob {
         guard !silent.isEmpty else { return nil }
         return unknown(
             "the comparison needs every member, but \(silent.joined(separator: ", ")) does not serve now; "
-                + "start it, or remove it from its cluster if it is gone for good")
+                + "start it, or remove it from its cluster if it is lost")
     }
 
     private func unknown(_ reason: String) -> MigrationProof {

@@ -3,7 +3,7 @@ package import Model
 /// The one rule for the leases of a move: a lease lives in both clusters while its holder renews it in one.
 ///
 /// The controller *carries* a lease at the serving cluster until its holder has had time to arrive, and for as long as
-/// the former cluster tells a client that the lease lives. It *keeps* the lease at the former cluster while the serving
+/// the former cluster confirms the lease to a client. It *keeps* the lease at the former cluster while the serving
 /// one has it. Its own renewals never count as those of a client, so an abandoned lease ends.
 ///
 /// The ledger says which calls are due and takes their answers, for the controller and for the simulation. All that it
@@ -162,7 +162,7 @@ package struct LeaseLedger: Sendable {
         }
     }
 
-    /// The leases to renew at the former cluster after a look at some; `ifSucceeded` only if the serving one has a key of them.
+    /// The leases to renew at the former cluster after reading some; `ifSucceeded` only if the serving one has a key of them.
     ///
     /// A watched lease is renewed late and just after a look, so that the renewals of its holder stay visible.
     package func dueKeeping(afterLooksAt looked: [Int64], at now: Timestamp) -> (ids: [Int64], ifSucceeded: [Int64]) {

@@ -36,7 +36,7 @@ struct MovedLease: Sendable {
     /// It ends by this time unless a client renews it; nil if another renewal may have come between.
     var latestEnd: Timestamp?
     private var term: UInt64 = 0
-    /// Until when a client may have been told that the lease lives.
+    /// Until when the lease may have been confirmed to a client.
     private var promise: Timestamp
     private var lastLook: Timestamp?
     /// The two looks between which a client last renewed it.
@@ -50,7 +50,7 @@ struct MovedLease: Sendable {
         (firstSeen, promise, nextLook, self.hasMoved, self.isHeld) = (now, now, now, hasMoved, isHeld)
     }
 
-    /// The time between two looks at a lease, and between two renewals for its holder.
+    /// The time between two readings of a lease, and between two renewals for its holder.
     static func interval(_ life: Duration) -> Duration { min(life / 6, max(.seconds(5), life / 60)) }
 
     /// When other jobs of a way back renew the lease, because the ledger has failed to.
