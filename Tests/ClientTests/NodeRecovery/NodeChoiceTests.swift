@@ -5,7 +5,7 @@ import Testing
 
 @testable import Client
 
-/// The node is `a`, of the members `a`, `b` and `c`. Its disk has revision 100, and the storage 90.
+/// The node is `a`, of the members `a`, `b` and `c`; its disk has revision 100, and the storage 90.
 struct NodeChoiceTests {
     private static let old = ClusterID(7)
     private static let new = successor(of: old)
