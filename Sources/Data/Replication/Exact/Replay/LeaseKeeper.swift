@@ -106,9 +106,9 @@ final class LeaseKeeper: Sendable {
         }.compactMap(\.self)
         // Only a list proves that a lease has ended, and one serves for all. Without it, each lease asks and reports the error.
         if let source, state.withLock({ state in !unseen.allSatisfy(state.isGone) }),
-            let (header, present) = try? await source.preferred.leaseList(timeout: .seconds(2))
+            let (revision, _, present) = try? await Self.list(at: source.preferred, timeout: .seconds(2))
         {
-            state.withLock { $0.listed = (header.revision, Set(present)) }
+            state.withLock { $0.listed = (revision, Set(present)) }
         }
         try await LeaseCalls.each(unseen, concurrency: Self.concurrency) { [self] (id) throws(EtcdError) in
             try await grant(id, timeToLive(atSource: id))
@@ -173,14 +173,16 @@ final class LeaseKeeper: Sendable {
         let applied = board.now.applied
         // A lease that the replay grants meanwhile can be newer than the list.
         let granted: [Int64] = state.withLock { Array($0.known.keys) }
-        let (header, ids) = try await source.perform { (client) throws(EtcdError) in try await client.leaseList() }
+        let (before, header, ids) = try await source.perform { (client) throws(EtcdError) in
+            try await Self.list(at: client)
+        }
         // A source that lost its data has no leases either.
         guard header.revision >= applied else { return }
         let present = Set(ids)
         let unknown: [Int64] = state.withLock { state in
             state.atSource = state.atSource.filter { present.contains($0.key) }
             let passed: Set<Int64> = state.listed.revision <= applied ? state.listed.ids : []
-            state.listed = (header.revision, present)
+            state.listed = (before, present)
             let earlier: [Int64: Int64] = state.gone
             state.gone = granted.filter { !present.contains($0) }.reduce(into: [:]) {
                 $0[$1] = earlier[$1] ?? header.revision
@@ -201,6 +203,17 @@ final class LeaseKeeper: Sendable {
         try await LeaseCalls.each(old, concurrency: isUrgent ? Self.concurrency : 16) { [self] (id) throws(EtcdError) in
             try await revoke(id)
         }
+    }
+
+    /// Lists the leases of a member, with a revision whose leases the list has for certain.
+    ///
+    /// etcd fills in the header after it has made the list, so a change up to the header's revision can use a later lease.
+    private static func list(at client: EtcdClient, timeout: Duration? = nil) async throws(EtcdError) -> (
+        before: Int64, header: ResponseHeader, ids: [Int64]
+    ) {
+        let before: Int64 = try await client.latestRevision(timeout: timeout)
+        let (header, ids): (ResponseHeader, [Int64]) = try await client.leaseList(timeout: timeout)
+        return (before, header, ids)
     }
 
     /// Revokes a lease if no change needs it and it has no keys.
