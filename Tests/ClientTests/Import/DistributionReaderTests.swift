@@ -76,14 +76,11 @@ struct DistributionReaderTests {
         let texts = [Self.etcdPod: mark + Self.etcd.replacing("\n", with: lineEnd), Self.serverPod: Self.server]
         let check = "\(Self.pki)/etcd/healthcheck-client"
         let found = try KubeadmReader(files: node(texts, pairs: [check])).read(manifest: nil)
-        #expect(
-            found
-                == NodeDescription(
-                    file: Self.etcdPod, endpoints: ["https://10.0.0.5:2379"], name: "cp1",
-                    dataDirectory: "/host/data/etcd", peerURLs: ["https://10.0.0.5:2380"],
-                    authority: "\(Self.pki)/etcd/ca.crt",
-                    client: .init(certificate: "\(check).crt", key: "\(check).key"),
-                    needsClient: true))
+        #expect(found.file == Self.etcdPod && found.starter == .staticPod && found.distribution == "kubeadm")
+        #expect(found.endpoints == ["https://10.0.0.5:2379"] && found.peerURLs == ["https://10.0.0.5:2380"])
+        #expect(found.name == "cp1" && found.dataDirectory == "/host/data/etcd" && found.metricsURLs.isEmpty)
+        #expect(found.authority == "\(Self.pki)/etcd/ca.crt" && found.needsClient)
+        #expect(found.client == .init(certificate: "\(check).crt", key: "\(check).key"))
     }
 
     @Test("Without the certificate of the health check, that of kube-apiserver is used")

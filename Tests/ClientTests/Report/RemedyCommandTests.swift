@@ -131,7 +131,7 @@ struct RemedyCommandTests {
         #expect(remedies.keys.contains { $0.contains("`lodestone remove-member orders orders-2`") })
         for words in [
             "--here --gone orders-", "--here --replace`", "--key-file keys.yaml", "former members",
-            "kubectl -n shop delete pod",
+            "kubectl -n shop describe pod",
         ] {
             #expect(remedies.keys.contains { $0.contains(words) }, "\(words)")
         }

@@ -129,11 +129,11 @@ struct MemberRestoreTests {
             #expect(try await etcd.etcdctl("user", "list").contains("root"))
             try await etcd.etcdctl("member", "add", "next", "--learner", "--peer-urls", "http://127.0.0.1:1")
 
-            // The same restore again would use the revisions of these writes twice.
+            // The same raise again would use the revisions of these writes twice.
             try await etcd.stop(0)
             let again = try await restore()
-            #expect(again.status == 1 && again.errors.contains("--revision-bump 2000000000"), "\(again)")
-            #expect(directoryEntries(member.dataDirectory) == ["member"])
+            #expect(again.status == 0 && again.output.contains("raised to 2000000002"), "\(again)")
+            #expect(again.errors.contains("loses these writes") && directoryEntries(member.dataDirectory).count == 2)
         }
     }
 
