@@ -26,7 +26,7 @@ struct SyncTimerTests {
                 return
             }
             #expect(readTextFile("\(root)/calls") == "daemon-reload\nenable --now --quiet lodestone-node-sync.timer\n")
-            timer.program = "/tmp/unpacked/lodestone"
+            timer.program = "\(root)/unpacked/lodestone"
             try await timer.provide(keepingProgram: true)
             #expect(
                 readTextFile("\(root)/etc/systemd/system/lodestone-node-sync.service")?.contains(
