@@ -31,6 +31,7 @@ struct EtcdErrorTests {
             (.notFound, "etcdserver: requested lease not found", .leaseNotFound),
             (.notFound, "etcdserver: member not found", .memberNotFound),
             (.unavailable, "etcdserver: no leader", .noLeader),
+            (.unknown, "raft: stopped", .unavailable),
             (.unavailable, "etcdserver: leader changed", .leaderChanged),
             (.unavailable, "etcdserver: request timed out", .timeout),
             (.unavailable, "etcdserver: request timed out, possibly due to previous leader failure", .timeout),

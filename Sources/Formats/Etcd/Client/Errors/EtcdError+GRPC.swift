@@ -105,6 +105,7 @@ extension EtcdError.Code {
         "invalid auth management": .authPrecondition,
         "not capable": .unimplemented,
         "server stopped": .unavailable,
+        "raft: stopped": .unavailable,
         "corrupt cluster": .corrupt,
         "cluster ID mismatch": .otherCluster,
         "context deadline exceeded": .timeout,
