@@ -13,6 +13,18 @@ public struct BackupRetention: Structure {
 
     public init() {}
 
+    /// About how long it keeps the oldest backup that a policy makes.
+    package func longestStay(under policy: BackupPolicy, at now: Timestamp) -> Duration {
+        let line: CronLine? = policy.schedule.flatMap { try? CronLine($0) }
+        let scheduled: Duration? = line?.next(after: now).flatMap { next in line?.next(after: next).map { $0 - next } }
+        let (pace, day): (Duration, Duration) = (policy.interval ?? scheduled ?? .zero, .seconds(86_400))
+        let rules: [(count: Int, period: Duration)] = [
+            (keepLast, pace), (hourly, .seconds(3600)), (daily, day), (weekly, day * 7), (monthly, day * 30),
+            (yearly, day * 365),
+        ]
+        return min(rules.map { max(pace, $0.period) * $0.count }.max() ?? .zero, day * 3660)
+    }
+
     public static let fields: [Field<BackupRetention>] = [
         Field("keepLast", \.keepLast, "How many of the newest good backups to keep.", .range(1...100_000)),
         Field("hourly", \.hourly, "For how many hours to keep the last backup of each, in UTC.", .range(0...100_000)),

@@ -4,9 +4,21 @@ public struct ChangeLogPolicy: Structure {
     ///
     /// Changes of the last interval are lost if all members are lost.
     public var interval = Duration.seconds(5)
+    /// How far back any time can be restored; nil keeps all changes since the oldest backup.
+    public var retention: Duration?
 
     /// The age of the last stored changes from which the log is behind.
     package var longestLag: Duration { interval * 3 + .seconds(90) }
+
+    /// The retention that fits a policy: that of its newest, hourly and daily backups, and at least a day.
+    package static func usualRetention(under policy: BackupPolicy, at now: Timestamp) -> Duration {
+        let stays: [Duration] = ([policy.retention] + policy.copies.compactMap(\.retention)).map { retention in
+            var recent: BackupRetention = retention
+            (recent.weekly, recent.monthly, recent.yearly) = (0, 0, 0)
+            return recent.longestStay(under: policy, at: now)
+        }
+        return stays.reduce(.seconds(86_400), max)
+    }
 
     public init() {}
 
@@ -14,7 +26,11 @@ public struct ChangeLogPolicy: Structure {
         Field(
             "interval", \.interval,
             "How often changes are stored. Changes of the last interval are lost if all members are lost.",
-            .between(.seconds(1), .seconds(3600)))
+            .between(.seconds(1), .seconds(3600))),
+        Field(
+            "retention", \.retention,
+            "How far back any time can be restored. Without it, all changes since the oldest backup are kept.",
+            .between(.seconds(60), .seconds(3660 * 86_400))),
     ]
 }
 

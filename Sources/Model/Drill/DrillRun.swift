@@ -15,6 +15,7 @@ public struct DrillRun: Structure {
     public var copy: String = ""
     /// The revision up to which changes from the change log are added; nil if only the backup is restored.
     public var revision: Int64?
+    public var time: Timestamp?
     /// The newest request that this trial restore answers; empty if it was scheduled.
     public var request = ""
     public var step = DrillRunStep.preparing
@@ -40,6 +41,7 @@ public struct DrillRun: Structure {
             "revision", \.revision,
             "The revision up to which changes from the change log are added; missing if only the backup is restored."
         ),
+        Field("time", \.time, "The time that is restored instead of a revision."),
         Field("request", \.request, "The newest request that this trial restore answers; empty if it was scheduled."),
         Field("step", \.step, "The present step: Preparing, Restoring or Cleaning."),
         Field("message", \.message, "Details about the step."),

@@ -66,6 +66,9 @@ public struct StorageCheckStatus: Structure {
     public var checkedRecordings: Int = 0
     public var newBackups: Int = 0
     public var newBackupTime: Timestamp?
+    public var logStart: Int64?
+    public var logRetention: Duration?
+    public var pileTime: Timestamp?
 
     public init() {}
 
@@ -79,5 +82,9 @@ public struct StorageCheckStatus: Structure {
         Field("checkedRecordings", \.checkedRecordings, "That number at the last check."),
         Field("newBackups", \.newBackups, "How many backups were recently made because of a gap."),
         Field("newBackupTime", \.newBackupTime, "When the last of these was requested."),
+        Field("logStart", \.logStart, "The revision up to which the change log is beyond its own retention."),
+        Field("logRetention", \.logRetention, "The retention from which that revision follows."),
+        Field(
+            "pileTime", \.pileTime, "Since when the bucket is known to keep deleted versions without a lifecycle rule."),
     ]
 }
