@@ -84,6 +84,13 @@ package enum Files<Failure: SystemFailure> {
         try write(bytes, to: descriptor, path)
     }
 
+    /// Removes whole blocks from the start of a file while others append to it.
+    ///
+    /// - Returns: False if nothing was removed; only some file systems can do it, such as ext4 and XFS.
+    package static func removeStart(_ count: Int, of descriptor: Int32) -> Bool {
+        lodestone_remove_start(descriptor, Int64(count)) == 0
+    }
+
     /// Writes bytes over the content of a file, cuts off the rest, and syncs the file; a crash can leave a mixture.
     package static func overwrite(_ path: String, with bytes: [UInt8], flags: Int32 = 0) throws(Failure) {
         let descriptor = try open(path, O_WRONLY | flags)

@@ -29,4 +29,13 @@ extension EtcdCluster {
     ///
     /// The controller removes it when the members have their data again.
     public static let undeletionKey = "lodestone.dev/undelete"
+
+    /// Whether the restore that creates the cluster has not given all members their data yet.
+    ///
+    /// The others would start empty after an undeletion. No client has written to such a cluster.
+    package var awaitsRestoredData: Bool {
+        guard let restore = spec.restore, restore.migrationRef == nil, status.recovery == nil, status.clusterID.isEmpty
+        else { return false }
+        return [.pending, .fetching, .restoring].contains(status.restore?.phase ?? .pending)
+    }
 }

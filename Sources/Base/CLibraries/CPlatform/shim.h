@@ -101,6 +101,11 @@ static inline int lodestone_reserve(int descriptor, int64_t size) {
     return (int)syscall(SYS_fallocate, descriptor, 1 /* FALLOC_FL_KEEP_SIZE */, (int64_t)0, size);
 }
 
+/// Removes the first `size` bytes of a file, which must be whole blocks; -1 with errno set on failure.
+static inline int lodestone_remove_start(int descriptor, int64_t size) {
+    return (int)syscall(SYS_fallocate, descriptor, 8 /* FALLOC_FL_COLLAPSE_RANGE */, (int64_t)0, size);
+}
+
 /// Waits for the pages of a file that are on their way to the disk, and sends the other ones without waiting for them.
 static inline int lodestone_begin_writing(int descriptor) {
     return (int)syscall(
