@@ -177,4 +177,41 @@ struct MemberDirectoryTests {
         #expect(log.lines(since: 4) == ["new"])
         #expect(log.lines(since: 400) == ["old", "new"])
     }
+
+    @Test("A log is rotated under its writer, and a reader gets each line once", arguments: [0, 10, 300_000])
+    func rotatesOpenLogs(unread: Int) throws {
+        let log = MemberLog(path: root.file("etcd.log"))
+        let writer: Int32 = try LocalFiles.open(log.path, O_WRONLY | O_CREAT | O_APPEND)
+        defer { close(writer) }
+        let old: [UInt8] = Array((0..<1000).map { "\($0)" + String(repeating: "x", count: 999) + "\n" }.joined().utf8)
+        let new: [UInt8] = Array("new\n".utf8)
+        try LocalFiles.write(old, to: writer, log.path)
+        try log.rotateInPlace()
+        #expect(log.size == old.count)
+        try log.rotateInPlace(limit: 500_000)
+        try LocalFiles.write(new, to: writer, log.path)
+        #expect(log.size < 300_000)
+        #expect(log.lines(since: old.count).last == "new")
+        let isWhole: Bool = try log.part(from: nil, limit: 2 << 20).bytes == old + new
+        #expect(isWhole)
+        var followed: [UInt8] = Array(old.dropLast(unread))
+        var position: Int = followed.count
+        for _ in 0..<10 {
+            let part = try log.part(from: position, limit: 50_000)
+            followed += part.bytes
+            position = part.end
+        }
+        let isFollowed: Bool = followed == old + new
+        #expect(isFollowed)
+    }
+
+    @Test("Only the end of a huge log is kept")
+    func cutsHugeLogs() throws {
+        let log = MemberLog(path: root.file("etcd.log"))
+        try writeTextFile(log.path, "")
+        #expect(truncate(log.path, 1 << 30) == 0)
+        try log.rotateInPlace(limit: 200_000)
+        let kept: Int = log.size + MemberLog(path: root.file("etcd.log.1")).size
+        #expect(kept == 600_000 + MemberLog.window)
+    }
 }

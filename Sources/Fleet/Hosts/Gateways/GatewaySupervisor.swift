@@ -26,6 +26,9 @@ final class GatewaySupervisor: Sendable {
         ((try? instances()) ?? []).compactMap { (try? directory(of: $0).configuration())?.port }
     }
 
+    /// The logs of the supervised instances.
+    var logPaths: [String] { known.withLock { Array($0.keys) }.compactMap { try? directory(of: $0).logPath } }
+
     func directory(of instance: String) throws -> GatewayDirectory {
         guard Self.isName(instance) else { throw GatewayFailure("\"\(instance)\" is not the name of an instance") }
         return GatewayDirectory("\(path)/\(instance)")

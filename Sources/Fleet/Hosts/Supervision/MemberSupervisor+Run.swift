@@ -24,6 +24,9 @@ extension MemberSupervisor {
         }
     }
 
+    /// The logs of the members that run.
+    var logPaths: [String] { members.compactMap { $0.value.process == nil ? nil : $0.key.logPath } }
+
     /// The events that `run` handles.
     enum Wake: Sendable {
         case exited
