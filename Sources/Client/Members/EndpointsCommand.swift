@@ -17,6 +17,9 @@ struct EndpointsCommand: Command {
         the environment variables of etcdctl. If the members use TLS, --certificates also writes the files that clients
         need. If the cluster has a gateway, the output names the gateway; commands that concern single members, such as
         "etcdctl defrag", need --members.
+
+        Nothing renews the written files. The command prints when they expire and notes that in the record, so that the
+        report warns 30 days before.
         """
     static let operands: [Operand<EndpointsCommand>] = [
         Operand("CLUSTER", \.cluster, completing: .records(EtcdCluster.kind), "Name of the EtcdCluster")
@@ -78,6 +81,9 @@ struct EndpointsCommand: Command {
         } else {
             let lines = isForShell ? access.shellLines(certificates: files) : nil
             for line in lines ?? [access.endpoints.joined(separator: ",")] { try session.console.print(line) }
+        }
+        if let directory, files.contains("\(directory)/tls.crt"), let exported = ExportedFiles(in: directory) {
+            try await exported.announce(for: record, connection, in: session)
         }
         for note in access.notes(hasCertificates: directory != nil) { try session.console.note(note) }
         if let gateway, gateway.clusterName != cluster {

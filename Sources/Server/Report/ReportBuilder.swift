@@ -100,7 +100,10 @@ public struct ReportBuilder: Sendable {
             + SourceFindings.findings(of: cluster) + SharedNode.findings(of: cluster)
         let stopped: [Finding] = StoppedWork.findings(of: cluster, backups, migrations, at: now)
         let ofGateways = gateways.flatMap { GatewaySummary.findings(of: $0, at: now) }
-        let all = (own + stopped + ofGateways + ofRollouts).map { ReportedFinding($0) } + inspected.flatMap(\.findings)
+        let exports: [Finding] = ExpiringExports.findings(of: cluster, at: now)
+        let all =
+            (own + exports + stopped + ofGateways + ofRollouts).map { ReportedFinding($0) }
+            + inspected.flatMap(\.findings)
         report.findings = Symptoms.explaining(Self.withoutDuplicates(all))
         report.state = Self.state(report)
         return report

@@ -17,6 +17,8 @@ struct ProtectedCopyTests {
 
         init(of name: String, _ fixture: ControllerFixture) async throws {
             let lines = try await fixture.succeed("endpoints", name, "--env", "--certificates", fixture.file(name))
+            let record = try await fixture.succeed("get", "ec", name, "-o", "json")
+            #expect(record.contains("lodestone.dev/exported-"))
             let printed = try await ChildProcess.run(
                 "/bin/sh", ["-c", lines + "\necho $ETCDCTL_CACERT $ETCDCTL_CERT $ETCDCTL_KEY"])
             let files = printed.output.split(whereSeparator: \.isWhitespace)
