@@ -32,6 +32,12 @@ struct CertificateIssuer {
     ///
     /// - Returns: What was done, for events.
     func update(_ book: inout CertificateBook) throws(CryptoError) -> [String] {
+        // An undeleted cluster has lost its certificates, but its members need some until TLS is off.
+        if source == .unchanged, book == CertificateBook(), members.allSatisfy({ $0.trust == nil }) {
+            var first: CertificateIssuer = self
+            first.source = .own
+            return try first.update(&book)
+        }
         guard source != .unchanged else {
             let news: [String] = signer(in: book) == nil ? [] : try issue(&book)
             try provideForNewMembers(&book)

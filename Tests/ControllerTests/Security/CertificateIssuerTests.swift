@@ -109,6 +109,18 @@ struct CertificateIssuerTests {
         #expect(simulation.book.trusted == [simulation.book.authority?.certificatePEM])
     }
 
+    @Test("While TLS ends, lost certificates are replaced unless members run with them", arguments: [true, false])
+    func undeleted(isRunning: Bool) throws {
+        var book = CertificateBook()
+        let member = CertificateSubject(name: "m-0", hosts: ["127.0.0.1"], trust: isRunning ? "own-lost" : nil)
+        let issuer = CertificateIssuer(source: .unchanged, members: [member], organization: "orders", now: Self.start)
+        _ = try issuer.update(&book)
+        #expect(book.members.isEmpty == isRunning && book.clients.isEmpty == isRunning)
+        let first = book
+        _ = try issuer.update(&book)
+        #expect(book == first)
+    }
+
     @Test(
         "A member that joins during any change of TLS gets a certificate that the others accept",
         arguments: ["own", "supplied"], ["own", "supplied", "off"])
