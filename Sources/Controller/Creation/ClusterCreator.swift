@@ -16,6 +16,7 @@ struct ClusterCreator: Sendable {
         case .findDeleted(let uid):
             let others = try await store.list(EtcdCluster.self).filter { $0.metadata.uid != cluster.metadata.uid }
             facts.former = try await local.remains.deletedCluster(uid, besides: others)
+            try await KeptUserBook(store: store, uid: uid).give(to: cluster)
         case .findAdoptable(let wish): facts.adoption = try await local.planner.adoption(wish, for: cluster)
         case .plan: (facts.incarnation, facts.members) = try await local.planner.plan(cluster)
         }

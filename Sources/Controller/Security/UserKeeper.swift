@@ -46,6 +46,19 @@ struct UserKeeper: Sendable {
         return true
     }
 
+    /// Keeps the book of a deleted cluster whose data requires a password that the record may no longer name.
+    func keepUnfinishedChange(of cluster: EtcdCluster) async throws {
+        // A Secret that cannot be used must not hold up the deletion.
+        guard let book = try? await UserBook.read(of: cluster, store) else { return }
+        if let auth = cluster.spec.auth, auth.enabled {
+            // Passwords that a person has deleted with the cluster are not kept.
+            guard case .complete(let passwords)? = try? await read(auth, of: cluster),
+                WantedUsers(auth, passwords, in: cluster).fingerprint != book.applied
+            else { return }
+        }
+        try await KeptUserBook(store: store, uid: cluster.metadata.uid).keep(from: cluster)
+    }
+
     private func read(_ auth: ClusterAuth, of cluster: EtcdCluster) async throws -> UserPasswords.Reading {
         var secrets: [String: Secret] = [:]
         for reference in [auth.secretRef] + auth.users.compactMap(\.secretRef) {

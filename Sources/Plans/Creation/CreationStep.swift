@@ -96,6 +96,13 @@ package enum CreationStep {
         status.clusterID = former.status.clusterID
         status.revision = former.status.revision
         status.hibernation = former.status.hibernation
+        // etcd 3.5 does not report a downgrade that must still be cancelled.
+        status.downgradingTo = former.status.downgradingTo
+        // The certificates are gone. The rest keeps TLS on, and lets the controller find users that it must turn off.
+        if let tls = former.status.tls {
+            status.tls = ClusterTLSStatus()
+            status.tls?.required = tls.required
+        }
         // If restored data requires users, the controller needs a certificate of root.
         if former.status.restore?.phase == .succeeded { status.restore = former.status.restore }
         func returning(_ member: MemberStatus) -> MemberStatus {

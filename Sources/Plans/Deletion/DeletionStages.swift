@@ -49,6 +49,7 @@ package enum DisposalStage: ClusterStage {
         step.effects = [
             .endChangeLog, .members(.stop()), .members(.removeStaging), .members(.disposeOfData), .forgetCertificates,
         ]
+        if cluster.spec.deletionPolicy == .retain, !cluster.isDrill { step.effects.append(.keepUsers) }
         return step
     }
 

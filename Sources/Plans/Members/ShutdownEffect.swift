@@ -7,4 +7,6 @@ package enum ShutdownEffect: Equatable, Sendable {
     case endChangeLog
     /// Drops the members' certificates from memory.
     case forgetCertificates
+    /// Keeps the book of users for an undeletion, if etcd has other users or passwords than the record names.
+    case keepUsers
 }

@@ -22,6 +22,7 @@ extension ModelledStage where Effect == ShutdownEffect {
             controller.clusters.changes[cluster].cancelAll()
             controller.clusters.restores[cluster].cancelAll()
         case .endChangeLog: controller.backups.logs.end(of: cluster)
+        case .keepUsers: break
         case .forgetCertificates: controller.certificates.forget(cluster)
         }
     }
