@@ -72,6 +72,10 @@ struct UndeleteCommand: Command {
             throw CommandFailure(
                 "etcdcluster/\(record.metadata.name) exists; choose another name for the deleted cluster with --as")
         }
+        if record.spec.restore != nil {
+            try session.console.note(
+                "\(cluster) was deleted before its members had their data; its restore begins again")
+        }
         guard waits, !isDryRun else {
             try session.console.show(
                 created, as: output, or: "etcdcluster/\(record.metadata.name) created\(isDryRun ? " (dry run)" : "")")
@@ -113,9 +117,11 @@ struct UndeleteCommand: Command {
         record.metadata = ObjectMeta(name: newName ?? former.metadata.name, namespace: former.metadata.namespace)
         record.metadata.labels = former.metadata.labels
         record.metadata.annotations = former.metadata.annotations.filter { !$0.key.hasPrefix("lodestone.dev/") }
-        record.metadata.annotations[EtcdCluster.undeletionKey] = deleted.uid
         record.spec = former.spec
-        record.spec.restore = nil  // The members have their data.
+        if !former.awaitsRestoredData {
+            record.metadata.annotations[EtcdCluster.undeletionKey] = deleted.uid
+            record.spec.restore = nil  // The members have their data.
+        }
         // A protected cluster could be deleted only without its protection.
         record.spec.deletionProtection = nil
         return record

@@ -193,6 +193,11 @@ package struct RemainsFinder: Sendable {
                 "no machine that answers has data of a cluster with uid \(uid); see `lodestone undelete`")
         }
         let former = try EtcdCluster(document: found.record)
+        guard !former.awaitsRestoredData else {
+            throw refuse(
+                "it was deleted before its restore gave all members their data. Create it again with spec.restore, and "
+                    + "without the annotation \(EtcdCluster.undeletionKey)")
+        }
         // The members know each other by their peer URLs, so these cannot change. Clients get other ports if necessary.
         for member in former.plannedMembers {
             let ports = [member].ports()
