@@ -35,6 +35,33 @@ struct UserKeeperTests {
         }
     }
 
+    @Test(
+        "An undeleted cluster gets the password of root if a change of users was unfinished",
+        arguments: ["none", "off", "password"])
+    func undeletion(change: String) async throws {
+        try await ControllerParts.run { parts in
+            var cluster = try await Self.cluster(in: parts)
+            _ = try await parts.take(UserStage.self, &cluster)
+            var book = try #require(try await UserBook.read(of: cluster, parts.store))
+            if change == "password" { book.rootPassword = "former" }
+            book.applied = WantedUsers(rootPassword: book.rootPassword).fingerprint
+            try await book.write(for: cluster, parts.store)
+            cluster.status.tls = ClusterTLSStatus()
+            if change == "off" { cluster.spec.auth = nil }
+            try await parts.services.clusterParts.users.keepUnfinishedChange(of: cluster)
+
+            var back = EtcdCluster()
+            back.metadata = ObjectMeta(name: "back", namespace: "default")
+            back.spec = cluster.spec
+            back = try await parts.store.create(back)
+            back.status.tls = ClusterTLSStatus()
+            try await KeptUserBook(store: parts.store, uid: cluster.metadata.uid).give(to: back)
+            let found: UserBook? = try await UserBook.read(of: back, parts.store)
+            let expected: UserBook? = change == "none" ? nil : book
+            #expect(found == expected)
+        }
+    }
+
     @Test("Authentication is not enabled while a migration has frozen the cluster")
     func frozen() async throws {
         try await ControllerParts.run { parts in
