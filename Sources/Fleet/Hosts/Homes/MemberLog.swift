@@ -1,6 +1,7 @@
 import Glibc
 import Synchronization
 import System
+import Threads
 
 /// The log file of one member or gateway.
 ///
@@ -18,6 +19,18 @@ struct MemberLog {
     static let interval: Duration = .seconds(5)
     /// Lets a start wait for a rotation that began while the former process ran.
     private static let turn: Mutex<Void> = Mutex(())
+
+    /// Rotates the logs of running processes until the task is cancelled.
+    static func keepRotating(_ running: @Sendable () async -> [String]) async {
+        while (try? await Task.sleep(for: interval)) != nil {
+            let paths: [String] = await running()
+            guard !paths.isEmpty else { continue }
+            _ = try? await BlockingTask.run {
+                // After an error, the next round tries again.
+                for path in paths { try? MemberLog(path: path).rotateInPlace() }
+            }
+        }
+    }
 
     /// Renames a large log to `.1`, the previous `.1` to `.2`, and so on.
     ///

@@ -2,7 +2,6 @@ import Glibc
 public import Model
 import Synchronization
 import System
-import Threads
 public import Transport
 
 /// The machine of this process.
@@ -148,21 +147,10 @@ public final class LocalHost: MemberHost {
     /// Restarts crashed members and gateways, and rotates their logs, until the task is cancelled.
     public func run() async {
         async let gateways: Void = instances.run()
-        async let logs: Void = rotateLogs()
+        async let logs: Void = MemberLog.keepRotating { await self.supervisor.logPaths + self.instances.logPaths }
         await supervisor.run()
         await gateways
         await logs
-    }
-
-    private func rotateLogs() async {
-        while (try? await Task.sleep(for: MemberLog.interval)) != nil {
-            let paths: [String] = await supervisor.logPaths + instances.logPaths
-            guard !paths.isEmpty else { continue }
-            _ = try? await BlockingTask.run {
-                // After an error, the next round tries again.
-                for path in paths { try? MemberLog(path: path).rotateInPlace() }
-            }
-        }
     }
 
     /// Starts the member if its process does not run, and keeps it running.
