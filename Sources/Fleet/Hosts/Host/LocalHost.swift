@@ -144,11 +144,13 @@ public final class LocalHost: MemberHost {
     /// The changes of members' processes, for one consumer.
     public var changes: AsyncStream<MemberChange> { supervisor.changes }
 
-    /// Detects exits and restarts crashed members and gateways until the task is cancelled.
+    /// Restarts crashed members and gateways, and rotates their logs, until the task is cancelled.
     public func run() async {
         async let gateways: Void = instances.run()
+        async let logs: Void = MemberLog.keepRotating { await self.supervisor.logPaths + self.instances.logPaths }
         await supervisor.run()
         await gateways
+        await logs
     }
 
     /// Starts the member if its process does not run, and keeps it running.
