@@ -28,6 +28,8 @@ public final class ChangeFeed: Sendable {
         var caughtUpThrough: Int64 = 0
         /// The head at which the watch was not allowed to continue.
         var tooFar: Head?
+        /// The member of the present connection.
+        var member: EtcdClient?
     }
 
     /// A reader that waits for the changes after a revision, and takes them in the task of the watch.
@@ -233,6 +235,7 @@ public final class ChangeFeed: Sendable {
                         return state.position.caughtUpThrough
                     }
                     let changes: ChangeBatch = ChangeBatch(batch, time: .now, caughtUpThrough: caughtUp)
+                    if former < caughtUp, try await !isWhole(after: former) { return }
                     if try !handOver(changes, after: former), await !backlog.add(changes) { return }
                     guard missing > 0 else { continue }
                     let sample: RevisionWeight = RevisionWeight().adding(batch, after: former)
@@ -245,11 +248,45 @@ public final class ChangeFeed: Sendable {
         }
     }
 
-    private func mayWatch(_ member: EtcdClient) async throws(EtcdError) -> Bool {
+    /// Checks that a watch which was behind has got all of the revision after one; false if its member does not answer.
+    ///
+    /// Older releases remove the deletions of the compact revision itself, and send the rest of it without an error.
+    ///
+    /// - Throws: `EtcdError` with the code `compacted`.
+    private func isWhole(after revision: Int64) async throws -> Bool {
+        guard let member = state.withLock({ $0.position.member }) else { return true }
+        do throws(EtcdError) {
+            guard try await Self.isCompacted(revision, at: member),
+                try await !Self.isCompacted(revision + 1, at: member),
+                TombstoneRule(etcdVersion: try await member.status().version) == .hashed
+            else { return true }
+        } catch {
+            try await Task.sleep(for: .milliseconds(100))
+            return false
+        }
+        throw EtcdError(
+            .compacted, "the deletions of revision \(revision + 1) are compacted", endpoint: member.endpoint.url,
+            isIdempotent: true, compactRevision: revision + 1)
+    }
+
+    private static func isCompacted(_ revision: Int64, at member: EtcdClient) async throws(EtcdError) -> Bool {
         var request: RangeRequest = RangeRequest(.key([0]), content: .countOnly, isSerializable: true)
+        request.revision = revision
+        do throws(EtcdError) {
+            _ = try await member.range(request)
+            return false
+        } catch {
+            guard error.code == .compacted else { throw error }
+            return true
+        }
+    }
+
+    private func mayWatch(_ member: EtcdClient) async throws(EtcdError) -> Bool {
+        let request: RangeRequest = RangeRequest(.key([0]), content: .countOnly, isSerializable: true)
         let head: Head = Head(member: member, header: try await member.range(request).header, time: .now)
         let received: Int64 = state.withLock { state in
             state.connections += 1
+            state.position.member = member
             state.position.caughtUpThrough = max(state.position.caughtUpThrough, head.header.revision)
             return state.position.received
         }
@@ -261,14 +298,8 @@ public final class ChangeFeed: Sendable {
             }
             return true
         }
-        request.revision = received + 1
-        do throws(EtcdError) {
-            _ = try await member.range(request)
-        } catch {
-            // The member rejects such a watch at once, and names its compact revision.
-            guard error.code == .compacted else { throw error }
-            return true
-        }
+        // The member rejects such a watch at once, and names its compact revision.
+        if try await Self.isCompacted(received + 1, at: member) { return true }
         state.withLock { $0.position.tooFar = head }
         return false
     }
