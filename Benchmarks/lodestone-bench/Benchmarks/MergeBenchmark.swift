@@ -43,9 +43,9 @@ struct MergeBenchmark {
                 merge.take(try await Self.answer(action, with: merger))
             }
         }
-        let left = try await log.objects().filter { $0.key.through <= Self.day }
+        let left = try await log.index().filter { $0.name.through <= Self.day }
         var revisions = 0
-        for (name, key) in left { revisions += try await log.read(name, at: key).entries.count }
+        for (name, object) in left { revisions += try await log.read(name, at: object.key).entries.count }
         guard revisions == Self.day else { throw BenchError("the merged log has \(revisions) revisions") }
         var table = Table("a day of change log", "count")
         table.add("segments that were recorded", Text.grouped(Int(Self.day) / 5))

@@ -14,6 +14,7 @@ struct ProtectionOptions: Sendable {
     var keepLast: Int = 24
     var keepDaily: Int = 7
     var logsChanges: Bool = true
+    var logRetention: Duration?
     var drills: Bool = true
     var drillInterval: Duration = .seconds(86400)
     var encryptionSecret: String?
@@ -48,6 +49,9 @@ struct ProtectionOptions: Sendable {
             CommandOption("keep-daily", \.keepDaily, "Number of days for which the last backup of each is kept"),
             CommandOption(
                 "change-log", \.logsChanges, "Store every change between backups; --change-log=false does not"),
+            CommandOption(
+                "log-retention", \.logRetention,
+                "How far back any time can be restored; for a new import, as long as these backups are kept"),
             CommandOption("drill", \.drills, "Make trial restores of the newest backup; --drill=false does not"),
             CommandOption("drill-interval", \.drillInterval, "Time between two trial restores"),
             CommandOption(
@@ -99,6 +103,12 @@ struct ProtectionOptions: Sendable {
         if sets("keep-last") { policy.retention.keepLast = keepLast }
         if sets("keep-daily") { policy.retention.daily = keepDaily }
         if sets("change-log") || location != nil { policy.log = logsChanges ? policy.log ?? ChangeLogPolicy() : nil }
+        // Only a new record, or a retention that has followed the backups so far, gets the default: it removes changes.
+        let follows: Bool =
+            existing.map { $0.log?.retention == ChangeLogPolicy.usualRetention(under: $0, at: .now) } ?? true
+        let retention: Duration? =
+            logRetention ?? (follows ? ChangeLogPolicy.usualRetention(under: policy, at: .now) : policy.log?.retention)
+        policy.log?.retention = retention
         if !drills {
             policy.drill = nil
         } else if sets("drill-interval") || (sets("drill") || location != nil) && policy.drill == nil {

@@ -33,7 +33,7 @@ final class RecoveryStorage {
         let keys: BackupKeyring? = try given.reading.keys(in: session)
         (options, place, self.session) = (given, (location, keys), session)
         feed = { $0.feed(at: location, keys: keys, isPlanOnly: $1) }
-        let backups: [BackupManifest] = try await BackupArchive(storage: location.storage).backups(
+        let backups: [BackupManifest] = try await BackupArchive(storage: location.storage).backupsAlone(
             namespace: location.namespace, cluster: location.cluster
         ).manifests
         options.past.incarnation =

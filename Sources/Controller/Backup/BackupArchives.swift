@@ -23,6 +23,7 @@ public struct BackupArchives: Sendable {
     /// The turns of change logs that are merged.
     let mergeTurns: Limiter = Limiter(limit: 4)
     private let rewrites: Limiter = Limiter()
+    private let memory: StorageMemory = StorageMemory()
 
     /// Creates the archives.
     ///
@@ -78,8 +79,17 @@ public struct BackupArchives: Sendable {
     func archive(
         _ spec: BackupStorageSpec, with secrets: RecordSecrets, keys: BackupKeyring? = nil
     ) async throws -> BackupArchive {
-        BackupArchive(storage: try await storage(spec, with: secrets), scratch: scratchDirectory, keys: keys)
+        archive(in: try await storage(spec, with: secrets), keys: keys)
     }
+
+    func archive(in storage: any BackupStorage, keys: BackupKeyring? = nil) -> BackupArchive {
+        var archive: BackupArchive = BackupArchive(storage: storage, scratch: scratchDirectory, keys: keys)
+        archive.memory = memory(of: storage)
+        return archive
+    }
+
+    /// Nil for a directory, whose reads cost no money.
+    func memory(of storage: any BackupStorage) -> StorageMemory? { storage is DirectoryStorage ? nil : memory }
 
     /// Lets merging and sealing take turns, so that no merged segment has a form that a sealing has removed.
     func rewriting<Result>(_ cluster: EtcdCluster, in spec: BackupStorageSpec, _ work: () async throws -> Result)

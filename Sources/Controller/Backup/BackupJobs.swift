@@ -48,7 +48,7 @@ struct BackupTransfer: Job {
         _ = try? await to.archive.removeLeftovers(of: id.cluster)
         var figures: StoredBackup = manifest.figures
         // If the storage does not answer, the next check of the backup reads the lock.
-        figures.lockedUntil = try? await to.archive.protection(of: id).lockedUntil
+        figures.lockedUntil = try? await to.archive.presence(of: id).protection.lockedUntil
         return figures
     }
 
@@ -58,7 +58,7 @@ struct BackupTransfer: Job {
             _ = try? await origins.withdraw(id.cluster, of: to.cluster, in: to.archive.storage)
         }
         // Later revisions that are stored before the snapshot is taken belong to data that was replaced.
-        let stored = try await to.archive.newestRevisions(of: id.cluster)
+        let stored = try await to.archive.newestRevisions(of: id.cluster, hint: to.cluster.status.backup?.revision ?? 0)
         let origin = try await origins.find(
             for: to.cluster, incarnation: to.cluster.status.incarnation, forSnapshot: true, wanted: member)
         try origins.requireHistory(of: id.cluster.incarnation, at: origin, to.cluster)
@@ -100,11 +100,10 @@ struct BackupLookup: Job {
     @concurrent func run(_ handle: JobHandle<Never>) async throws -> BackupPresence.Found {
         let archive = try await archives.archive(
             storage, with: secrets, keys: try await keys.keyring(encryption, in: id.cluster.namespace))
-        let manifest =
-            if let turns { try await turns.run { try await archive.verify(id) } } else { try await archive.confirm(id) }
+        if let turns { _ = try await turns.run { try await archive.verify(id) } }
+        let (manifest, protection): (BackupManifest, ObjectProtection) = try await archive.presence(of: id)
         try await archive.nodeFiles(of: manifest).verify()
         var found: BackupPresence.Found = BackupPresence.Found(sha256: manifest.file.sha256, request: request)
-        let protection: ObjectProtection = try await archive.protection(of: id)
         (found.lockedUntil, found.isHidden) = (protection.lockedUntil, protection.isHidden)
         return found
     }
@@ -122,7 +121,8 @@ struct BackupRemoval: Job {
     let secrets: RecordSecrets
 
     var name: String { Self.name }
-    var retries: Backoff { .chores }
+    /// A storage that refuses deletions gets one more such job with each backup.
+    var retries: Backoff { Backoff(first: .seconds(5), cap: .seconds(6 * 3600)) }
 
     @concurrent func run(_ handle: JobHandle<Never>) async throws -> RetentionListing {
         try await archives.archive(storage, with: secrets).delete(
@@ -144,6 +144,8 @@ struct RetentionSurvey: Job {
     let inUse: BackupsInUse
     let archives: BackupArchives
     let secrets: RecordSecrets
+    /// The ends of the locks that the records show, by the stored name.
+    var locks: [String: Timestamp] = [:]
 
     var name: String { Self.name }
     var retries: Backoff { .chores }
@@ -163,9 +165,10 @@ struct RetentionSurvey: Job {
             // Its credentials may be gone; then its backups stay.
             if let archive = try? await archives.archive(place, with: secrets) { all.append(archive) }
         }
-        var result = try await Self.list(at: incarnation, in: all, named: names, by: policy)
+        var result = try await Self.list(at: incarnation, in: all, named: names, by: policy, locks: locks)
         result.isPartial = result.isPartial || all.count <= former.count
         while let name = result.survivor(by: policy, besides: inUse, at: .now) {
+            if result.proven.contains(name) { return result }
             if try await isSound(name, in: all) { return result }
             result.reject(name)
         }
@@ -191,14 +194,16 @@ struct RetentionSurvey: Job {
     /// After a change of the storage, the backups of a cluster are in several archives, the present one first.
     static func list(
         at incarnation: ClusterIncarnation, in archives: [BackupArchive], named names: Set<String>,
-        by policy: RetentionPolicy
+        by policy: RetentionPolicy, locks: [String: Timestamp] = [:]
     ) async throws -> RetentionListing {
         var result = RetentionListing()
         var places: [String: BackupArchive] = [:]
         for (index, archive) in archives.enumerated() {
             do {
+                let listing: BackupListing = try await archive.backupsAlone(of: incarnation)
+                if index == 0 { result.proven = archive.proven(in: listing) }
                 // Two settings can name the same place, and a backup must not count twice.
-                for manifest in try await archive.backups(of: incarnation).backups
+                for manifest in listing.backups
                 where names.contains(manifest.name) && places[manifest.name] == nil {
                     result.stored.append(manifest.figures)
                     places[manifest.name] = archive
@@ -210,7 +215,12 @@ struct RetentionSurvey: Job {
         }
         result.stored.sort { $1.isOlder(than: $0) }
         for name in RetentionPlan(of: result.stored, policy: policy).removed.map(\.name) {
-            result.kept[name] = try await places[name]?.keptUntil(BackupID(cluster: incarnation, name: name))
+            // A week of locks holds a hundred backups beyond retention.
+            if let end = locks[name], end > .now {
+                result.kept[name] = end
+            } else {
+                result.kept[name] = try await places[name]?.keptUntil(BackupID(cluster: incarnation, name: name))
+            }
         }
         return result
     }

@@ -77,7 +77,7 @@ struct BackupReconciler: StageReconciler {
             // A backup that started before its format was recorded is stored as the member sends it.
             let form: StoredForm = StoredForm(
                 compression: backup.status.compression ?? .none, key: try keyring?.current())
-            let archive: BackupArchive = BackupArchive(storage: storage, keys: keyring)
+            let archive: BackupArchive = archives.archive(in: storage, keys: keyring)
             let destination: BackupTransfer.Destination = BackupTransfer.Destination(
                 cluster: cluster, place: spec.place, archive: archive,
                 pipeline: archives.pipeline(into: storage, form: form), encryption: backup.status.encryption)

@@ -61,6 +61,7 @@ struct BackupScheduler: Sendable {
         case .endLog: _ = await logs.forget(cluster)
         case .pruneLog(let place, let incarnation, let revision, let delay):
             let pruning = ChangeLogPruning(
+                cluster: cluster, store: store,
                 id: Self.id(incarnation, of: cluster), place: place, revision: revision, delay: delay,
                 archives: archives, secrets: access.secrets(of: cluster))
             await logs.start(try await renewals.bound(pruning, to: .upkeep(of: cluster)), for: cluster)
@@ -77,11 +78,18 @@ struct BackupScheduler: Sendable {
         switch action {
         case .dropFailure(let record): try await store.delete(record)
         case .list(let present, let former, let names, let retention):
-            let survey = RetentionSurvey(
+            var survey = RetentionSurvey(
                 incarnation: Self.id(cluster.backupIncarnation, of: cluster), clusterID: cluster.status.clusterID,
                 present: present, former: former, names: names, policy: RetentionPolicy(retention),
                 inUse: BackupsInUse(of: cluster, by: try await store.list(EtcdCluster.self)), archives: archives,
                 secrets: access.secrets(of: cluster))
+            for backup in try await store.list(
+                EtcdBackup.self, in: cluster.metadata.namespace, labels: [EtcdCluster.label: cluster.metadata.name])
+            {
+                survey.locks[backup.storedName] = backup.metadata.annotations[EtcdBackup.keptUntilAnnotation].flatMap {
+                    Timestamp($0)
+                }
+            }
             await chores.start(survey, for: cluster)
         case .keep(let record, let news):
             try await store.update(record)

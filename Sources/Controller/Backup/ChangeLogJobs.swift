@@ -159,13 +159,18 @@ struct ChangeLogRecording: Job {
             if known == nil { try await handle.clock.sleep(for: Self.conflictDelay) }
             throw Self.conflict(of: id, end)
         }
-        let after: Int64 = course.origin.withLock { origin in
+        var after: Int64 = course.origin.withLock { origin in
             defer { origin = origin ?? present }
             // Another member sends the withdrawn changes again.
             if known != nil, !cluster.status.doubtedMembers.isEmpty {
                 origin = origin.map { min($0, trusted ?? present) }
             }
             return origin.map { LogSegmentName.reach(segments, from: $0) } ?? present
+        }
+        if after < end {
+            // Retention may have removed what a status remembers. The check of the storage fills a hole before a backup.
+            let backups: [BackupManifest] = try await archives.archive(in: changes.storage).backupsAlone(of: id).backups
+            after = LogSegmentName.reach(segments, from: min(end, backups.map(\.content.revision).reduce(after, max)))
         }
         let care: MemberCare = MemberCare(of: cluster, in: store, scratch: archives.scratchDirectory)
         return Beginning(members: members.endpoints, clusterID: members.clusterID, after: after, care: care)
@@ -277,7 +282,9 @@ struct ChangeLogRecording: Job {
         let keys = try await BackupKeys(store: store).keyring(policy.encryption, in: id.namespace)
         let form = StoredForm(compression: policy.compression, key: try keys?.current())
         let storage: any BackupStorage = try await archives.storage(policy.storage, with: secrets)
-        return ChangeLog(of: id, in: storage, form: form, keys: keys)
+        var log: ChangeLog = ChangeLog(of: id, in: storage, form: form, keys: keys)
+        log.memory = archives.memory(of: storage)
+        return log
     }
 
     /// The log has later revisions than the cluster, whose data was replaced by an older state.
@@ -289,30 +296,5 @@ struct ChangeLogRecording: Job {
             "it reaches revision \(logged), which the cluster does not have: its data was replaced by an older state, "
                 + "whose changes cannot be added to this log yet",
             remedy: "make backups more often until the cluster has passed revision \(logged); then the log continues")
-    }
-}
-
-/// Removes the part of a change log up to a revision.
-struct ChangeLogPruning: Job {
-    static let name: String = "change log pruning"
-
-    let id: ClusterIncarnation
-    let place: BackupStorageSpec
-    let revision: Int64
-    let delay: Duration
-    let archives: BackupArchives
-    let secrets: RecordSecrets
-
-    var name: String { Self.name }
-
-    @concurrent func run(_ handle: JobHandle<ChangeLogPlan.Progress>) async throws -> Int64 {
-        if delay > .zero { try await handle.clock.sleep(for: delay) }
-        let changes = ChangeLog(of: id, in: try await archives.storage(place, with: secrets))
-        do {
-            try await changes.remove(through: revision)
-        } catch let error as ArchiveError where error.code == .locked {
-            // The storage keeps these segments for now, as configured. A later pruning removes them.
-        }
-        return revision
     }
 }

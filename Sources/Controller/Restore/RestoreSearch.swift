@@ -31,16 +31,10 @@ struct RestoreSearch {
             point = wanted
         }
         guard let owner = try await store.find(EtcdCluster.self, named: id.name, in: id.namespace) else { return }
-        if let log = owner.status.backup?.log, log.incarnation == id.incarnation,
-            log.storage?.isSamePlace(as: source.storage) ?? false || !source.copy.isEmpty, let revision = log.revision,
-            let time = log.time
-        {
-            search.known = ChangeLogRecorder.Progress(revision: revision, time: time)
-        }
+
         let records = try await store.list(EtcdBackup.self, in: id.namespace, labels: [EtcdCluster.label: id.name])
-        search.overallRevision = owner.storedRevision(in: nil, of: id.incarnation, among: records)
-        guard source.copy.isEmpty else { return }
-        search.storedRevision = owner.storedRevision(in: source.storage, of: id.incarnation, among: records)
+        search.recorded = RecordedHistory(
+            of: owner, id.incarnation, in: source.storage, isCopy: !source.copy.isEmpty, among: records)
     }
 
     /// Whether finding the point reads the change log, which a pass must not wait for.
@@ -66,7 +60,7 @@ struct RestoreSearch {
                 "VersionTooOld", "\(error.detail); create a new EtcdCluster with the version of that backup or newer",
                 .over)
         } catch let error as ArchiveError
-            where error.code == .contradiction && readsLog && error.subject.hasPrefix("segment")
+            where error.code == .contradiction && error.isOfLog
         {
             throw RestoreFailure.damagedLog(error)
         }

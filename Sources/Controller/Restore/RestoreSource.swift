@@ -81,13 +81,8 @@ struct RestoreSources: Sendable {
         }
         let archive = try await archives.archive(storage, with: access.secrets(of: cluster))
         let namespace = owner.namespace ?? cluster.metadata.namespace
-        let listing =
-            if let incarnation = owner.incarnation {
-                try await archive.backups(
-                    of: ClusterIncarnation(namespace: namespace, name: owner.name, incarnation: incarnation))
-            } else {
-                try await archive.backups(namespace: namespace, cluster: owner.name)
-            }
+        let listing = try await archive.backupsAlone(
+            namespace: namespace, cluster: owner.name, incarnation: owner.incarnation)
         let place = "\(archive.location), cluster \(namespace)/\(owner.name)"
         let manifest = try RestoreSource.choose(from: listing, wish, place)
         if manifest.isWithdrawn {

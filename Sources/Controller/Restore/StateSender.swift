@@ -47,15 +47,15 @@ package struct StateSender: Sendable {
         let copies = CopyFallback(of: cluster) { try await states(of: query, at: point, in: $0).storage }
         return { take in
             do {
-                let (chosen, plan): (StoredStates, StatePlan) = try await copies.read { copy in
+                let (chosen, plan): (StoredStates, StoredStates.Planned) = try await copies.read { copy in
                     var states = try await states(of: query, at: point, in: copy)
                     // Another storage can be chosen only before the first byte is sent.
                     states.verifiesFirst = !isPlanOnly
-                    let plan = try await states.plan(at: point)
+                    let found: StoredStates.Planned = try await states.plan(at: point)
                     if copy == nil, point.time == nil, point.revision == nil, point.backup == nil {
-                        try copies.requireLatest(plan.revision, of: plan.backup.id.cluster)
+                        try copies.requireLatest(found.plan.revision, of: found.plan.backup.id.cluster)
                     }
-                    return (states, plan)
+                    return (states, found)
                 }
                 try await chosen.feed(of: plan, isPlanOnly: isPlanOnly)(take)
             } catch let all as CopyFallback.Failure {
@@ -102,18 +102,14 @@ package struct StateSender: Sendable {
                 of: query.cluster, in: query.namespace, and: named?.status.encryption))
         (states.sendsNodeFiles, states.sendsNotes) = (query.includesNodeFiles, query.includesWarnings)
         states.verifiesFirst = query.verifiesFirst
-        states.overallRevisions[incarnation] = cluster.storedRevision(in: nil, of: incarnation, among: records)
-        if copy == nil {
-            states.storedRevisions[incarnation] = cluster.storedRevision(in: place, of: incarnation, among: records)
-        } else if let copy {
+        states.recorded = { [cluster] in
+            RecordedHistory(of: cluster, $0, in: place, isCopy: copy != nil, among: records)
+        }
+        if let copy {
             states.origin = "the first storage does not give this state, so the copy \(copy.name) is read"
         }
         states.seenRevision = max(cluster.status.revision ?? 0, cluster.history?.highestRevision ?? 0)
-        if let log = cluster.status.backup?.log, log.storage == place || copy != nil, let revision = log.revision,
-            let time = log.time
-        {
-            states.recorded = (log.incarnation, ChangeLogRecorder.Progress(revision: revision, time: time))
-        }
+
         // The backups of an Imported cluster follow whatever answers at its endpoints, also a member that started empty.
         if cluster.spec.provider == .imported { cluster.status.incarnation = cluster.status.clusterID }
         states.present = cluster.status.incarnation.isEmpty ? nil : cluster.acceptedIncarnation

@@ -16,7 +16,7 @@ struct StorageChecking: Job {
         let keys: BackupKeyring?
         let log: ChangeLog
         var manifests: [BackupManifest] = []
-        var segments: [LogSegmentName: StoredObject] = [:]
+        var segments: SegmentIndex = SegmentIndex()
     }
 
     let order: CheckOrder
@@ -66,7 +66,7 @@ struct StorageChecking: Job {
     private func perform(_ action: StorageCheck.Action, of check: StorageCheck, in place: inout Place) async throws
         -> StorageCheck.Answer
     {
-        let archive: BackupArchive = BackupArchive(storage: place.storage)
+        let archive: BackupArchive = keeper.archives.archive(in: place.storage)
         switch action {
         case .fill(let hole, let index):
             try await archive.requireOwnership(of: id, by: cluster.status.clusterID)
@@ -86,8 +86,14 @@ struct StorageChecking: Job {
         case .list:
             try await keeper.origins.withdraw(id, of: cluster, in: place.storage)
             let listing: BackupListing = try await archive.backups(of: id)
-            (place.manifests, place.segments) = (listing.backups, listing.segments(of: id))
-            var found: StorageCheck.Listing = StorageCheck.Listing(listing, place.segments, keys: place.keys)
+            (place.manifests, place.segments) = (listing.backups, listing.log(of: id).segments)
+            var found: StorageCheck.Listing = StorageCheck.Listing(
+                listing, place.segments, keys: place.keys, for: order)
+            for (name, times) in archive.memory?.takeReceipts(for: place.segments, of: place.log) ?? [:] {
+                found.receipts[StorageCheck.Segment(name)] = StorageCheck.Reading(name, times)
+            }
+            // The versions say nothing about what can be restored, so an error leaves the former answer.
+            if order.examinesVersions { found.isPiling = try? await VersionPile.grows(of: id, in: place.storage) }
             found.withdrawn =
                 listing.withdrawn.map {
                     RestoreGap(
@@ -111,7 +117,7 @@ struct StorageChecking: Job {
         case .readSegment(let segment):
             let name: LogSegmentName = LogSegmentName(after: segment.after, through: segment.through)
             let log: ChangeLog = place.log
-            let listed: ObjectKey? = place.segments[name]?.key
+            let listed: ObjectKey? = place.segments.object(of: name)?.key
             return try await judging("the segment \(name)") {
                 .read(StorageCheck.Reading(try await log.times(in: name, listedAs: listed)))
             }
@@ -160,22 +166,29 @@ struct StorageChecking: Job {
 }
 
 extension StorageCheck.Listing {
-    fileprivate init(_ listing: BackupListing, _ segments: [LogSegmentName: StoredObject], keys: BackupKeyring?) {
+    fileprivate init(_ listing: BackupListing, _ segments: SegmentIndex, keys: BackupKeyring?, for order: CheckOrder) {
         self.init()
         let all: [BackupManifest] = listing.manifests.sorted { $0.isEarlier(than: $1) }
         let start: Int = all.lastIndex { $0.replaced != nil } ?? 0
         (contents, replaced) = (
-            StorageContents(Array(all[start...]), segments: segments.keys), Set(all[..<start].map(\.name))
+            StorageContents(Array(all[start...]), segments: segments.names), Set(all[..<start].map(\.name))
         )
         // The changes up to there belong to the replaced data.
         let former: Int64 = all.last?.replaced?.log ?? 0
         contents.segments.removeAll { $0.through <= former }
         self.keys = keys?.entries.keys.filter { $0 != BackupKeyring.currentEntry }.sorted() ?? []
-        self.objects = segments.map { MergeOrder.Object(StoredSegment($0.value, $0.key)) }
-        for (name, object) in segments {
-            let segment: StorageCheck.Segment = StorageCheck.Segment(after: name.after, through: name.through)
-            segmentTimes[segment] = object.modified
+        var last: LogSegmentName?
+        for (name, object) in segments where name != last {
+            last = name
+            let segment: StorageCheck.Segment = StorageCheck.Segment(name)
+            if order.mayMerge { self.objects.append(MergeOrder.Object(StoredSegment(object, name))) }
+            if order.needsTime(of: segment, written: object.modified) { segmentTimes[segment] = object.modified }
             if object.isArchived { archivedSegments.insert(segment) }
+        }
+        for (name, revision) in segments.repetitions(
+            behind: contents.backups.map(\.revision).filter { $0 >= order.former.checks.logStart ?? 0 })
+        {
+            repetitions[StorageCheck.Segment(name)] = revision
         }
         func note(_ cause: GapCause, _ detail: String, _ name: String, _ manifest: BackupManifest?) {
             guard !replaced.contains(name) else { return }
@@ -206,7 +219,16 @@ extension StorageCheck.Listing {
     }
 }
 
+extension StorageCheck.Segment {
+    fileprivate init(_ name: LogSegmentName) { self.init(after: name.after, through: name.through) }
+}
+
 extension StorageCheck.Reading {
+    fileprivate init(_ name: LogSegmentName, _ times: SegmentTimes) {
+        self.init()
+        (changes, completeTime) = ([(name.after + 1, times.earliest), (name.through, times.latest)], times.covered)
+    }
+
     fileprivate init(_ segment: LogSegment) {
         self.init()
         completeTime = segment.completeTime

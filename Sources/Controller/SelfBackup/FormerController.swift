@@ -30,17 +30,24 @@ struct FormerController {
                 "the former controller cannot be asked whether it runs, because the storage takes no writes. If it "
                     + "can never return, add --read-only (\(error))")
         }
-        let limit: Duration = ControllerFence.timeToAnswer(checkIntervals: backups.map(\.header.checkInterval))
+        let limit: Duration = ControllerFence.timeToAnswer(
+            checkIntervals: backups.map { $0.header.bellInterval ?? $0.header.checkInterval })
         try await willWait(limit)
         let start: ContinuousClock.Instant = .now
+        let hasBell: Bool = signals.hasBell || backups.contains { $0.header.bellInterval != nil }
         var hearing: ControllerFence.Hearing = .open
         while hearing == .open {
+            // Another restore may remove the bell when it ends.
+            if hasBell { try await signals.send(.bell, generation) }
             try await Task.sleep(for: .seconds(1))
             let age: Duration = start.duration(to: .now)
             hearing = try await signals.fence().hearing(of: question, age: age, limit: limit)
         }
         await signals.withdraw(question: question)
-        if hearing == .answered { throw Self.alive("through the storage") }
+        if hearing == .answered {
+            if hasBell { await signals.silence(bell: generation) }
+            throw Self.alive("through the storage")
+        }
         guard try await signals.send(.generation, generation) else {
             throw TerminalError("another restore of this controller has just ended; use that one")
         }

@@ -95,19 +95,22 @@ package final class SelfBackupKeeper: Component {
             let name: SelfBackupName = SelfBackupName(
                 time: now, generation: successors.generation ?? 0, revision: copy.revision,
                 installation: signals.installation)
-            try await archive.store(header(copy.keys), records: directory + "/store.db", as: name, keys: keys)
+            let names: [SelfBackupName] = try await archive.store(
+                header(copy.keys, hasBell: signals.hasBell), records: directory + "/store.db", as: name, keys: keys)
             logger.info("The controller has backed itself up", ["backup": .text(name.name)])
             do {
-                try await archive.prune(after: name, by: retention)
+                try await archive.prune(after: name, among: names, by: retention)
             } catch {
                 logger.warning("Old backups of the controller cannot be removed", ["error": .text("\(error)")])
             }
         }
     }
 
-    private func header(_ recordKeys: [UInt8]) -> SelfBackupHeader {
+    private func header(_ recordKeys: [UInt8], hasBell: Bool) -> SelfBackupHeader {
         var header: SelfBackupHeader = describe()
-        header.checkInterval = successors.interval
+        // A restore of an earlier release rings no bell, and must wait for a listing.
+        header.checkInterval = hasBell ? successors.listingInterval : successors.interval
+        header.bellInterval = hasBell ? successors.bellInterval : nil
         header.recordKeys = String(decoding: recordKeys, as: UTF8.self)
         return header
     }

@@ -13,6 +13,9 @@ package final class SelfBackupStorage: Sendable {
     private let secret: [UInt8]
     private let opened: Mutex<(any BackupStorage)?> = Mutex(nil)
 
+    /// When the signals were last listed; nil if the next check must list them.
+    let listed: Mutex<ContinuousClock.Instant?> = Mutex(nil)
+
     package init(secret: [UInt8], open: @escaping @Sendable () async throws -> any BackupStorage) {
         (self.secret, self.open) = (secret, open)
     }
@@ -33,6 +36,7 @@ package final class SelfBackupStorage: Sendable {
             try await body(SelfBackupArchive(in: storage), ControllerSignals(in: storage, secret: secret))
         } catch {
             opened.withLock { $0 = nil }
+            listed.withLock { $0 = nil }
             throw error
         }
     }

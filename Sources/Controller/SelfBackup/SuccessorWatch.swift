@@ -1,3 +1,4 @@
+import Synchronization
 import Archive
 import ControllerRuntime
 import Model
@@ -34,6 +35,10 @@ package struct SuccessorWatch: Component {
         self.halt = halt
     }
 
+    /// In a storage with a bell: how often the controller asks for it, and how often it lists the signals anyway.
+    var bellInterval: Duration { interval * 2 }
+    var listingInterval: Duration { interval * 70 }
+
     var generation: Int64? { term().map { $0 / ControllerSignals.termsPerGeneration } }
 
     /// Fails if the controller of a data directory has ever seen a successor, whatever its options are now.
@@ -49,9 +54,18 @@ package struct SuccessorWatch: Component {
 
     package func run() async {
         var hasFailed: Bool = false
-        while (try? await Task.sleep(for: interval)) != nil {
+        var pause: Duration = interval
+        while (try? await Task.sleep(for: pause)) != nil {
             do {
-                try await check()
+                var isDue: Bool = true
+                try await storage.use { _, signals in
+                    pause = signals.hasBell ? bellInterval : interval
+                    guard let generation, let last = storage.listed.withLock(\.self),
+                        .now - last + pause < listingInterval
+                    else { return }
+                    isDue = try await signals.isRinging(for: generation)
+                }
+                if isDue { try await check() }
                 hasFailed = false
             } catch {
                 if !hasFailed, !Task.isCancelled {
@@ -71,7 +85,8 @@ package struct SuccessorWatch: Component {
 
     func check() async throws {
         try await storage.use { _, signals in
-            for duty in try await signals.fence().duties(ofGeneration: generation) {
+            let own: Int64? = generation
+            for duty in try await signals.fence().duties(ofGeneration: own) {
                 switch duty {
                 case .stop: try stop()
                 case .announce(let generation): try await signals.send(.generation, generation)
@@ -80,6 +95,7 @@ package struct SuccessorWatch: Component {
                     try await signals.send(.answer, question)
                 }
             }
+            storage.listed.withLock { $0 = own == nil ? nil : .now }
         }
     }
 

@@ -57,6 +57,8 @@ public struct ArchiveError: RetryAdvice, Sendable, Equatable, CustomStringConver
     public let remedy: String
     /// The pause that the storage has asked for; nil if it has named none.
     public internal(set) var retryAfter: Duration?
+    /// Whether a segment of the change log could not be read.
+    package internal(set) var isOfLog: Bool = false
 
     /// Creates an error.
     ///

@@ -42,11 +42,6 @@ struct PastCatalog: Sendable {
         }
     }
 
-    /// The segments that lead from one revision to another; nil if there is a gap.
-    func chain(from start: Int64, through end: Int64) -> [LogSegmentName]? {
-        LogSegmentName.chain(segments, from: start, through: end)
-    }
-
     /// A later backup in which a revision is not compacted yet, from which it can be read but not restored; nil if none.
     ///
     /// A backup from an accused member is the last choice.

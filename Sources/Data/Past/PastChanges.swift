@@ -81,7 +81,7 @@ struct PastChanges {
                 .compacted, "the data was replaced by an older state in between; list the changes before or after that")
         }
         let isFormer = since.backup.replaced?.log != nil && since.revision < until.revision
-        if !isFormer, let chain = catalog.chain(from: since.revision, through: until.revision) { return chain }
+        if !isFormer, let chain = session.index.chain(from: since.revision, through: until.revision) { return chain }
         let end = isFormer ? since.revision : LogSegmentName.reach(catalog.segments, from: since.revision)
         let last = min((catalog.resumption(after: end) ?? .max) - 1, until.revision)
         let next = catalog.backups.map(\.content.revision).first { $0 >= last }

@@ -107,7 +107,7 @@ struct PastHistory {
     }
 
     private func segment(with revision: Int64) -> LogSegmentName? {
-        catalog.segments.first { $0.after < revision && revision <= $0.through }
+        session.index.holder(of: revision)
     }
 
     /// Whether a backup has the state at the cursor.
@@ -125,11 +125,21 @@ struct PastHistory {
     private mutating func searchLog() async throws {
         var names: [LogSegmentName] = []
         var reached = cursor
-        for name in catalog.segments.reversed() where name.after < reached && reached <= name.through {
+        var (floor, passed): (Int64, Int64) = (catalog.usedTwice, 0)
+        for name in catalog.segments.reversed() where name.after < reached {
+            guard reached <= name.through else {
+                passed = max(passed, name.through)
+                continue
+            }
             names.append(name)
             reached = name.after
+            guard passed <= name.after else {
+                // It repeats other segments, which have the times. The next round reads those.
+                floor = max(floor, passed)
+                break
+            }
         }
-        let (queue, floor) = (session.queue(names, .key(key)), catalog.usedTwice)
+        let queue = session.queue(names, .key(key))
         while let segment = try await queue.next() {
             var found = Findings(key, limit: limit)
             for entry in segment.entries where entry.change.revision <= cursor && entry.change.revision > floor {

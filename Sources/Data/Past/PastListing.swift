@@ -108,7 +108,7 @@ struct PastListing {
         let keys = window.sorted.map(\.value)
         let used = Set(keys.map(\.lease)).subtracting([0])
         guard !used.isEmpty else { return PastContent(source: state.source, keys: keys, leases: [:]) }
-        if let name = trail.next(among: session.catalog.segments), let next = try? await session.queue([name]).next() {
+        if let name = trail.next(among: session.index), let next = try? await session.queue([name]).next() {
             noted += trail.notes(in: next)
         }
         var leases = try await session.open(state.backup).file.leases()

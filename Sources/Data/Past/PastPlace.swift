@@ -18,10 +18,7 @@ package struct PastPlace: Sendable {
     package var copy: String?
     /// Whether another storage can be asked if this one has no backup.
     package var hasAlternative: Bool = false
-    /// The last progress that the recorder has reported.
-    package var known: ChangeLogRecorder.Progress?
-    /// The highest revision that the records show to be stored here.
-    package var storedRevision: Int64 = 0
+    package var recorded: RecordedHistory = RecordedHistory()
     /// How long the recorder needs to store a change; zero if no changes are recorded.
     package var patience: Duration = .zero
     /// Asks the cluster for its revision; nil if it does not answer or has another history.

@@ -23,22 +23,6 @@ struct PastMemory: Sendable {
     var value: (subject: [String], write: KeyValue)?
 }
 
-/// When the changes of a segment were received.
-struct SegmentTimes: Sendable {
-    let earliest: Timestamp
-    let latest: Timestamp
-    /// The time up to which no later change had happened.
-    let covered: Timestamp?
-    /// Whether some changes were caught up, so that their times say less.
-    let hasCaughtUp: Bool
-
-    init(_ segment: LogSegment) {
-        let times = segment.entries.map { $0.time }
-        (earliest, latest) = (times.min() ?? segment.time, times.max() ?? segment.time)
-        (covered, hasCaughtUp) = (segment.completeTime, segment.entries.contains { $0.isCaughtUp })
-    }
-}
-
 /// A state of a cluster: a backup, and the segments that lead from it to a revision.
 struct PastState: Sendable {
     let backup: BackupManifest
@@ -64,6 +48,7 @@ final class PastSession {
     private(set) var rejected: [(backup: BackupManifest, error: ArchiveError)] = []
 
     var catalog: PastCatalog { memory.catalog }
+    var index: SegmentIndex { memory.search?.segments ?? SegmentIndex() }
 
     init(_ place: PastPlace, _ memory: PastMemory, scratch: PastReader.Scratch) {
         (self.place, self.memory, self.scratch) = (place, memory, scratch)
@@ -87,16 +72,16 @@ final class PastSession {
     var search: StateSearch {
         var search: StateSearch =
             memory.search ?? StateSearch(in: BackupListing(), place.log, subject: place.storage.location)
-        search.known = present?.revision == catalog.end ? present : place.known
-        search.storedRevision = place.storedRevision
+        search.recorded = place.recorded
+        if let present, present.revision <= catalog.end { search.recorded.progress = present }
         return search
     }
 
-    private func take(_ objects: [LogSegmentName: ObjectKey], beside backups: [BackupManifest]) {
+    private func take(_ objects: SegmentIndex, beside backups: [BackupManifest]) {
         let unusable: [BackupManifest] = rejected.map(\.backup) + memory.unreadable.compactMap(\.manifest)
         memory.search?.segments = objects
-        memory.catalog = PastCatalog(backups: backups, unusable: unusable, segments: objects.keys)
-        memory.times = memory.times.filter { objects[$0.key] != nil }
+        memory.catalog = PastCatalog(backups: backups, unusable: unusable, segments: objects.names)
+        memory.times = memory.times.filter { objects.object(of: $0.key) != nil }
     }
 
     /// Waits until the log has the changes that the cluster has now, if the cluster answers and is recorded.
@@ -109,15 +94,15 @@ final class PastSession {
         let deadline = ContinuousClock.now + place.patience
         while catalog.end < revision, ContinuousClock.now < deadline {
             try await Task.sleep(for: .milliseconds(500))
-            take(try await place.log.objects(), beside: catalog.backups)
+            take(try await place.log.index(), beside: catalog.backups)
         }
     }
 
     // MARK: Reading
 
     /// Reads segments in the given order.
-    func queue(_ names: some Sequence<LogSegmentName>, _ selection: LogSegment.Selection = .times) -> SegmentQueue {
-        SegmentQueue(names, of: place.log, objects: memory.search?.segments ?? [:], selecting: selection)
+    func queue(_ names: some Sequence<LogSegmentName>, _ selection: LogSegment.Selection = .times) -> SegmentReader {
+        SegmentReader(names, in: index, of: place.log, selecting: selection)
     }
 
     /// Begins to open a backup while the log is read.

@@ -9,8 +9,6 @@ struct StateFinder {
     /// A backup to read, and what the user must know about its choice.
     private typealias Base = (backup: BackupManifest, note: String?)
 
-    /// How far the log is read beyond a time, to notice that the controller's clock was set back over it.
-    private static let lookahead: Duration = .seconds(300)
     /// How long a listing of the storage serves requests that name a revision.
     private static let listingAge: Duration = .seconds(60)
 
@@ -78,7 +76,7 @@ struct StateFinder {
                 "the change log does not continue the backup \(place.name(of: base)), which was \(base.doubt)")
         }
         if opensBackup { await session.prepare(base) }
-        guard let segments = catalog.chain(from: base.content.revision, through: revision) else {
+        guard let segments = LogRoute(from: base.content.revision, to: revision, in: session.index)?.segments else {
             throw KeyReadingError(.compacted, "the change log does not reach revision \(revision)")
         }
         var source = PastSource()
@@ -175,60 +173,23 @@ struct StateFinder {
         let isLast = catalog.reach(behind: base) >= catalog.end
         // An earlier time does not need the last segment, which may be damaged.
         if isLast, (try? await covered(behind: base)).map({ $0 < time }) ?? true { try await session.catchUp() }
-        let end = catalog.reach(behind: base)
-        let search = try await search(for: time, from: base.content.revision, through: end)
-        if let doubt = search.doubt(besides: session.search.manifests.filter { $0.replaced == base.replaced }) {
-            throw KeyReadingError(.compacted, "\(doubt); use one of these revisions")
-        }
-        // Changes after the end of the log are unknown, so an earlier state must not count as a success.
-        if search.last == end, try await covered(behind: base).map({ $0 < time }) ?? true {
+        var search: TimeSearch = TimeSearch()
+        (search.times, search.selection, search.observe) = (session.memory.times, selection, observe)
+        let answer: TimeSearch.Answer = try await session.search.place(time, behind: base, with: &search)
+        session.memory.times = search.times
+        switch answer {
+        case .revision(let revision): return try await state(from: try choose(revision), at: revision, time: time)
+        case .doubt(let doubt): throw KeyReadingError(.compacted, "\(doubt); use one of these revisions")
+        case .beyond:
             throw KeyReadingError(
                 .compacted, "the state at \(time) is not stored: \(try await ending(behind: base))\(unusable)")
         }
-        return try await state(from: try choose(search.last), at: search.last, time: time)
-    }
-
-    private func search(for time: Timestamp, from start: Int64, through end: Int64) async throws -> RevisionAtTime {
-        let chain = catalog.chain(from: start, through: end) ?? []
-        // A known segment that lies on one side of the time need not be read again.
-        let known = session.memory.times.filter { _, times in
-            times.latest <= time || times.earliest > time && !times.hasCaughtUp
-        }
-        let queue = session.queue(chain.filter { known[$0] == nil }, selection)
-        var search = RevisionAtTime(time, from: start)
-        var complete: Timestamp?
-        for name in chain {
-            if let times = known[name] {
-                search.add(min(name.through, end), at: times.latest <= time ? times.earliest : times.latest)
-            } else {
-                let next: LogSegment?
-                do {
-                    next = try await queue.next()
-                } catch is ArchiveError where search.isPassed || complete.map({ $0 >= time }) ?? false {
-                    // The state does not need this segment.
-                    break
-                }
-                guard let segment = next else { continue }
-                for entry in segment.entries where entry.change.revision <= end { search.add(entry) }
-                session.memory.times[name] = SegmentTimes(segment)
-                observe(segment)
-            }
-            complete = session.memory.times[name]?.covered
-            if let times = session.memory.times[name], times.earliest > time + Self.lookahead { break }
-        }
-        return search
     }
 
     /// The time up to which no change followed the last revision that the log gives from a backup; nil if unknown.
     private func covered(behind base: BackupManifest) async throws -> Timestamp? {
         let end = catalog.reach(behind: base)
-        // A later backup of the same revision shows that the cluster was idle.
-        var times = session.search.manifests.filter { $0.content.revision == end && $0.replaced == base.replaced }.map(
-            \.started)
-        // The revisions that the cluster reports may belong to the history that replaced this one.
-        if !session.search.manifests.contains(where: { base.isEarlier(than: $0) && $0.replaced != base.replaced }) {
-            times += [place.known, session.present].compactMap(\.self).filter { $0.revision <= end }.map(\.time)
-        }
+        var times: [Timestamp] = [session.search.idleTime(behind: base)].compactMap(\.self)
         if end > base.content.revision, let last = catalog.segments.last(where: { $0.through == end }) {
             if session.memory.times[last] == nil {
                 session.memory.times[last] = try await session.queue([last]).next().map(SegmentTimes.init)
@@ -265,7 +226,7 @@ struct StateFinder {
     /// Names the other incarnations that have backups, because a guess could show the wrong cluster.
     private func otherIncarnations() async -> String {
         // The hint is optional.
-        let all = try? await BackupArchive(storage: place.storage).backups(
+        let all = try? await BackupArchive(storage: place.storage).backupsAlone(
             namespace: place.cluster.namespace, cluster: place.cluster.name)
         let others = Dictionary(grouping: all?.backups ?? []) { $0.cluster.incarnation }
             .filter { $0.key != place.cluster.incarnation }

@@ -327,7 +327,9 @@ package struct BackupStep: TimedStage {
             status.message = "waiting: \(error)"
             set(Condition(.removed, .false, reason: EtcdBackup.lockedReason, message: "\(error)"))
             step.normal("BackupKept", status.message)
-            return .again(after: Self.lockRetryDelay, because: status.message)
+            // A rule of the bucket shows no end, and can hold hundreds of backups for months.
+            let waited: Duration = now - (backup.metadata.deletionTimestamp ?? now)
+            return .again(after: min(max(Self.lockRetryDelay, waited / 2), .seconds(86_400)), because: status.message)
         case .failure(let problem as AccessProblem):
             status.message =
                 "waiting: the stored files cannot be removed: \(problem), or set spec.deletionPolicy to Retain"

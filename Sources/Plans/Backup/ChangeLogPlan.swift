@@ -171,7 +171,7 @@ package enum ChangeLogPlan {
         return now - time > limit
     }
 
-    /// Removes the part of the log from before the oldest backup.
+    /// Removes the part of the log from before the oldest backup, and that beyond its own retention.
     static func prune(_ step: inout Step<EtcdCluster, ScheduleEffect>, _ facts: RetentionFacts, at now: Timestamp) {
         var delay = Duration.zero
         switch facts.pruning {
@@ -184,12 +184,15 @@ package enum ChangeLogPlan {
         }
         guard let log = step.record.status.backup?.log, log.storage == facts.place,
             let oldest = facts.plan.oldest(in: facts.place),
-            case let revision = missing(facts, at: now).map(\.heldRevision).reduce(oldest.heldRevision, min),
+            case let needed = missing(facts, at: now).map(\.heldRevision).reduce(oldest.heldRevision, min),
+            case let revision = max(needed, LogRetention.start(in: facts.place, of: step.record) ?? 0),
             log.firstRevision.map({ $0 < revision }) ?? true
         else { return }
+        let first: EtcdBackup =
+            revision > needed ? facts.plan.good.last { $0.heldRevision >= revision } ?? oldest : oldest
         // A copy may keep older backups, and needs the changes after them. One that fails for hours gets a gap.
         let isAwaited: Bool = (step.record.status.backup?.copies ?? []).contains { copy in
-            guard let copied = copy.logRevision, let since = oldest.status.completionTime else { return false }
+            guard let copied = copy.logRevision, let since = first.status.completionTime else { return false }
             return copied < revision && now - since < BackupCopyStatus.maximumAge
                 && now - (copy.behindTime ?? now) < BackupCopyStatus.maximumAge
         }

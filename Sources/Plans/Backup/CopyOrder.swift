@@ -32,6 +32,8 @@ package struct CopyOrder: Sendable, Equatable {
     /// The backups that the map of the copy shows to be unusable.
     var unknown: Set<String> = []
     var removes: Bool = true
+    /// The revision up to which the log is beyond its own retention.
+    var logStart: Int64 = 0
 }
 
 /// The order to copy the newest part of a change log.

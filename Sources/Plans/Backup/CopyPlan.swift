@@ -123,6 +123,9 @@ struct CopyPlan {
                 || $0.status.storage?.isSamePlace(as: route.target) ?? false
         }
         order.exempt = Set(exempt.map(\.storedName))
+        if route.incarnation == cluster.acceptedIncarnation {
+            order.logStart = LogRetention.start(in: route.target, of: cluster) ?? 0
+        }
         order.unknown = Set(
             cluster.restoreMap(of: route.target, incarnation: route.incarnation)?.faults.filter { !$0.cause.isLoss }
                 .map(\.backup) ?? [])

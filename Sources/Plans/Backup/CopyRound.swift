@@ -54,6 +54,8 @@ package struct CopyRound: Sendable {
     private var mayRemove: Bool = false
     /// The backups that are still to be removed, oldest first.
     private var surplus: ArraySlice<String> = []
+    /// The revision up to which the log goes although older backups stay.
+    private var logStart: Int64 = 0
 
     private(set) var isListed: Bool = false
     private(set) var hasAppliedRetention: Bool = false
@@ -82,7 +84,7 @@ package struct CopyRound: Sendable {
         guard isListed else { return firstOpen([.list]) }
         if let name = surplus.first { return .remove(name) }
         if hasAppliedRetention {
-            return held.map(\.heldRevision).min().flatMap { firstOpen([.pruneLog(through: $0)]) }
+            return held.map(\.heldRevision).min().flatMap { firstOpen([.pruneLog(through: max($0, logStart))]) }
         }
         if done.count == 1 { return .compare(Set(order.offered.map(\.name)).intersection(good.map(\.name)).sorted()) }
         if canCopy, copied.count < Self.transferLimit, let missing { return .transfer(missing) }
@@ -91,7 +93,10 @@ package struct CopyRound: Sendable {
         var actions: [Action] = []
         if newest.name != order.trusted, !isNewestVerified { actions.append(.verify(newest.name)) }
         if canCopy {
-            actions.append(.copyLog(after: oldest, newest: newest.heldRevision, comparesBytes: order.trusted == nil))
+            actions.append(
+                .copyLog(
+                    after: max(oldest, min(order.logStart, newest.heldRevision)), newest: newest.heldRevision,
+                    comparesBytes: order.trusted == nil))
         }
         actions += [.readReach(newest.name), .readLock(newest.name)]
         if mayRemove, isNewestVerified { actions.append(.readRestores) }
@@ -127,6 +132,7 @@ package struct CopyRound: Sendable {
             guard !order.route.target.isAppendOnly else { return }
             // A damaged or unusable backup takes the place of no good one, and only the newest one was verified.
             guard let newest = good.first, !order.unknown.contains(newest.name) else { return }
+            if backups.isEmpty { logStart = min(order.logStart, newest.heldRevision) }
             let known: Set<String> = Set(beyondRetention(good.filter { !order.unknown.contains($0.name) }))
             let names: [String] =
                 beyondRetention(good).filter { known.contains($0) || order.unknown.contains($0) }

@@ -15,16 +15,18 @@ package struct RetentionListing: Sendable {
 
     /// The backups whose bytes were found to be wrong; they are not among the stored ones.
     private(set) var damaged: [String] = []
+    /// The backups whose stored bytes were read within a day.
+    package var proven: Set<String> = []
 
     package init() {}
 
-    /// The backup whose bytes must be verified before others are removed: the newest one; nil if none can be removed.
+    /// The backup whose bytes must be verified before others are removed; nil if none can be removed.
     ///
-    /// A listing does not show wrong bytes of the right size.
+    /// A listing does not show wrong bytes of the right size. It is the newest one that stays and is proven, or else the newest.
     package func survivor(by policy: RetentionPolicy, besides inUse: BackupsInUse, at now: Timestamp) -> String? {
         let plan: RetentionPlan<StoredBackup> = RetentionPlan(of: stored, policy: policy, at: now)
         let removes: Bool = plan.removed.contains { kept[$0.name] ?? now <= now && !inUse.contains(stored: $0.name) }
-        return removes ? plan.kept.first?.backup.name : nil
+        return removes ? (plan.kept.first { proven.contains($0.backup.name) } ?? plan.kept.first)?.backup.name : nil
     }
 
     /// Notes that a backup has wrong bytes, so that it does not count.

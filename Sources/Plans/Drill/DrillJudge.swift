@@ -93,10 +93,11 @@ package enum DrillJudge {
         if let wanted = run.revision, wanted != restore.revision {
             return differ(run, "revision", wanted, restore.revision)
         }
+        let time: String = run.time.map { " as of \($0)" } ?? ""
         return .over(
             .passed, reason: "DrillPassed",
             message:
-                "restored \(run.backup)\(restore.replayedText)\(run.copy.asOrigin): revision \(restore.revision ?? 0), "
+                "restored \(run.backup)\(restore.replayedText)\(time)\(run.copy.asOrigin): revision \(restore.revision ?? 0), "
                 + "\(restore.keys ?? 0) keys, \(restore.leases ?? 0) leases, HashKV \(restore.hashKV ?? 0)")
     }
 

@@ -9,6 +9,8 @@ struct DrillSource: Equatable {
     let revision: Int64?
     /// The history, the storage and the key for which the result counts.
     let subject: DrillSubject
+    /// The time that is restored instead of a revision.
+    var time: Timestamp?
 
     /// The next source with its latest state, from the good backups, newest first; nil if there is none.
     ///
@@ -34,7 +36,7 @@ struct DrillSource: Equatable {
 
     /// A point from all that the map of the same storage promises; `seed` decides which.
     ///
-    /// Each backup is equally likely, and then each revision up to the next backup.
+    /// Each backup is equally likely, and then each revision or each time up to the next backup.
     func drawn(of cluster: EtcdCluster, among good: [EtcdBackup], seed: String) -> DrillSource {
         guard let map = cluster.status.backup?.maps.first(where: { $0.role != .other && $0.copy == copy }),
             map.checkedTime != nil
@@ -52,7 +54,29 @@ struct DrillSource: Equatable {
         let next: Int64? = bases.map(\.heldRevision).filter { $0 > own }.min()
         let last: Int64 =
             [next, map.limit(behind: own), map.spans.last?.lastRevision ?? own].compactMap(\.self).min() ?? own
+        if StableHash.share(of: "\(seed) kind") < 0.5,
+            let time = Self.time(after: base, among: bases, in: map, upTo: last, seed)
+        {
+            return DrillSource(copy: copy, backup: base, revision: nil, subject: subject, time: time)
+        }
         let changes: Int64 = Int64(StableHash.share(of: "\(seed) revision") * Double(max(0, last - own) + 1))
         return DrillSource(copy: copy, backup: base, revision: changes > 0 ? own + changes : nil, subject: subject)
+    }
+
+    /// A promised time between a backup and the next one; nil if there is none.
+    private static func time(
+        after base: EtcdBackup, among bases: [EtcdBackup], in map: RestoreMapStatus, upTo last: Int64, _ seed: String
+    ) -> Timestamp? {
+        // The record has whole seconds.
+        let from: Timestamp = base.finishTime + .seconds(1)
+        guard last > base.heldRevision,
+            let span = map.spans.first(where: {
+                $0.firstRevision <= base.heldRevision && base.heldRevision < $0.lastRevision
+            }),
+            span.from <= from
+        else { return nil }
+        let to: Timestamp = bases.filter { $0.heldRevision > base.heldRevision }.compactMap(\.status.startTime).reduce(
+            span.to, min)
+        return from < to ? (from + (to - from) * StableHash.share(of: "\(seed) time")).wholeSeconds : nil
     }
 }

@@ -167,7 +167,7 @@ package struct DrillStep {
             return now + Self.pollInterval
         }
         run.version = version
-        run.revision = source.revision
+        (run.revision, run.time) = (source.revision, source.time)
         run.message = "restoring \(run.backup)\(run.copy.asOrigin) into \(run.cluster)"
         cluster.status.drill?.running = run
         cluster.status.drill?.nextTime = nil
@@ -287,7 +287,7 @@ package struct DrillStep {
         restore.storage = storage
         restore.cluster = owner
         restore.backup = backup.storedName
-        restore.revision = run.revision
+        (restore.revision, restore.time) = (run.revision, run.time)
         restore.encryption = backup.status.encryption
         copy.spec.restore = restore
         return copy

@@ -23,23 +23,6 @@ extension EtcdCluster {
         return choice.isBackup || choice.loss != .exact || choice.lostRevisions ?? 0 > 0 || isOvertaken
     }
 
-    /// The highest revision that the records show to have been in a storage; 0 if they show none.
-    ///
-    /// Without a `storage`, all storages count.
-    package func storedRevision(in storage: BackupStorageSpec?, of incarnation: String, among backups: [EtcdBackup])
-        -> Int64
-    {
-        func counts(_ other: BackupStorageSpec?) -> Bool { other.map { $0.isSamePlace(as: storage ?? $0) } ?? false }
-        var revisions: [Int64] = backups.filter {
-            $0.metadata.deletionTimestamp == nil && $0.status.incarnation == incarnation
-                && counts($0.status.storage) && !$0.isWithdrawn
-        }.map(\.heldRevision)
-        if let log = status.backup?.log, log.incarnation == incarnation, counts(log.storage) {
-            revisions.append(log.revision ?? 0)
-        }
-        return revisions.max() ?? 0
-    }
-
     /// The last revision in the change log after a backup; nil if the log does not continue from this backup.
     package func loggedRevision(behind backup: EtcdBackup) -> Int64? {
         guard let log = status.backup?.log, log.gapTime == nil, log.storage == backup.status.storage,

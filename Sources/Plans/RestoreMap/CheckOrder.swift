@@ -28,6 +28,20 @@ package struct CheckOrder: Sendable, Equatable {
     /// Whether holes are also filled from etcd's history.
     var refills: Bool = false
 
+    /// Whether the check asks if deleted versions pile up: each day, and in each check while they do.
+    package var examinesVersions: Bool {
+        former.checks.pileTime != nil || isTurn(of: "versions of \(former.incarnation)", every: Self.day)
+    }
+
+    /// Whether the check needs the time at which a segment was written.
+    package func needsTime(of segment: StorageContents.Segment, written: Timestamp) -> Bool {
+        segment.through == former.checks.readThrough
+            || former.checkedTime.map { written > $0 - StorageCheck.clockSkew } ?? false
+    }
+
+    /// Whether a merge can follow, which needs the objects of the segments.
+    package var mayMerge: Bool { MergeOrder.isPossible(in: former) }
+
     /// Whether it is the turn of an object to be read completely.
     ///
     /// Each name has a fixed moment in the period, so the reads are spread evenly, and no time is stored for any object.

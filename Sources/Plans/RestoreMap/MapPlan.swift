@@ -156,6 +156,7 @@ struct MapPlan {
         parts += map.holes.map(\.revisionText) + cluster.status.doubtedMembers.map { "\($0.id) \($0.endTime == nil)" }
         if let copy { parts += [copy.lastBackup, "\(copy.kept ?? 0)"] + copy.damaged.keys.sorted() }
         parts += [version.map { "\($0.major).\($0.minor)" } ?? "", "\(log == nil)", "\(cluster.spec.paused)"]
+        if let retention = cluster.spec.backup?.log?.retention { parts.append(retention.goText) }
         parts += donors.map(\.location) + [failedDrill?.completionTime?.description ?? ""]
         return String(UInt64(StableHash.share(of: parts.joined(separator: "\n")) * 0x1p53), radix: 36)
     }
@@ -212,11 +213,14 @@ struct MapPlan {
         map.nextTime = order.time + (isUnsure ? BackupPresence.retryDelay : RestoreMapStatus.interval)
         (map.checks.readAfter, map.checks.readThrough) = (check.covered?.after, check.covered?.through)
         (map.checks.keys, map.checks.checkedRecordings) = (check.listing.keys, order.former.checks.recordings)
+        if let isPiling = check.listing.isPiling {
+            map.checks.pileTime = isPiling ? former.checks.pileTime ?? order.time : nil
+        }
         report(since: former, check, &step)
     }
 
     /// The map of what a check has found and the records know.
-    private func draw(_ check: StorageCheck) -> RestoreMap {
+    private mutating func draw(_ check: StorageCheck) -> RestoreMap {
         var contents: StorageContents = check.contents
         contents.version = version
         if map.role != .copy {
@@ -247,6 +251,7 @@ struct MapPlan {
         }
         contents.faults +=
             missingSegments(in: contents, check.order).filter { !withdrawn.explains($0) } + withdrawn.faults
+        applyRetention(to: &contents, at: check.order.time)
         guard check.order.former.checks.recordedTime != nil else { return RestoreMap(contents) }
         // The last changes of a new backup reach the log within its interval, which is no gap.
         var settled: StorageContents = contents
@@ -255,6 +260,26 @@ struct MapPlan {
         let gaps: [RestoreGap] = RestoreMap(settled).parts.gaps
         let isWhole: Bool = !settled.backups.isEmpty && (gaps.last.map { $0.to != nil } ?? true)
         return RestoreMap(isWhole ? settled : contents)
+    }
+
+    /// Notes where the log begins, and promises nothing of it before.
+    private mutating func applyRetention(to contents: inout StorageContents, at time: Timestamp) {
+        let retention: Duration? = map.role == .other ? nil : cluster.spec.backup?.log?.retention
+        let former: Int64? = retention == map.checks.logRetention ? map.checks.logStart : nil
+        let bad: Set<String> = Set(contents.faults.map(\.backup) + facts.finished.filter(\.isInDoubt).map(\.storedName))
+        // A missing backup may return with its mount.
+        let backups: [LogRetention.Backup] =
+            contents.backups.map {
+                LogRetention.Backup(revision: $0.revision, finished: $0.finished, isUsable: !bad.contains($0.name))
+            }
+            + records.filter { bad.contains($0.storedName) }.map {
+                LogRetention.Backup(revision: $0.heldRevision, finished: $0.finishTime, isUsable: false)
+            }
+        map.checks.logRetention = retention
+        map.checks.logStart = retention.flatMap {
+            LogRetention.start(among: backups, keeping: $0, former: former, at: time)
+        }
+        if let start = map.checks.logStart { contents.dropLog(through: start) }
     }
 
     private static func fault(of record: EtcdBackup, isListed: Bool, _ order: CheckOrder) -> (GapCause, String)? {

@@ -42,9 +42,7 @@ package struct MergeOrder: Sendable, Equatable {
 
     /// The order that follows a check and its map; nil if there is nothing to do, or if nothing may be deleted.
     init?(after check: StorageCheck, _ map: RestoreMapStatus, of cluster: EtcdCluster) {
-        // A merged segment would get a new lock, which keeps its changes for longer than the user has asked.
-        guard Self.isAllowed(in: cluster), check.failure == nil, map.role != .other, !map.storage.isAppendOnly,
-            map.storage.s3?.lock == nil
+        guard Self.isAllowed(in: cluster), check.failure == nil, Self.isPossible(in: map)
         else { return nil }
         let listing: StorageCheck.Listing = check.listing
         self.init(between: listing.contents.backups.filter { map.fault(of: $0.name) == nil }.map(\.revision))
@@ -53,6 +51,11 @@ package struct MergeOrder: Sendable, Equatable {
         isEncrypted = cluster.spec.backup?.encryption != nil
         unfinished = Set(leftovers(among: listing.objects).map(\.merged))
         if unfinished.isEmpty, groups(among: listing.objects).isEmpty { return nil }
+    }
+
+    /// A merged segment would get a new lock, which keeps its changes for longer than the user has asked.
+    static func isPossible(in map: RestoreMapStatus) -> Bool {
+        map.role != .other && !map.storage.isAppendOnly && map.storage.s3?.lock == nil
     }
 
     /// Whether the record lets its log be merged now; a merge that runs ends when this changes.

@@ -38,7 +38,7 @@ package struct StorageCheck: Sendable {
         package var withdrawn: [RestoreGap] = []
         /// When the data of each backup was last written.
         package var modified: [String: Timestamp] = [:]
-        /// The same for each segment.
+        /// The same for the segments of `CheckOrder.needsTime`.
         package var segmentTimes: [Segment: Timestamp] = [:]
         package var archivedBackups: Set<String> = []
         package var archivedSegments: Set<Segment> = []
@@ -46,6 +46,12 @@ package struct StorageCheck: Sendable {
         package var objects: [MergeOrder.Object] = []
         /// The names of the available keys.
         package var keys: [String] = []
+        /// The times of the new segments that are listed as the recorder has stored them; their bytes are read in their turn.
+        package var receipts: [Segment: Reading] = [:]
+        /// For the segments that repeat others, the revision up to which restores read those others.
+        package var repetitions: [Segment: Int64] = [:]
+        /// Whether deleted versions pile up; nil if that was not examined.
+        package var isPiling: Bool?
 
         package init() {}
     }
@@ -65,7 +71,7 @@ package struct StorageCheck: Sendable {
     /// How many segments from before the first check are read in one check.
     private static let backlog: Int = 500
     /// How far the clock of a storage may be behind that of the controller.
-    private static let clockSkew: Duration = .seconds(60)
+    static let clockSkew: Duration = .seconds(60)
     /// After so many transient errors in a row, the check fails.
     private static let mostFailures: Int = 5
     /// How many faults of the log are kept apart, of each kind.
@@ -119,8 +125,14 @@ package struct StorageCheck: Sendable {
                 return
             }
             note(cause, message, of: action)
-        case (.readSegment(let segment), .success(.read(let reading))): note(reading, of: segment)
+        case (.readSegment(let segment), .success(.read(let reading))):
+            failures = 0
+            note(reading, of: segment)
         case (_, .success): failures = 0
+        }
+        while let segment = queue.first?.segment, let receipt = listing.receipts[segment] {
+            queue.removeFirst()
+            note(receipt, of: segment)
         }
     }
 
@@ -128,8 +140,15 @@ package struct StorageCheck: Sendable {
     var contents: StorageContents {
         var contents: StorageContents = listing.contents
         let first: Int64 = contents.segments.map(\.after).min() ?? .max
-        let known: [RestoreGap] = order.former.faults.filter { $0.cause == .timesUnknown && $0.throughRevision > first }
-        let all: [RestoreGap] = faults + known
+        let known: [RestoreGap] = order.former.faults.filter {
+            $0.cause == .timesUnknown && $0.throughRevision > first && !mayBeOfRepetition($0)
+        }
+        var all: [RestoreGap] = faults + known
+        for index in all.indices
+        where all[index].cause == .timesUnknown && listing.repetitions.values.contains(all[index].afterRevision) {
+            // What a repetition adds has happened after the segments before.
+            all[index].from = [all[index].from, completeTimes[all[index].afterRevision]].compactMap(\.self).max()
+        }
         contents.faults +=
             all.filter { !$0.backup.isEmpty } + Self.joining(all.filter { $0.cause == .timesUnknown })
             + Self.joining(all.filter { $0.backup.isEmpty && $0.cause != .timesUnknown })
@@ -139,6 +158,12 @@ package struct StorageCheck: Sendable {
             contents.completeTimes[revision] = max(time, completeTimes[revision] ?? time)
         }
         return contents
+    }
+
+    /// Whether times may seem unknown only because of a repetition, so that the segments are read again.
+    private func mayBeOfRepetition(_ fault: RestoreGap) -> Bool {
+        fault.cause == .timesUnknown
+            && listing.repetitions.contains { fault.overlaps(after: $0.key.after, through: $0.value) }
     }
 
     // MARK: What is read
@@ -179,19 +204,28 @@ package struct StorageCheck: Sendable {
         covered = Segment(after: max(start, all.map(\.after).min() ?? start), through: end)
         let faulty: [RestoreGap] = order.former.faults.filter { $0.backup.isEmpty && $0.cause != .timesUnknown }
         // The last segment before a hole says up to which time the log is complete.
-        let ends: Set<Int64> = Set(Segment.runs(of: all).map(\.through) + faulty.map(\.afterRevision))
+        let ends: Set<Int64> = Set(
+            Segment.runs(of: all).map(\.through) + faulty.map(\.afterRevision)
+                + listing.repetitions.filter { $0.value < $0.key.through }.values)
         let archived: Segment? = all.first(where: listing.archivedSegments.contains)
         let hasLostKey: Bool = !memory.keys.allSatisfy(listing.keys.contains)
-        let suspects: [Segment] = order.suspects + [Segment(after: start, through: read.after)]
+        // A setback of the clock shows between a segment and the one before.
+        let suspects: [Segment] =
+            order.suspects + [Segment(after: start, through: read.after)]
+            + order.former.faults.filter(mayBeOfRepetition).map {
+                Segment(after: $0.afterRevision - 1, through: $0.throughRevision)
+            }
         let rewritten: Set<Segment> = rewrittenSegments(in: read)
-        return all.filter { segment in
-            hasLostKey || segment.through > read.through || ends.contains(segment.through) || segment == archived
-                || rewritten.contains(segment)
+        let order: CheckOrder = order
+        func needsBytes(_ segment: Segment) -> Bool {
+            hasLostKey || ends.contains(segment.through) || segment == archived
                 || suspects.contains { max($0.after, segment.after) < min($0.through, segment.through) }
                 || faulty.contains { $0.overlaps(after: segment.after, through: segment.through) }
                 || order.isTurn(
                     of: "\(segment.through)", every: segment.through > newest ? CheckOrder.day : CheckOrder.week)
         }
+        listing.receipts = listing.receipts.filter { !needsBytes($0.key) }
+        return all.filter { $0.through > read.through || rewritten.contains($0) || needsBytes($0) }
     }
 
     /// The segments in the part that was read which were written again since the last check, and so may be cut.
@@ -236,10 +270,13 @@ package struct StorageCheck: Sendable {
     }
 
     private mutating func note(_ reading: Reading, of segment: Segment) {
-        failures = 0
+        let start: Int64 = listing.repetitions[segment] ?? segment.after
+        guard start < segment.through else { return }
         completeTimes[segment.through] = reading.completeTime
-        faults += reading.caughtUp.filter { gap in
-            gap.to.map { !RestoreMap.hasTime(received: $0, notBefore: gap.from) } ?? true
+        for var gap in reading.caughtUp where gap.throughRevision > start {
+            if let to = gap.to, RestoreMap.hasTime(received: to, notBefore: gap.from) { continue }
+            gap.afterRevision = max(gap.afterRevision, start)
+            faults.append(gap)
         }
         let changes: [(revision: Int64, time: Timestamp)] =
             reading.changes + [following].compactMap(\.self).filter { $0.revision == segment.through + 1 }

@@ -11,8 +11,11 @@ public struct BackupArchive: Sendable {
     private let scratch: String
     private let keys: BackupKeyring?
 
-    /// The size limit of a manifest in bytes.
-    private static let manifestLimit = 1 << 20
+    /// Spares reads of what has not changed; nil reads everything.
+    package var memory: StorageMemory?
+
+    private var manifests: ManifestReader { ManifestReader(storage: storage, memory: memory) }
+
     /// The age after which data without a manifest is a leftover of an interrupted backup or deletion.
     ///
     /// S3 dates an object that is uploaded in parts by the start of the upload, which can take hours. The manifest is
@@ -53,17 +56,47 @@ public struct BackupArchive: Sendable {
         try await list(below: try ObjectKey([namespace, cluster]))
     }
 
+    /// The backups of one or all incarnations, for a caller that does not need their change log.
+    package func backupsAlone(namespace: String, cluster: String, incarnation: String? = nil) async throws
+        -> BackupListing
+    {
+        try await list(below: try ObjectKey([namespace, cluster, incarnation].compactMap(\.self)), .withoutSegments)
+    }
+
+    package func backupsAlone(of cluster: ClusterIncarnation) async throws -> BackupListing {
+        try await list(below: try cluster.key(), .withoutSegments)
+    }
+
+    /// The listed backups whose stored bytes were read within a day, by name.
+    ///
+    /// Only those count that can take the place of the newest one: they have its key, and no doubt.
+    package func proven(in listing: BackupListing) -> Set<String> {
+        let objects: [String: [StoredObject]] = listing.objectsByBackup
+        let found: [BackupManifest] = listing.backups.filter { backup in
+            guard let memory, let key = try? backup.id.key(), let own = objects[backup.name],
+                let written = own.map(\.modified).max()
+            else { return false }
+            return backup.doubt.isEmpty && backup.stored.encryption == listing.backups.first?.stored.encryption
+                && !own.contains(where: \.isArchived) && memory.isProven(key, written: written, in: storage)
+        }
+        return Set(found.map(\.name))
+    }
+
     /// The newest revisions that the storage has of one incarnation of a cluster.
     ///
     /// Read them before a snapshot is taken. If its revision is lower, the data was replaced by an older state.
+    /// The log is listed from the revision `hint` on, and whole only if it ends before.
     ///
     /// - Throws: `ArchiveError` if the storage cannot be listed.
-    public func newestRevisions(of cluster: ClusterIncarnation) async throws -> BackupManifest.Replaced {
+    public func newestRevisions(of cluster: ClusterIncarnation, hint: Int64 = 0) async throws -> BackupManifest.Replaced
+    {
         try await BlockingTask.run {
             var newest = BackupManifest.Replaced()
             // One listing has the backups and the log, which can be long.
-            let listing: BackupListing = try await backups(of: cluster)
-            newest.log = listing.log(of: cluster).segments.map(\.name.through).max()
+            let listing: BackupListing = try await list(
+                below: try cluster.key(), ListingScope(starts: hint..<Int64.max))
+            newest.log = listing.log(of: cluster).segments.end
+            if newest.log == nil, hint > 0 { newest.log = try await ChangeLog(of: cluster, in: storage).index().end }
             newest.backups = listing.manifests.map(\.reached).max()
             return newest
         }
@@ -73,8 +106,7 @@ public struct BackupArchive: Sendable {
     ///
     /// - Throws: `ArchiveError` with the code `notFound` if the backup does not exist.
     public func manifest(of id: BackupID) async throws -> BackupManifest {
-        let storage = storage
-        return try await BlockingTask.run { try await Self.manifest(of: id, in: storage) }
+        try await BlockingTask.run { try await manifests.read(id) }
     }
 
     /// Checks that the data of a backup exists, has the size in the manifest, and that its key is available.
@@ -88,7 +120,7 @@ public struct BackupArchive: Sendable {
     public func confirm(_ id: BackupID) async throws -> BackupManifest {
         let (storage, keys) = (storage, keys)
         return try await BlockingTask.run {
-            var manifest = try await Self.manifest(of: id, in: storage)
+            var manifest = try await manifests.read(id)
             let objects = try await storage.list(below: try id.key())
             let sizes: [ObjectKey: Int] = Dictionary(objects.map { ($0.key, $0.byteCount) }) { first, _ in first }
             try Self.requireData(of: manifest, id, sizes)
@@ -108,19 +140,54 @@ public struct BackupArchive: Sendable {
     ///   available.
     @discardableResult
     public func verify(_ id: BackupID) async throws -> BackupManifest {
-        try await withProof(of: id) { try await $0.run() }.manifest
+        try await forgettingFailed(id) { try await withProof(of: id) { try await $0.run() }.manifest }
+    }
+
+    private func forgettingFailed<Answer>(_ id: BackupID, _ read: () async throws -> Answer) async throws -> Answer {
+        do {
+            return try await read()
+        } catch let error as ArchiveError {
+            memory?.forget(try id.key(), in: storage)
+            throw error
+        }
+    }
+
+    /// What `confirm` and `protection` find, but for the mark of a withdrawal; an intact backup in a bucket needs no listing.
+    package func presence(of id: BackupID) async throws -> (manifest: BackupManifest, protection: ObjectProtection) {
+        try await forgettingFailed(id) {
+            guard let bucket = storage as? S3Storage else {
+                return (try await confirm(id), try await protection(of: id))
+            }
+            let manifest: BackupManifest = try await manifest(of: id)
+            // After any surprise, the listing names the cause.
+            guard let data = try? await bucket.details(of: try id.key(of: manifest.stored.name)),
+                data.byteCount == Int(manifest.stored.size), !data.protection.isHidden,
+                manifest.stored.encryption.map({ keys?.contains($0.keyID) ?? false }) ?? true
+            else { return (try await confirm(id), try await protection(of: id)) }
+            guard data.protection.lockedUntil != nil else { return (manifest, data.protection) }
+            let others: [String] =
+                [BackupID.manifestName] + (manifest.nodeFiles == nil ? [] : [nodeFiles(of: manifest).name])
+            return (
+                manifest,
+                try await ObjectProtection.of(try others.map(id.key(of:)), in: storage, and: [data.protection])
+            )
+        }
     }
 
     /// Compares all stored bytes of a backup with the digest in its manifest; this needs neither a key nor disk space.
     ///
     /// - Throws: `ArchiveError` with the code `contradiction` if they differ.
     package func verifyStoredBytes(of id: BackupID, withNodeFiles: Bool = true) async throws {
-        let manifest: BackupManifest = try await manifest(of: id)
-        let stored: BackupManifest.Stored = manifest.stored
-        if withNodeFiles { try await NodeFileObject(of: manifest, in: storage).verify() }
-        _ = try await BlockingTask.run {
-            try await ObjectCopier.digest(of: try id.key(of: stored.name), in: storage, expecting: stored.sha256)
+        let begun: Timestamp = .now
+        try await forgettingFailed(id) {
+            let manifest: BackupManifest = try await manifest(of: id)
+            let stored: BackupManifest.Stored = manifest.stored
+            if withNodeFiles { try await NodeFileObject(of: manifest, in: storage).verify() }
+            _ = try await BlockingTask.run {
+                try await ObjectCopier.digest(of: try id.key(of: stored.name), in: storage, expecting: stored.sha256)
+            }
         }
+        if withNodeFiles { memory?.noteProof(of: try id.key(), begun: begun, in: storage) }
     }
 
     /// Reads the first bytes of a backup's data, which shows whether the storage delivers it.
@@ -172,7 +239,7 @@ public struct BackupArchive: Sendable {
     ) async throws -> (manifest: BackupManifest, Found) {
         let (storage, scratch, keys) = (storage, scratch, keys)
         return try await BlockingTask.run {
-            let manifest = try await Self.manifest(of: id, in: storage)
+            let manifest = try await manifests.read(id)
             let proof: BackupProof = BackupProof(
                 id: id, manifest: manifest, storage: storage, scratch: scratch, keys: keys)
             return (manifest, try await body(proof))
@@ -216,7 +283,7 @@ public struct BackupArchive: Sendable {
                 missing = error
             }
             if endsLog {
-                let left = try await storage.list(below: try id.cluster.key())
+                let left = try await storage.list(below: try id.cluster.key(), .withoutSegments)
                 if !left.contains(where: { BackupID.isManifest($0.key) }) {
                     try await ChangeLog(of: id.cluster, in: storage).remove(through: .max)
                     _ = try await UndoArchive.remove(among: left, in: storage)
@@ -264,7 +331,7 @@ public struct BackupArchive: Sendable {
         return try await BlockingTask.run {
             let prefix = try cluster.key()
             var count = try await storage.removeLeftovers(below: prefix)
-            let objects = try await storage.list(below: prefix)
+            let objects = try await storage.list(below: prefix, .withoutSegments)
             let whole = Set(BackupID.manifests(among: objects).map { $0.key.directory })
             let expired = objects.filter { $0.modified < Timestamp.now - UndoArchive.age }
             count += try await UndoArchive.remove(among: expired, in: storage)
@@ -287,37 +354,9 @@ public struct BackupArchive: Sendable {
         }
     }
 
-    private func list(below prefix: ObjectKey) async throws -> BackupListing {
-        let storage = storage
-        return try await BlockingTask.run {
-            let objects = try await storage.list(below: prefix)
-            let sizes = Dictionary(objects.map { ($0.key, $0.byteCount) }) { first, _ in first }
-            var listing = BackupListing()
-            listing.objects = objects
-            for object in BackupID.manifests(among: objects) {
-                guard let id = BackupID(objectKey: object.key) else { continue }
-                var found: BackupManifest?
-                do throws(ArchiveError) {
-                    var manifest = try await Self.manifest(of: id, in: storage)
-                    try manifest.noteWithdrawal(among: sizes)
-                    guard !manifest.isWithdrawn else {
-                        listing.withdrawn.append(manifest)
-                        continue
-                    }
-                    found = manifest
-                    try Self.requireData(of: manifest, id, sizes)
-                    listing.backups.append(manifest)
-                } catch {
-                    // The backup was deleted after the listing started. All other errors are reported.
-                    guard error.code != .notFound else { continue }
-                    listing.unusable.append(
-                        BackupListing.Unusable(id: id, error: error, manifest: found, modified: object.modified))
-                }
-            }
-            try Task.checkCancellation()
-            listing.clearFalseReplacements()
-            listing.backups.sort { $1.isOlder(than: $0) }
-            return listing
+    private func list(below prefix: ObjectKey, _ scope: ListingScope = .all) async throws -> BackupListing {
+        try await BlockingTask.run {
+            try await manifests.completing(try await BackupListing(below: prefix, scope, in: storage))
         }
     }
 
@@ -330,37 +369,6 @@ public struct BackupArchive: Sendable {
             throw ArchiveError(
                 .contradiction, id.description,
                 "its data has \(size) bytes, but the manifest lists \(manifest.stored.size)")
-        }
-    }
-
-    private static func manifest(
-        of id: BackupID, in storage: any BackupStorage
-    ) async throws(ArchiveError) -> BackupManifest {
-        let bytes: [UInt8]
-        do {
-            bytes = try await manifestBytes(of: id, in: storage)
-        } catch let error as ArchiveError {
-            guard error.code == .notFound else { throw error }
-            throw ArchiveError(.notFound, id.description, "it does not exist in \(storage.location)")
-        } catch {
-            throw ArchiveError(.storageUnavailable, id.description, "the manifest cannot be read: \(error)")
-        }
-        let manifest = try BackupManifest(bytes: bytes, subject: id.description)
-        guard manifest.id == id else {
-            throw ArchiveError(.invalidManifest, id.description, "the manifest belongs to \(manifest.id)")
-        }
-        return manifest
-    }
-
-    private static func manifestBytes(of id: BackupID, in storage: any BackupStorage) async throws -> [UInt8] {
-        func read(_ name: String) async throws -> [UInt8] {
-            try await storage.read(try id.key(of: name)).collect(upTo: manifestLimit, of: id.description)
-        }
-        do {
-            return try await read(BackupID.manifestName)
-        } catch let error as ArchiveError where error.code == .notFound && !(storage is S3Storage) {
-            // A sealing through rclone was interrupted. Its files can be read as a directory too.
-            return try await read(BackupID.nextManifestName)
         }
     }
 

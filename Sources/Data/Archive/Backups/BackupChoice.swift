@@ -60,6 +60,22 @@ package enum BackupChoice {
         return Timestamp("\(part(0, 4))-\(part(4))-\(part(6))T\(part(8)):\(part(10)):\(part(12))Z")
     }
 
+    /// The manifests of two backups before a time, two after it, and the newest one, of each incarnation.
+    ///
+    /// - Returns: nil if these are all, or if a name shows no time.
+    static func manifests(around time: Timestamp, among objects: [StoredObject]) -> [StoredObject]? {
+        let all: [StoredObject] = BackupID.manifests(among: objects)
+        var near: Set<StoredObject> = []
+        for group in Dictionary(grouping: all, by: { $0.key.directory.dropLast() }).values {
+            let times: [Timestamp] = group.compactMap { Self.time(in: $0.key.directory.last ?? "") }
+            guard times.count == group.count else { return nil }
+            let earlier: Int = times.count { $0 <= time }
+            near.formUnion(
+                [group.prefix(earlier).suffix(2), group.dropFirst(earlier).prefix(2), group.suffix(1)].joined())
+        }
+        return near.count < all.count ? all.filter(near.contains) : nil
+    }
+
     /// An unusable backup of another accepted incarnation than the chosen one.
     package static func rival(of chosen: String, among unusable: [BackupListing.Unusable]) -> BackupListing.Unusable? {
         unusable.last {

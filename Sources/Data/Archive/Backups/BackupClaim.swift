@@ -78,7 +78,10 @@ struct BackupClaim: Structure {
     /// Deletes the claim of a location that contains nothing else.
     static func release(_ cluster: ClusterIncarnation, in storage: any BackupStorage) async throws {
         let claim = try key(of: cluster)
-        guard try await storage.list(below: try cluster.key()).map(\.key) == [claim] else { return }
+        // Most locations have backups, which a listing without the long log shows.
+        for scope in [ListingScope.withoutSegments, .all] {
+            guard try await storage.list(below: try cluster.key(), scope).map(\.key) == [claim] else { return }
+        }
         do {
             try await storage.delete(claim)
         } catch let error as ArchiveError where error.code == .notFound {

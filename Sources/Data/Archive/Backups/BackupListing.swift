@@ -17,8 +17,9 @@ public struct BackupListing: Sendable, Equatable {
     package var unusable: [Unusable] = []
     /// The complete backups of doubted members; only a restore that names one uses it, and without the change log.
     package var withdrawn: [BackupManifest] = []
-    /// All objects below the location.
+    /// All objects below the location, except those of change logs.
     package var objects: [StoredObject] = []
+    var logs: [ClusterIncarnation: LogListing] = [:]
 
     public init() {}
 
@@ -28,14 +29,19 @@ public struct BackupListing: Sendable, Equatable {
     /// All manifests that could be read, also those of backups whose data is missing.
     package var manifests: [BackupManifest] { backups + unusable.compactMap(\.manifest) }
 
-    /// The segments of the change log of one incarnation.
-    package func segments(of cluster: ClusterIncarnation) -> [LogSegmentName: StoredObject] {
-        Dictionary(log(of: cluster).segments.map { ($0.name, $0.object) }) { first, _ in first }
-    }
+    package func log(of cluster: ClusterIncarnation) -> LogListing { logs[cluster] ?? LogListing() }
 
-    package func log(of cluster: ClusterIncarnation) -> LogListing {
-        let place: [String] = [cluster.namespace, cluster.name, cluster.incarnation, ChangeLog.place]
-        return LogListing(objects.lazy.filter { $0.key.directory.elementsEqual(place) })
+    /// Lists a storage without reading its manifests.
+    init(below prefix: ObjectKey, _ scope: ListingScope, in storage: any BackupStorage) async throws {
+        var (objects, logs): ([StoredObject], [ClusterIncarnation: LogListing]) = ([], [:])
+        try await storage.scan(below: prefix, scope) { object in
+            guard let id = BackupID(objectKey: object.key), id.name == ChangeLog.place else {
+                return objects.append(object)
+            }
+            logs[id.cluster, default: LogListing()].add(object)
+        }
+        for cluster in Array(logs.keys) { logs[cluster]?.finish() }
+        (self.objects, self.logs) = (objects.sorted { $0.key < $1.key }, logs)
     }
 
     /// Corrects the backups that took the higher revisions of a wrong member for a sign that the data was replaced.
@@ -59,7 +65,7 @@ public struct BackupListing: Sendable, Equatable {
 
     /// The objects of each backup, by its name.
     package var objectsByBackup: [String: [StoredObject]] {
-        Dictionary(grouping: objects.filter { $0.key.directory.last != ChangeLog.place }) {
+        Dictionary(grouping: objects) {
             $0.key.directory.last ?? ""
         }
     }

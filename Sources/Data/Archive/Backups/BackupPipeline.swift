@@ -157,7 +157,8 @@ public struct BackupPipeline: Sendable {
 
     /// Deletes the leftovers of an earlier attempt with the same name and of interrupted attempts of the same cluster.
     private func makeRoom(for id: BackupID) async throws {
-        _ = try await storage.removeLeftovers(below: try id.cluster.key())
+        // A storage that refuses the clean-up may still take the backup.
+        _ = try? await storage.removeLeftovers(below: try id.cluster.key())
         let objects = try await storage.list(below: try id.key())
         guard !objects.contains(where: { $0.key.components.last == BackupID.manifestName }) else {
             throw ArchiveError(.exists, id.description, "a backup with this name already exists")

@@ -14,7 +14,7 @@ package struct CopyInventory: Sendable {
     /// - Throws: `ArchiveError`.
     package init(of cluster: ClusterIncarnation, in storage: any BackupStorage) async throws {
         let objects: [StoredObject] = try await BlockingTask.run {
-            try await storage.list(below: try cluster.key()).filter { $0.key.directory.last != ChangeLog.place }
+            try await storage.list(below: try cluster.key(), .withoutSegments)
         }
         let sizes: [ObjectKey: Int] = Dictionary(objects.map { ($0.key, $0.byteCount) }) { first, _ in first }
         for object in BackupID.manifests(among: objects) {

@@ -121,7 +121,7 @@ package struct LogCopier: Sendable {
     }
 
     private func segments(in storage: any BackupStorage, after revision: Int64) async throws -> [Segment] {
-        LogListing(try await storage.list(below: try place)).segments.filter { $0.name.through > revision }
+        try await ChangeLog(of: log.cluster, in: storage).index().filter { $0.name.through > revision }
     }
 
     /// Copies listed segments, or those into which they were merged since.

@@ -72,15 +72,30 @@ final class FormWriter {
     /// Stores a small object in one step.
     ///
     /// - Throws: `ArchiveError`, with the code `exists` if an object has this key.
+    /// - Returns: The stored size in bytes.
+    @discardableResult
     static func store(_ bytes: [UInt8], as key: ObjectKey, in storage: any BackupStorage, form: StoredForm) async throws
+        -> Int
     {
-        if bytes.count <= smallSize { return try await storage.store(try stored(bytes, as: key, form: form), as: key) }
+        // A bucket needs fewer requests for an object in memory.
+        if bytes.count <= smallSize || storage is S3Storage {
+            var content: [UInt8] = []
+            if bytes.count <= smallSize {
+                content = try stored(bytes, as: key, form: form)
+            } else {
+                let writer: FormWriter = FormWriter(form, identity: key.description) { content.append(contentsOf: $0) }
+                try bytes.withUnsafeBytes { try writer.write($0) }
+                _ = try writer.finish()
+            }
+            try await storage.store(content, as: key)
+            return content.count
+        }
         let file = try await storage.stage(key)
         defer { file.discard() }
         let writer = FormWriter(form, identity: key.description, into: file)
         try bytes.withUnsafeBytes { try writer.write($0) }
         _ = try writer.finish()
-        _ = try await storage.publish(file, as: key)
+        return try await storage.publish(file, as: key).byteCount
     }
 
     /// Processes more plain bytes.

@@ -17,7 +17,11 @@ public struct ChangeLog: Sendable {
     package let storage: any BackupStorage
     private let form: StoredForm
     let keys: BackupKeyring?
-    private let moved: MovedSegments = MovedSegments()
+    let moved: MovedSegments = MovedSegments()
+    /// Gets a receipt for each stored segment.
+    package var memory: StorageMemory?
+    /// Keeps segments that are read twice: for their times, and for their changes.
+    var kept: KeptSegments?
 
     /// Opens the log of one incarnation of a cluster in a storage.
     ///
@@ -35,18 +39,13 @@ public struct ChangeLog: Sendable {
     /// All stored segments, in order.
     ///
     /// - Throws: `ArchiveError`.
-    public func segments() async throws -> [LogSegmentName] { try await objects().keys.sorted() }
+    public func segments() async throws -> [LogSegmentName] { try await index().names }
 
-    /// The keys of all segments.
-    ///
-    /// Segments may be stored in different forms.
-    package func objects() async throws -> [LogSegmentName: ObjectKey] {
-        Dictionary(try await listing().segments.map { ($0.name, $0.object.key) }) { first, _ in first }
-    }
+    /// The segments that count, with their objects.
+    package func index(_ scope: ListingScope = .all) async throws -> SegmentIndex { try await listing(scope).segments }
 
-    private func listing() async throws -> LogListing {
-        let (storage, place) = (storage, try place())
-        return LogListing(try await BlockingTask.run { try await storage.list(below: place) })
+    func listing(_ scope: ListingScope = .all) async throws -> LogListing {
+        try await BlockingTask.run { try await BackupListing(below: try place(), scope, in: storage).log(of: cluster) }
     }
 
     /// The last revision that the log reaches from a revision without a gap; the revision itself if none follows it.
@@ -67,7 +66,11 @@ public struct ChangeLog: Sendable {
             while true {
                 let key: ObjectKey = try place().appending(stem + form.suffix)
                 do {
-                    return try await FormWriter.store(bytes, as: key, in: storage, form: form)
+                    let size: Int = try await FormWriter.store(bytes, as: key, in: storage, form: form)
+                    if let memory, let segment = try? verify(bytes, as: name, isProven: true) {
+                        memory.noteStored(segment, byteCount: size, in: self)
+                    }
+                    return
                 } catch let error as ArchiveError where error.code == .exists {
                     // Otherwise an earlier attempt stored the segment, but its answer was lost.
                     guard try await listing().withdrawn.contains(where: { $0.object.key == key }) else { return }
@@ -89,8 +92,13 @@ public struct ChangeLog: Sendable {
         try await BlockingTask.run {
             try verify(
                 try await plainBytes(of: name, listedAt: key), as: name, selecting: selection ?? .all,
-                isProven: selection != nil && [".zst", ".sealed"].contains(where: key.description.hasSuffix))
+                isProven: selection != nil && Self.hasChecksum(key))
         }
+    }
+
+    /// Whether the form of an object has a checksum of its own.
+    static func hasChecksum(_ key: ObjectKey) -> Bool {
+        [".zst", ".sealed"].contains(where: key.description.hasSuffix)
     }
 
     /// Checks that plain bytes are a segment of this log; `isProven` says that another checksum has confirmed them.
@@ -134,20 +142,21 @@ public struct ChangeLog: Sendable {
     @discardableResult
     public func remove(through revision: Int64) async throws -> Int {
         let storage = storage
-        let all: LogListing = try await listing()
-        // A mark goes after its segment, which would count again without it.
-        let old: [ObjectKey] = ((all.segments + all.withdrawn).sorted { $0.name < $1.name } + all.marks)
-            .filter { $0.name.through <= revision }.map(\.object.key)
-        try await BlockingTask.run {
-            for key in old {
-                do {
-                    try await storage.delete(key)
-                } catch let error as ArchiveError where error.code == .notFound {
-                    // It was merged meanwhile.
-                }
-            }
+        let all: LogListing = try await listing(.segments(upTo: revision))
+        func keys(_ listed: some Sequence<LogListing.Segment>) -> [ObjectKey] {
+            listed.filter { $0.name.through <= revision }.sorted {
+                ($0.object.modified, $0.name) < ($1.object.modified, $1.name)
+            }.map(\.object.key)
         }
-        return old.count
+        let (segments, marks): ([ObjectKey], [ObjectKey]) = (
+            keys([all.segments, all.withdrawn].joined()), keys(all.marks)
+        )
+        try await BlockingTask.run {
+            try await storage.delete(all: segments)
+            // A mark goes after its segment, which would count again without it.
+            try await storage.delete(all: marks)
+        }
+        return segments.count + marks.count
     }
 
     /// Reads and verifies the revisions and times of a segment, also if it has got another form since a listing.
@@ -155,7 +164,7 @@ public struct ChangeLog: Sendable {
     /// - Throws: The errors of `read`, with the code `notFound` if the log does not have it.
     package func times(in name: LogSegmentName, listedAs key: ObjectKey?) async throws -> LogSegment {
         if let key { return try await read(name, at: key, selecting: .times) }
-        guard let present = try await objects()[name] else {
+        guard let present = try await index().object(of: name)?.key else {
             throw ArchiveError(.notFound, "segment \(name) of the change log", "it does not exist")
         }
         return try await read(name, at: present, selecting: .times)
@@ -165,8 +174,8 @@ public struct ChangeLog: Sendable {
     ///
     /// Their bytes stay in the directory `damaged` beside the log until the leftovers are removed, after a day.
     package func setAsideDamaged(after: Int64, through: Int64) async throws {
-        for (name, key) in try await objects() where name.through > after && name.after < through {
-            try await setAsideIfDamaged(name, at: key)
+        for (name, object) in try await index(.segments(upTo: through)) where name.through > after {
+            try await setAsideIfDamaged(name, at: object.key)
         }
     }
 

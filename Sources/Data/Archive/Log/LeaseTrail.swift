@@ -22,8 +22,8 @@ package struct LeaseTrail {
         return notes
     }
 
-    /// The segment whose notes may still count after those that lead to the state; `segments` are in order.
-    package func next(among segments: [LogSegmentName]) -> LogSegmentName? {
-        isComplete ? nil : LogSegmentName.following(reached, among: segments)
+    /// The segment whose notes may still count after those that lead to the state.
+    package func next(among segments: SegmentIndex) -> LogSegmentName? {
+        isComplete ? nil : segments.holder(of: reached + 1)
     }
 }

@@ -12,12 +12,15 @@ struct LogEnd {
     ///
     /// - Throws: `ArchiveError` if a segment cannot be read.
     init(of log: ChangeLog, at revision: Int64) async throws {
-        let objects: [LogSegmentName: ObjectKey] = try await log.objects()
+        let index: SegmentIndex = try await log.index(.segments(upTo: revision))
+        let names: [LogSegmentName] = index.names
         var end: Int64 = revision
         // While a cluster is idle, leases may end, and some segments contain only deletions.
         for _ in 0..<10 where lastWrite == nil {
-            guard let object = objects.first(where: { $0.key.through == end }) else { return }
-            let segment: LogSegment = try await log.read(object.key, at: object.value)
+            guard let name = names.last(where: { $0.through == end }), let object = index.object(of: name) else {
+                return
+            }
+            let segment: LogSegment = try await log.read(name, at: object.key)
             if end == revision, let last = segment.entries.last {
                 // More changes of the same catch-up may have happened before its time.
                 time = last.isCaughtUp && segment.time <= last.time ? last.notBefore : segment.time
@@ -26,7 +29,7 @@ struct LogEnd {
                 segment.entries.reversed().lazy.compactMap { entry in
                     entry.change.events.last { $0.kind == .put }?.keyValue
                 }.first
-            end = object.key.after
+            end = name.after
         }
     }
 }

@@ -1,37 +1,45 @@
 /// The objects in the directory of a change log, divided into the segments that count and the withdrawn ones.
 ///
 /// A mark withdraws a segment in all its forms. The segment stays where it is, so this works under a lock too.
-package struct LogListing {
+package struct LogListing: Sendable, Equatable {
     /// How the name of a mark begins; the name of its segment follows, without the suffix of the form.
     package static let markPrefix: String = "withdrawn-"
     /// What follows `.log` in the name of a segment that has the same revisions as a withdrawn one.
     static let again: String = ".again"
 
-    package typealias Segment = (name: LogSegmentName, object: StoredObject)
+    package typealias Segment = SegmentIndex.Element
 
-    package private(set) var segments: [Segment] = []
-    package private(set) var withdrawn: [Segment] = []
-    private(set) var marks: [Segment] = []
+    package private(set) var segments: SegmentIndex = SegmentIndex()
+    package private(set) var withdrawn: SegmentIndex = SegmentIndex()
+    private var markObjects: [StoredObject] = []
 
-    init(_ objects: some Sequence<StoredObject>) {
-        for object in objects {
-            let name: String = object.key.components.last ?? ""
-            if let segment = LogSegmentName(objectName: name) {
-                segments.append((segment, object))
-            } else if name.hasPrefix(Self.markPrefix),
-                let segment = LogSegmentName(objectName: String(name.dropFirst(Self.markPrefix.count)))
-            {
-                marks.append((segment, object))
-            }
+    var marks: [Segment] {
+        markObjects.compactMap { object in
+            LogSegmentName(objectName: String((object.key.components.last ?? "").dropFirst(Self.markPrefix.count))).map
+            { ($0, object) }
         }
+    }
+
+    /// Adds an object of the directory; `finish` must follow the last one.
+    mutating func add(_ object: StoredObject) {
+        if let name = LogSegmentName(key: object.key) {
+            segments.add(name, object)
+        } else if object.key.components.last?.hasPrefix(Self.markPrefix) ?? false {
+            markObjects.append(object)
+        }
+    }
+
+    mutating func finish() {
+        segments.sort()
+        let marks: [Segment] = marks
         guard !marks.isEmpty else { return }
         let names: Set<String> = Set(marks.compactMap(\.object.key.components.last))
         let revisions: Set<LogSegmentName> = Set(marks.map(\.name))
         func isMarked(_ segment: Segment) -> Bool {
             revisions.contains(segment.name) && names.contains(Self.mark(of: segment.object.key))
         }
-        withdrawn = segments.filter(isMarked)
-        segments.removeAll(where: isMarked)
+        for segment in segments where isMarked(segment) { withdrawn.add(segment.name, segment.object) }
+        segments.remove(where: isMarked)
     }
 
     /// The name of the mark for a segment.

@@ -16,24 +16,34 @@ public struct LogSegmentName: Sendable, Hashable, Comparable, CustomStringConver
 
     /// Reads the last component of an object's key, in any form; nil if the object is not a segment.
     package init?(objectName: String) {
-        let stem = objectName.prefix { $0 != "." }
-        let parts = stem.split(separator: "-", omittingEmptySubsequences: false)
-        guard parts.count == 2, parts.allSatisfy({ $0.count == Self.digits }), let after = Int64(parts[0]),
-            let through = Int64(parts[1]), after >= 0, through > after,
-            objectName.dropFirst(stem.count).hasPrefix(Self.suffix)
+        let bytes: [UInt8] = Array(objectName.utf8)
+        func number(at start: Int) -> Int64? {
+            Int64(String(decoding: bytes[start..<(start + Self.digits)], as: UTF8.self))
+        }
+        guard bytes.count >= Self.length, bytes[Self.digits] == UInt8(ascii: "-"),
+            bytes[(2 * Self.digits + 1)...].starts(with: Self.suffix.utf8), bytes[0] != UInt8(ascii: "-"),
+            let after = number(at: 0), let through = number(at: Self.digits + 1), through > after
         else { return nil }
         self.init(after: after, through: through)
+    }
+
+    /// Reads the key of an object; nil if it is no segment in the directory of a log.
+    init?(key: ObjectKey) {
+        guard key.directory.last == ChangeLog.place else { return nil }
+        self.init(objectName: key.components.last ?? "")
     }
 
     /// The object name without the suffix of its form.
     ///
     /// Leading zeros keep listings in order.
-    public var description: String {
-        func filled(_ number: Int64) -> String {
-            let text = String(number)
-            return String(repeating: "0", count: max(0, Self.digits - text.count)) + text
-        }
-        return "\(filled(after))-\(filled(through))\(Self.suffix)"
+    public var description: String { "\(Self.text(of: after))-\(Self.text(of: through))\(Self.suffix)" }
+
+    /// The length of each `description`.
+    static let length: Int = 2 * digits + 1 + suffix.count
+
+    static func text(of revision: Int64) -> String {
+        let text: String = String(revision)
+        return String(repeating: "0", count: max(0, digits - text.count)) + text
     }
 
     /// Orders by revision, as numbers.
@@ -45,38 +55,6 @@ public struct LogSegmentName: Sendable, Hashable, Comparable, CustomStringConver
 
     /// Whether it has all revisions of another segment.
     func contains(_ other: LogSegmentName) -> Bool { after <= other.after && other.through <= through }
-
-    /// The segment that begins after a revision, or else one in which a part may; `segments` are in order.
-    static func following(_ revision: Int64, among segments: [LogSegmentName]) -> LogSegmentName? {
-        segments.first { $0.after == revision } ?? segments.first { $0.after < revision && revision < $0.through }
-    }
-
-    /// The segments to read, in order, to get from one revision to another.
-    ///
-    /// They may overlap.
-    ///
-    /// - Returns: nil if no segment contains one of the revisions between them.
-    package static func chain(
-        _ segments: [LogSegmentName], from start: Int64, through end: Int64
-    ) -> [LogSegmentName]? {
-        var chain: [LogSegmentName] = []
-        var reached = start
-        let sorted = segments.sorted()
-        // Each segment is read once, because the log of some weeks has hundreds of thousands.
-        var index = 0
-        var farthest: LogSegmentName?
-        while reached < end {
-            // Of all segments that continue from here, take the one that reaches farthest.
-            while index < sorted.count, sorted[index].after <= reached {
-                if sorted[index].through > farthest?.through ?? start { farthest = sorted[index] }
-                index += 1
-            }
-            guard let next = farthest, next.through > reached else { return nil }
-            chain.append(next)
-            reached = next.through
-        }
-        return chain
-    }
 
     /// The last revision that segments reach from a revision without a gap.
     public static func reach(_ segments: [LogSegmentName], from start: Int64) -> Int64 {

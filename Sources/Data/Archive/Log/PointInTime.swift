@@ -1,3 +1,4 @@
+import Threads
 public import Etcd
 public import Model
 
@@ -49,34 +50,30 @@ extension ChangeLog {
         _ point: PointInTime, from snapshot: DatabaseFile, at base: Int64, to path: String, bumpedBy bump: Int64,
         knownThrough known: ChangeLogRecorder.Progress?, progress: @Sendable (Double) -> Void
     ) async throws -> Int64 {
-        let objects = try await objects()
-        let names = objects.keys.sorted()
-        let end = try await revision(at: point, base, objects, knownThrough: known)
+        let index: SegmentIndex = try await index()
+        let end = try await revision(at: point, base, index, knownThrough: known)
         guard end >= base else {
             throw ArchiveError(
                 .incomplete, "the change log of \(cluster)",
                 "it can only add changes, and the backup at revision \(base) is newer than revision \(end)",
                 remedy: "start from an older backup")
         }
-        guard let chain = LogSegmentName.chain(names, from: base, through: end) else {
+        guard let route = LogRoute(from: base, to: end, in: index) else {
             throw ArchiveError(
                 .incomplete, "the change log of \(cluster)",
-                "from the backup at revision \(base) it reaches \(LogSegmentName.reach(names, from: base)), not \(end)"
+                "from the backup at revision \(base) it reaches \(LogSegmentName.reach(index.names, from: base)), not \(end)"
             )
         }
         var replay = try DatabaseReplay(of: snapshot, at: end, to: path, bumpedBy: bump)
         var leases = ReplayedLeases()
         var trail: LeaseTrail = LeaseTrail(after: base, through: end)
-        for (index, name) in chain.enumerated() {
-            guard let key = objects[name] else { continue }
-            let segment = try await read(name, at: key)
-            defer { progress(Double(index + 1) / Double(chain.count)) }
+        let reader: SegmentReader = SegmentReader(route.segments, in: index, of: self)
+        while let segment = try await reader.next() {
+            defer { progress(Double(min(segment.name.through, end) - base) / Double(end - base)) }
             for entry in segment.entries { try replay.add(entry.change) }
             for note in trail.notes(in: segment) { leases.take(note, at: end) }
         }
-        if !chain.isEmpty, let next = trail.next(among: names), let key = objects[next],
-            let segment = try? await read(next, at: key)
-        {
+        if let next = route.following, let segment = try? await SegmentReader([next], in: index, of: self).next() {
             for note in trail.notes(in: segment) { leases.take(note, at: end) }
         }
         _ = try replay.finish(leases: leases)
@@ -84,13 +81,10 @@ extension ChangeLog {
     }
 
     /// The revision of a point in time, from the segments after the revision of a backup.
-    ///
-    /// The `backups` of the same history show up to when the cluster had their revisions.
     func revision(
-        at point: PointInTime, _ base: Int64, _ objects: [LogSegmentName: ObjectKey],
-        knownThrough known: ChangeLogRecorder.Progress?, besides backups: [BackupManifest] = []
+        at point: PointInTime, _ base: Int64, _ index: SegmentIndex, knownThrough known: ChangeLogRecorder.Progress?
     ) async throws -> Int64 {
-        let names = objects.keys.sorted()
+        let names: [LogSegmentName] = index.names
         switch point {
         case .revision(let revision): return revision
         case .latest:
@@ -98,47 +92,34 @@ extension ChangeLog {
             if let behind = names.first(where: { $0.after > end }) { throw gap(behind: end, before: behind) }
             return end
         case .time(let time):
-            let end = LogSegmentName.reach(names, from: base)
-            // After a gap the log may continue. The known progress then belongs to the later part and is ignored.
-            var times: [Timestamp] = backups.filter { $0.content.revision == end }.map(\.started)
-            if let known, known.revision == end { times.append(known.time) }
-            var search = RevisionAtTime(time, from: base)
-            var complete: Timestamp?
-            // All segments are read, because changes after a setback of the clock may be earlier by their times.
-            for name in LogSegmentName.chain(names, from: base, through: end) ?? [] {
-                guard let key = objects[name] else { continue }
-                let segment: LogSegment
-                do {
-                    segment = try await read(name, at: key, selecting: .times)
-                } catch let error as ArchiveError {
-                    // The state does not need this segment.
-                    let starts: [Timestamp] = backups.filter { $0.content.revision == search.last }.map(\.started)
-                    guard search.isPassed || (starts + [complete].compactMap(\.self)).contains(where: { $0 >= time })
-                    else { throw error }
-                    times.append(time)
-                    break
-                }
-                for entry in segment.entries { search.add(entry) }
-                complete = segment.completeTime
+            var stretch: TimeSearch.Stretch = TimeSearch.Stretch(
+                log: self, index: index, start: base, end: LogSegmentName.reach(names, from: base))
+            stretch.recorded.progress = known
+            return try await revision(at: time, in: stretch)
+        }
+    }
+
+    /// The revision of a time, or the error with which a restore refuses it.
+    func revision(at time: Timestamp, in stretch: TimeSearch.Stretch) async throws -> Int64 {
+        let answer: TimeSearch.Answer = try await BlockingTask.run {
+            var search: TimeSearch = TimeSearch()
+            return try await search.find(time, in: stretch)
+        }
+        switch answer {
+        case .revision(let revision): return revision
+        case .doubt(let doubt):
+            throw ArchiveError(
+                .incomplete, "the change log of \(cluster)", doubt,
+                remedy: "restore one of these revisions instead of a time")
+        case .beyond(let end, let covered):
+            let at: String = covered.map { " at \($0)" } ?? ""
+            let next: String? = stretch.backups.map(\.content.revision).filter { $0 > end }.min().map {
+                "restore revision \(end) or revision \($0) instead of a time"
             }
-            if let doubt = search.doubt(besides: backups) {
-                throw ArchiveError(
-                    .incomplete, "the change log of \(cluster)", doubt,
-                    remedy: "restore one of these revisions instead of a time")
-            }
-            let covered: Timestamp? = (times + [complete].compactMap(\.self)).max()
-            // Changes after the end of the log are unknown, so an earlier state must not count as a success.
-            guard search.isPassed || covered.map({ $0 >= time }) ?? false else {
-                let at = covered.map { " at \($0)" } ?? ""
-                let next: String? = backups.map(\.content.revision).filter { $0 > end }.min().map {
-                    "restore revision \(end) or revision \($0) instead of a time"
-                }
-                throw ArchiveError(
-                    .incomplete, "the change log of \(cluster)",
-                    "it ends with revision \(end)\(at), so the changes from then to \(time) are missing",
-                    remedy: next ?? "use an earlier time, or restore the latest state")
-            }
-            return search.last
+            throw ArchiveError(
+                .incomplete, "the change log of \(cluster)",
+                "it ends with revision \(end)\(at), so the changes from then to \(time) are missing",
+                remedy: next ?? "use an earlier time, or restore the latest state")
         }
     }
 

@@ -21,6 +21,9 @@ package struct RevisionAtTime {
     /// The changes right after `last`, if they were caught up: they happened at an unknown time before they were received.
     private var caughtUp: (notBefore: Timestamp?, received: Timestamp, through: Int64)?
 
+    /// The time up to which no change followed the added ones; nil if that is unknown.
+    var covered: Timestamp?
+
     /// Starts at a revision that existed at the time.
     package init(_ time: Timestamp, from base: Int64) {
         self.time = time
@@ -31,6 +34,9 @@ package struct RevisionAtTime {
 
     /// Whether a change after the time was seen.
     package var isPassed: Bool { reached > last }
+
+    /// Whether further changes may belong to the catch-up that follows the time.
+    var isCatchingUp: Bool { caughtUp?.through == reached }
 
     /// Why the time cannot be placed, with the revisions around it; nil if `last` is its revision.
     ///
@@ -54,7 +60,7 @@ package struct RevisionAtTime {
         let (revision, isNext): (Int64, Bool) = (entry.change.revision, reached == last)
         guard revision > reached else { return }
         if entry.isCaughtUp, entry.time > time {
-            if isNext { caughtUp = (entry.notBefore, entry.time, revision) }
+            if isNext { caughtUp = ([entry.notBefore, covered].compactMap(\.self).max(), entry.time, revision) }
             if caughtUp?.received == entry.time { caughtUp?.through = revision }
         }
         add(revision, at: entry.time)
@@ -63,7 +69,7 @@ package struct RevisionAtTime {
     /// Adds a change; changes come in the order of their revisions, and repeated ones are ignored.
     package mutating func add(_ revision: Int64, at received: Timestamp) {
         guard revision > reached else { return }
-        reached = revision
+        (reached, covered) = (revision, nil)
         guard received <= time else {
             latest = max(latest ?? received, received)
             return

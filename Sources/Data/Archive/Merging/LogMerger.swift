@@ -11,7 +11,7 @@ package struct LogMerger: Sendable {
 
     /// The plain size in bytes from which a merged segment takes no further part, like one of a recorder.
     private static let fullSize: Int = 8 << 20
-    /// How many parts are fetched or deleted at once.
+    /// How many parts are fetched at once.
     private static let atOnce: Int = 8
 
     private let log: ChangeLog
@@ -24,9 +24,7 @@ package struct LogMerger: Sendable {
     /// All segments, in each of their forms.
     package func list() async throws -> [StoredSegment] {
         try await BlockingTask.run {
-            let place: ObjectKey = try log.place()
-            let all: LogListing = LogListing(
-                try await storage.list(below: place).filter { $0.key.directory.elementsEqual(place.components) })
+            let all: LogListing = try await log.listing()
             // The result of a merge must not get the name of a withdrawn one.
             let taken: [LogSegmentName] = all.withdrawn.filter { StoredSegment.isMerged($0.object.key) }.map(\.name)
             return all.segments.filter { part in !taken.contains { $0.after == part.name.after } }.map {
@@ -95,34 +93,30 @@ package struct LogMerger: Sendable {
 
     /// Reads a merged segment, and deletes those of `parts` that it gives back byte for byte.
     ///
-    /// With the `digest` of its ``Proof``, the parts need not be read again. A locked part stays. A damaged object is
+    /// With the `digest` of its ``Proof``, the parts need not be read again. A refused deletion is an error. A damaged object is
     /// set aside if the others have all its revisions.
     package func release(_ parts: [String], of name: String, digest: [UInt8]?) async throws {
         try await BlockingTask.run {
             guard let merged = try await contents(of: name) else { return try await withdraw(name, for: parts) }
-            for batch in Self.batches(of: parts) {
-                var equal: [String] = []
-                for part in batch {
-                    guard let revisions = LogSegmentName(objectName: part), let inner = merged.parts[revisions] else {
-                        continue
-                    }
-                    if merged.digest != digest, try await contents(of: part)?.digest != inner {
-                        try await log.setAsideIfDamaged(revisions, at: key(part))
-                    } else {
-                        equal.append(part)
-                    }
+            var equal: [String] = []
+            for part in parts {
+                guard let revisions = LogSegmentName(objectName: part), let inner = merged.parts[revisions] else {
+                    continue
                 }
-                _ = try await each(equal) { part in
-                    try await Self.passing([.notFound, .locked]) { try await storage.delete(key(part)) }
+                if merged.digest != digest, try await contents(of: part)?.digest != inner {
+                    try await log.setAsideIfDamaged(revisions, at: key(part))
+                } else {
+                    equal.append(part)
                 }
             }
+            try await storage.delete(all: try equal.map(key))
         }
     }
 
     /// Takes a damaged merged segment out of the log, if its parts are complete.
     private func withdraw(_ name: String, for parts: [String]) async throws {
         guard let whole = LogSegmentName(objectName: name),
-            LogSegmentName.reach(parts.compactMap(LogSegmentName.init), from: whole.after) >= whole.through
+            LogSegmentName.reach(parts.compactMap(LogSegmentName.init(objectName:)), from: whole.after) >= whole.through
         else { return }
         for part in parts where try await contents(of: part) == nil { return }
         try await log.setAsideIfDamaged(whole, at: key(name))

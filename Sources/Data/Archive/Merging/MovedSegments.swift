@@ -6,7 +6,7 @@ import System
 /// The reader gets the bytes that the listed object had, so it continues as if nothing had moved.
 final class MovedSegments: Sendable {
     /// The last listing, and the segments in the last object: a reader asks for the other parts next.
-    private let objects: Mutex<[LogSegmentName: ObjectKey]> = Mutex([:])
+    private let objects: Mutex<SegmentIndex> = Mutex(SegmentIndex())
     private let held: Mutex<[LogSegmentName: [UInt8]]> = Mutex([:])
     private let turns: Limiter = Limiter(limit: 1)
 
@@ -15,16 +15,16 @@ final class MovedSegments: Sendable {
         try await turns.run {
             if let bytes = held.withLock({ $0[name] }) { return bytes }
             if let bytes = try await search(name, besides: key, in: log) { return bytes }
-            let present: [LogSegmentName: ObjectKey] = try await log.objects()
+            let present: SegmentIndex = try await log.index()
             objects.withLock { $0 = present }
             return try await search(name, besides: key, in: log)
         }
     }
 
     private func search(_ name: LogSegmentName, besides former: ObjectKey, in log: ChangeLog) async throws -> [UInt8]? {
-        for (holder, key) in objects.withLock({ $0.filter { $0.key.contains(name) && $0.value != former } }) {
+        for (holder, object) in objects.withLock(\.self) where holder.contains(name) && object.key != former {
             do {
-                let bytes: [UInt8] = try await log.plainBytes(at: key)
+                let bytes: [UInt8] = try await log.plainBytes(at: object.key)
                 let segment: LogSegment = try log.verify(bytes, as: holder)
                 if holder == name { return bytes }
                 let parts: [LogSegmentName: [UInt8]] = try MergedSegment.parts(of: segment, bytes)

@@ -13,7 +13,7 @@ package struct NodeFileObject: Sendable {
         note?.name == ObjectSealer.successor(of: name) ? ObjectSealer.successor(of: name) : name
     }
 
-    private var name: String { Self.name(in: manifest.nodeFiles) }
+    var name: String { Self.name(in: manifest.nodeFiles) }
     private let manifest: BackupManifest
     private let storage: any BackupStorage
 

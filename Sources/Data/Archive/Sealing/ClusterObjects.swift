@@ -24,29 +24,37 @@ package struct ClusterObjects: Sendable {
     package func exposure(keys: BackupKeyring? = nil) async throws -> Exposure {
         try await BlockingTask.run {
             var exposure: Exposure = Exposure(in: storage.location)
-            let present: [StoredObject] = try await all()
-            let plain: [StoredObject] = present.filter { Self.isPlain($0.key) }
-            var (deleted, versions): ([FormerVersion], [FormerVersion]) = ([], [])
+            var search: FormerKeySearch? = keys.map { FormerKeySearch(self, keys: $0) }
+            var (object, version): (StoredObject?, FormerVersion?) = (nil, nil)
+            var plain: Set<Int> = []
+            try await storage.scan(below: try ObjectKey([namespace, name]), .all) { found in
+                guard owner(of: found.key) != nil else { return }
+                search?.add(found, version: nil)
+                guard Self.isPlain(found.key) else { return }
+                plain.insert(found.key.hashValue)
+                if object.map({ $0.modified < found.modified }) ?? true { object = found }
+            }
+            exposure.objects = plain.count
             do {
-                // A listing shows a deleted object while its lock holds.
-                let listed: Set<ObjectKey> = Set(plain.map(\.key))
-                deleted = try await formerVersions()
-                versions = deleted.filter {
-                    Self.isPlain($0.object.key) && !listed.contains($0.object.key)
+                try await scanFormerVersions { found in
+                    search?.add(found.object, version: found)
+                    // A listing shows a deleted object while its lock holds.
+                    guard Self.isPlain(found.object.key), !plain.contains(found.object.key.hashValue) else { return }
+                    exposure.versions += 1
+                    if version.map({ $0.object.modified < found.object.modified }) ?? true { version = found }
                 }
             } catch let error as ArchiveError {
                 exposure.doubt = "\(error)"
             }
-            (exposure.objects, exposure.versions) = (plain.count, versions.count)
             // The lock only explains why a sealing has left something.
-            if let newest = plain.max(by: { $0.modified < $1.modified }) {
-                exposure.newest = storage.address(of: newest.key)
-                exposure.lockedUntil = try? await storage.keptUntil(newest.key)
-            } else if let newest = versions.max(by: { $0.object.modified < $1.object.modified }) {
-                exposure.newest = storage.address(of: newest.object.key)
-                exposure.lockedUntil = try? await (storage as? any VersionedStorage)?.keptUntil(newest)
+            if let object {
+                exposure.newest = storage.address(of: object.key)
+                exposure.lockedUntil = try? await storage.keptUntil(object.key)
+            } else if let version {
+                exposure.newest = storage.address(of: version.object.key)
+                exposure.lockedUntil = try? await (storage as? any VersionedStorage)?.keptUntil(version)
             }
-            if let keys { try await FormerKeySearch(self, keys: keys).run(present, deleted, into: &exposure) }
+            try await search?.run(into: &exposure)
             return exposure
         }
     }
@@ -72,10 +80,10 @@ package struct ClusterObjects: Sendable {
         try await storage.list(below: try ObjectKey([namespace, name])).filter { owner(of: $0.key) != nil }
     }
 
-    func formerVersions() async throws -> [FormerVersion] {
-        let versions: [FormerVersion]? = try await (storage as? any VersionedStorage)?.formerVersions(
-            below: try ObjectKey([namespace, name]))
-        return (versions ?? []).filter { owner(of: $0.object.key) != nil && Self.hasData($0.object.key) }
+    func scanFormerVersions(_ take: (FormerVersion) async throws -> Void) async throws {
+        try await (storage as? any VersionedStorage)?.scanFormerVersions(below: try ObjectKey([namespace, name])) {
+            if owner(of: $0.object.key) != nil, Self.hasData($0.object.key) { try await take($0) }
+        }
     }
 
     /// The incarnation of an object, with its etcd cluster ID; nil if it is not one of this cluster.

@@ -10,16 +10,30 @@ struct FormerKeySearch {
 
     private let objects: ClusterObjects
     private let sealer: ObjectSealer
+    private var singles: [Item] = []
+    /// The first by name, the oldest and the newest item of each incarnation and form of name.
+    private var ends: [String: [Item]] = [:]
 
     init(_ objects: ClusterObjects, keys: BackupKeyring) {
         (self.objects, sealer) = (objects, ObjectSealer(keys: keys))
     }
 
-    func run(_ present: [StoredObject], _ deleted: [FormerVersion], into exposure: inout Exposure) async throws {
-        let own: [Item] = present.filter { objects.followsKey($0.key) }.map { ($0, nil) }
-        let versions: [Item] = deleted.filter { objects.followsKey($0.object.key) }.map { ($0.object, $0) }
-        for item in own.filter({ !Self.isOfLog($0) }) + Self.ends(of: own.filter(Self.isOfLog))
-            + Self.ends(of: versions)
+    /// Takes the next object or deleted version of a listing.
+    mutating func add(_ object: StoredObject, version: FormerVersion?) {
+        guard objects.followsKey(object.key) else { return }
+        let (item, names): (Item, [String]) = ((object, version), object.key.components)
+        guard version != nil || object.key.directory.last == ChangeLog.place else { return singles.append(item) }
+        let group: String = "\(version != nil) \(names[2]) \(names.last?.drop { $0 != "." } ?? "")"
+        var known: [Item] = ends[group] ?? [item, item, item]
+        if object.key < known[0].object.key { known[0] = item }
+        if object.modified < known[1].object.modified { known[1] = item }
+        if object.modified > known[2].object.modified { known[2] = item }
+        ends[group] = known
+    }
+
+    func run(into exposure: inout Exposure) async throws {
+        for item in singles.sorted(by: { $0.object.key < $1.object.key })
+            + ends.sorted(by: { $0.key < $1.key }).flatMap(\.value)
         {
             do {
                 guard try await sealer.hasFormerKey(read(item)) else { continue }
@@ -40,22 +54,5 @@ struct FormerKeySearch {
             return try await objects.storage.read(item.object.key)
         }
         return try await bucket.read(version)
-    }
-
-    private static func isOfLog(_ item: Item) -> Bool { item.object.key.directory.last == ChangeLog.place }
-
-    /// The first by name, the oldest and the newest item of each incarnation and form of name.
-    private static func ends(of items: [Item]) -> [Item] {
-        let groups: [String: [Item]] = Dictionary(grouping: items) { item in
-            let names: [String] = item.object.key.components
-            return "\(names[2]) \(names.last?.drop { $0 != "." } ?? "")"
-        }
-        return groups.sorted { $0.key < $1.key }.flatMap { _, group -> [Item] in
-            let ends: [Item?] = [
-                group.min { $0.object.key < $1.object.key }, group.min { $0.object.modified < $1.object.modified },
-                group.max { $0.object.modified < $1.object.modified },
-            ]
-            return ends.compactMap(\.self)
-        }
     }
 }

@@ -41,6 +41,8 @@ package struct StorageSealer: Sendable {
 
     /// How many small objects are handled at once; a log of a week has more than 100,000.
     private static let atOnce: Int = 8
+    /// How many deleted versions are in memory at once.
+    private static let mostVersions: Int = 20_000
 
     private let objects: ClusterObjects
     private let sealer: ObjectSealer
@@ -156,12 +158,29 @@ package struct StorageSealer: Sendable {
 
     private func removeVersions(after done: Result) async throws -> Result {
         guard let bucket = storage as? any VersionedStorage else { return Result() }
-        // The survey that follows reports versions that cannot be listed.
-        let versions: [FormerVersion] = ((try? await objects.formerVersions()) ?? []).filter {
-            !done.kept.contains($0.object.key) && isSuspect($0.object.key)
+        var (result, batch): (Result, [FormerVersion]) = (Result(), [])
+        var isWhole: Bool?
+        func flush() async throws {
+            guard !batch.isEmpty else { return }
+            let hasBackup: Bool = if let isWhole { isWhole } else { await hasWhole(among: done.sealedBackups) }
+            result.add(try await remove(batch, from: bucket, hasBackup: hasBackup))
+            (batch, isWhole) = ([], hasBackup)
         }
-        guard !versions.isEmpty else { return Result() }
-        let hasBackup: Bool = await hasWhole(among: done.sealedBackups)
+        do {
+            try await objects.scanFormerVersions { version in
+                if !done.kept.contains(version.object.key), isSuspect(version.object.key) { batch.append(version) }
+                if batch.count >= Self.mostVersions { try await flush() }
+            }
+        } catch is ArchiveError {
+            // The survey that follows reports versions that cannot be listed.
+        }
+        try await flush()
+        return result
+    }
+
+    private func remove(_ versions: [FormerVersion], from bucket: any VersionedStorage, hasBackup: Bool) async throws
+        -> Result
+    {
         let missed: Set<ObjectKey> = Self.missed(versions.map(\.object.key), among: try await objects.all().map(\.key))
         return try await each(versions) { version in
             let key: ObjectKey = version.object.key
@@ -199,9 +218,7 @@ package struct StorageSealer: Sendable {
 
     /// The deleted segments whose revisions the present ones lack; retention deletes only the beginning of a log.
     private static func missed(_ deleted: [ObjectKey], among present: [ObjectKey]) -> Set<ObjectKey> {
-        func name(_ key: ObjectKey) -> LogSegmentName? {
-            key.directory.last == ChangeLog.place ? LogSegmentName(objectName: key.components.last ?? "") : nil
-        }
+        func name(_ key: ObjectKey) -> LogSegmentName? { LogSegmentName(key: key) }
         var missed: Set<ObjectKey> = []
         for (directory, keys) in Dictionary(grouping: deleted.filter { name($0) != nil }, by: \.directory) {
             let runs: [StorageContents.Segment] = StorageContents.Segment.runs(

@@ -8,10 +8,10 @@ struct FormerVersion: Sendable {
 
 /// A storage that can keep the bytes of deleted objects.
 protocol VersionedStorage: BackupStorage {
-    /// The former versions below a prefix.
+    /// Passes on the former versions below a prefix.
     ///
     /// - Throws: `ArchiveError`, with the code `accessDenied` if the user may not list them.
-    func formerVersions(below prefix: ObjectKey) async throws -> [FormerVersion]
+    func scanFormerVersions(below prefix: ObjectKey, _ take: (FormerVersion) async throws -> Void) async throws
 
     func read(_ version: FormerVersion) async throws -> ByteStream
 
@@ -23,27 +23,25 @@ protocol VersionedStorage: BackupStorage {
 }
 
 extension S3Storage: VersionedStorage, ReplacingStorage {
-    func formerVersions(below prefix: ObjectKey) async throws -> [FormerVersion] {
-        let histories: [String: ObjectHistory] = try await translatingFailures(of: location) {
+    func scanFormerVersions(below prefix: ObjectKey, _ take: (FormerVersion) async throws -> Void) async throws {
+        try await translatingFailures(of: location) {
             do {
-                return try await S3Listing(client: client).histories(below: place.beginning(below: prefix))
+                try await S3Listing(client: client).scanHistories(below: place.beginning(below: prefix), .all) {
+                    _, history in
+                    for version in history.versions where !version.isCurrent {
+                        if let object = stored(version.object) {
+                            try await take(FormerVersion(object: object, id: version.id))
+                        }
+                    }
+                    return true
+                }
             } catch let failure as S3Failure where failure.isUnsupported {
-                return [:]
+                // The server has no versions.
             } catch let failure as S3Failure where failure.isDenied {
                 throw ArchiveError(
                     .accessDenied, location, "the user may not list the versions of deleted objects",
                     remedy: "give the user s3:ListBucketVersions")
             }
-        }
-        let root: Int = place.prefix.isEmpty ? 0 : place.prefix.count + 1
-        return histories.values.flatMap(\.versions).filter { !$0.isCurrent }.compactMap { version in
-            let names: [Substring] = version.object.name.dropFirst(root).split(separator: "/")
-            guard let key = try? ObjectKey(names.map(String.init)), place.name(of: key) == version.object.name else {
-                return nil
-            }
-            return FormerVersion(
-                object: StoredObject(key: key, byteCount: version.object.byteCount, modified: version.object.modified),
-                id: version.id)
         }
     }
 

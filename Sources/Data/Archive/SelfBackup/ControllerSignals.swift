@@ -14,6 +14,8 @@ package struct ControllerSignals: Sendable {
         case question
         /// A controller runs; the number is that of the question.
         case answer
+        /// A restore wants to begin this generation. Its name is known in advance, so finding it needs no listing.
+        case bell
     }
 
     /// The terms of generation N begin at N times this number, so machines refuse all controllers of earlier ones.
@@ -45,6 +47,19 @@ package struct ControllerSignals: Sendable {
         return found
     }
 
+    /// Whether the storage finds one name more cheaply than it lists; Amazon charges 12.5 times as much for a listing.
+    package var hasBell: Bool { storage is S3Storage }
+
+    /// Whether the signals may have news for the controller of a generation.
+    package func isRinging(for generation: Int64) async throws -> Bool {
+        try await (storage as? S3Storage)?.exists(try key(.bell, generation + 1)) ?? true
+    }
+
+    /// Removes a bell if the storage allows it; one that stays only costs listings.
+    package func silence(bell generation: Int64) async {
+        try? await BlockingTask.run { try await storage.clear(try key(.bell, generation)) }
+    }
+
     /// Stores a signal; false if another process has stored it first.
     ///
     /// - Throws: `ArchiveError`.
@@ -54,7 +69,7 @@ package struct ControllerSignals: Sendable {
         let content: [UInt8] = Array(Hex.encode(RandomBytes.make(count: 16)).utf8)
         do {
             try await BlockingTask.run {
-                try await FormWriter.store(content, as: try key(signal, number), in: storage, form: StoredForm())
+                _ = try await FormWriter.store(content, as: try key(signal, number), in: storage, form: StoredForm())
             }
             return true
         } catch let error as ArchiveError where error.code == .exists {

@@ -41,10 +41,11 @@ package struct SelfBackupArchive: Sendable {
         return present
     }
 
-    /// Stores a backup and reads it back.
-    package func store(
-        _ header: SelfBackupHeader, records path: String, as name: SelfBackupName, keys: BackupKeyring
-    ) async throws {
+    /// Stores a backup, reads it back, and returns the names of all backups.
+    @discardableResult
+    package func store(_ header: SelfBackupHeader, records path: String, as name: SelfBackupName, keys: BackupKeyring)
+        async throws -> [SelfBackupName]
+    {
         let present: [SelfBackupName] = try await names(claimedBy: name.installation)
         // After a restart within the same second, these records are stored already.
         if !present.contains(name) {
@@ -63,6 +64,7 @@ package struct SelfBackupArchive: Sendable {
             }
         }
         _ = try await read(name, keys: keys) { _ in }
+        return [name] + present.filter { $0 != name }
     }
 
     /// Reads a backup, and passes the pieces of its database to `take`; they count only if the function returns.
@@ -93,8 +95,10 @@ package struct SelfBackupArchive: Sendable {
     ///
     /// Only those of the controller that made `newest` count: it may have been restored from an older backup than the
     /// last ones of its predecessor.
-    package func prune(after newest: SelfBackupName, by policy: RetentionPolicy) async throws {
-        let own: [SelfBackupName] = try await names().filter {
+    package func prune(after newest: SelfBackupName, among names: [SelfBackupName], by policy: RetentionPolicy)
+        async throws
+    {
+        let own: [SelfBackupName] = names.filter {
             $0.installation == newest.installation && $0.generation == newest.generation
         }
         try await BlockingTask.run {

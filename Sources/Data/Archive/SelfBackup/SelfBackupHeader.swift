@@ -11,6 +11,7 @@ package struct SelfBackupHeader: Structure {
     package var arguments: [String] = []
     package var isShared: Bool = false
     package var checkInterval: Duration = .zero
+    package var bellInterval: Duration?
     package var recordKeys: String = ""
     package var authority: String = ""
     package var adminToken: String = ""
@@ -25,6 +26,7 @@ package struct SelfBackupHeader: Structure {
         Field("arguments", \.arguments, "The options of the controller."),
         Field("shared", \.isShared, "Whether the records were in etcd."),
         Field("checkInterval", \.checkInterval, "How often the controller lists the signals.", required: true),
+        Field("bellInterval", \.bellInterval, "How often it asks for the bell, at which it lists them at once."),
         Field("recordKeys", \.recordKeys, "The file with the keys that encrypt Secrets.", required: true),
         Field("authority", \.authority, "The certificate and the key of the API's authority.", required: true),
         Field("adminToken", \.adminToken, "The token of the administrator.", required: true),

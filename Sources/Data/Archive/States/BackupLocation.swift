@@ -23,7 +23,7 @@ package struct BackupLocation: Sendable {
         _ names: [String], cluster: String?, namespace: String?, open: ([String]) throws -> any BackupStorage
     ) async throws {
         let place = try open(names)
-        let keys = try await place.list(below: try ObjectKey([])).map(\.key)
+        let keys = try await place.list(below: try ObjectKey([]), .withoutSegments).map(\.key)
             .filter { BackupID.isManifest($0) && $0.components.count <= 5 }
         // One readable manifest for each cluster shows the names that the path may have lost.
         let depth = keys.map(\.directory.count).min() ?? 0

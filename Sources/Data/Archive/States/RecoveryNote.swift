@@ -32,7 +32,9 @@ package struct RecoveryNote: Structure {
     package static func all(at place: BackupLocation, keys: BackupKeyring?) async throws -> [RecoveryNote] {
         try await BlockingTask.run {
             var notes: [RecoveryNote] = []
-            for key in try await place.storage.list(below: try ObjectKey([place.namespace, place.cluster])).map(\.key)
+            for key in try await place.storage.list(
+                below: try ObjectKey([place.namespace, place.cluster]), .withoutSegments
+            ).map(\.key)
                 .sorted()
             where key.components.count == 3 && key.components[2].hasPrefix(prefix)
                 && ObjectSealer.isSealed(key) == (keys != nil)

@@ -23,11 +23,13 @@ extension StorageContents {
 ///
 /// It gives exactly the state that was asked for, or fails and names the revisions that can be restored.
 package struct StateSearch: Sendable {
+    /// The plan of a restore.
     package struct Choice: Sendable {
         package let backup: BackupManifest
         package let revision: Int64
         /// What the user must know about the choice; nil if there is nothing.
         package fileprivate(set) var note: String?
+        package fileprivate(set) var route: LogRoute = LogRoute()
 
         fileprivate mutating func add(_ clause: String) { note = note.map { "\($0); \(clause)" } ?? clause }
     }
@@ -35,17 +37,12 @@ package struct StateSearch: Sendable {
     /// How many backups may fail without being damaged, before the whole storage counts as failing.
     private static let mostUnreadable: Int = 3
 
-    package var segments: [LogSegmentName: ObjectKey]
-    /// The progress of the recorder, which shows up to when no change followed the end of the log.
-    package var known: ChangeLogRecorder.Progress?
-    /// The highest revision that the records show to be stored here.
-    package var storedRevision: Int64 = 0
-    /// The same for all storages; a latest state below it gets a note.
-    package var overallRevision: Int64 = 0
+    package var segments: SegmentIndex
+    package var recorded: RecordedHistory = RecordedHistory()
     /// The etcd that must read the data; nil if any version will do.
     package var version: EtcdVersion?
 
-    private let log: ChangeLog
+    let log: ChangeLog
     private let subject: String
     /// The backups with a readable manifest, oldest first.
     package private(set) var manifests: [BackupManifest]
@@ -59,7 +56,7 @@ package struct StateSearch: Sendable {
 
     /// Searches the incarnation of a change log; `subject` names the place in errors.
     package init(in listing: BackupListing, _ log: ChangeLog, subject: String) {
-        (self.log, self.subject, segments) = (log, subject, listing.segments(of: log.cluster).mapValues(\.key))
+        (self.log, self.subject, segments) = (log, subject, listing.log(of: log.cluster).segments)
         manifests = listing.manifests.filter { $0.id.cluster == log.cluster }.sorted { $0.isEarlier(than: $1) }
         let unusable: [BackupListing.Unusable] = listing.unusable.filter { $0.id.cluster == log.cluster }
         withdrawn = listing.log(of: log.cluster).withdrawn.map(\.name)
@@ -100,7 +97,7 @@ package struct StateSearch: Sendable {
     }
 
     private var map: RestoreMap {
-        var contents: StorageContents = StorageContents(manifests, segments: segments.keys)
+        var contents: StorageContents = StorageContents(manifests, segments: segments.names)
         (contents.faults, contents.version) = (rejected.map(\.fault), version)
         return RestoreMap(contents)
     }
@@ -123,7 +120,9 @@ package struct StateSearch: Sendable {
         if insists, let named {
             var alone: StateSearch = self
             alone.manifests = [named]
-            return try await alone.find(point, from: named)
+            guard case .time = point else { return try await alone.find(point, from: named) }
+            // Later backups show up to when the cluster was idle.
+            return try await alone.find(.revision(try await find(point, from: named).revision), from: named)
         }
         let map: RestoreMap = map
         guard let point else {
@@ -152,9 +151,9 @@ package struct StateSearch: Sendable {
                     "the changes after revision \(choice.revision) are withdrawn, because their member held different data"
                 )
             }
-            if overallRevision > choice.revision, manifests.allSatisfy({ $0.replaced == nil }) {
+            if recorded.overallRevision > choice.revision, manifests.allSatisfy({ $0.replaced == nil }) {
                 choice.add(
-                    "this storage ends at revision \(choice.revision), but another one has held revision \(overallRevision)"
+                    "this storage ends at revision \(choice.revision), but another one has held revision \(recorded.overallRevision)"
                 )
             }
             return choice
@@ -166,18 +165,48 @@ package struct StateSearch: Sendable {
         BackupChoice.earlier(revision: nil, time: time, among: manifests).last
     }
 
-    /// Finds a revision that follows a backup in its history, for a caller that reads the times of the log itself.
+    /// Finds a revision that follows a backup in its history, for a caller that has placed a time.
     package func find(_ revision: Int64, behind newest: BackupManifest) throws(ArchiveError) -> Choice {
         try choose(revision, upTo: newest, preferring: nil, map)
+    }
+
+    /// Places a time in the log after a backup, for a caller that keeps the search for further times.
+    package func place(_ time: Timestamp, behind backup: BackupManifest, with search: inout TimeSearch) async throws
+        -> TimeSearch.Answer
+    {
+        try await search.find(time, in: stretch(behind: backup, map))
+    }
+
+    /// The time up to which the backups and the recorder show that no change followed the log after a backup.
+    package func idleTime(behind backup: BackupManifest) -> Timestamp? {
+        let stretch: TimeSearch.Stretch = stretch(behind: backup, map)
+        return stretch.idleTime(at: stretch.end)
+    }
+
+    /// Reads segments in the given order.
+    package func reader(of names: some Sequence<LogSegmentName>, selecting selection: LogSegment.Selection? = nil)
+        -> SegmentReader
+    {
+        SegmentReader(names, in: segments, of: log, selecting: selection)
+    }
+
+    private func stretch(behind backup: BackupManifest, _ map: RestoreMap) -> TimeSearch.Stretch {
+        var stretch: TimeSearch.Stretch = TimeSearch.Stretch(
+            log: log, index: segments, start: backup.content.revision,
+            end: map.reach(behind: backup.name) ?? backup.content.revision,
+            backups: manifests.filter { $0.replaced == backup.replaced }, recorded: recorded)
+        // The revisions that the cluster reports may belong to the history that replaced this one.
+        if manifests.contains(where: { backup.isEarlier(than: $0) && $0.replaced != backup.replaced }) {
+            stretch.recorded.progress = nil
+        }
+        return stretch
     }
 
     private func find(_ time: Timestamp, from named: BackupManifest?, _ map: RestoreMap) async throws -> Choice {
         guard let newest = newest(before: time) else {
             throw tooEarly(.time(time))
         }
-        let history: [BackupManifest] = manifests.filter { $0.replaced == newest.replaced }
-        let revision: Int64 = try await log.revision(
-            at: .time(time), newest.content.revision, segments, knownThrough: known, besides: history)
+        let revision: Int64 = try await log.revision(at: time, in: stretch(behind: newest, map))
         // A backup of another history would give other data under the same revision.
         return try choose(revision, upTo: newest, preferring: named?.replaced == newest.replaced ? named : nil, map)
     }
@@ -186,15 +215,16 @@ package struct StateSearch: Sendable {
         guard let newest = manifests.last else {
             throw unread.last?.error ?? ArchiveError(.notFound, subject, "it has no backup")
         }
-        let (own, logged): (Int64, Int64) = (newest.content.revision, segments.keys.map(\.through).max() ?? 0)
+        let (own, logged): (Int64, Int64) = (newest.content.revision, segments.end ?? 0)
         // Changes that were stored before the backup was made belong to data that was replaced.
         let end: Int64 = logged > newest.replaced?.log ?? own ? logged : own
         var choice: Choice = try choose(
             end, upTo: newest, preferring: named?.replaced == newest.replaced ? named : nil, map)
         let remedy: String = "to restore the older state, name revision \(end) or the backup \(choice.backup.name)"
-        if storedRevision > end, manifests.allSatisfy({ $0.replaced == nil }) {
+        if recorded.storedRevision > end, manifests.allSatisfy({ $0.replaced == nil }) {
             throw ArchiveError(
-                .incomplete, subject, "it has held revision \(storedRevision), but now ends at revision \(end)",
+                .incomplete, subject,
+                "it has held revision \(recorded.storedRevision), but now ends at revision \(end)",
                 remedy: remedy)
         }
         let created: Timestamp = BackupChoice.time(in: newest.name) ?? newest.finished
@@ -218,15 +248,14 @@ package struct StateSearch: Sendable {
                 last.backup.error.code, subject, "\(problem), and may have later changes than revision \(end)",
                 remedy: remedy)
         }
-        return Choice(
-            backup: choice.backup, revision: end,
-            note: "\(problem), so \(choice.backup.name) and the change log after it are used")
+        choice.note = "\(problem), so \(choice.backup.name) and the change log after it are used"
+        return choice
     }
 
     private func completeTime(of revision: Int64) async throws -> Timestamp? {
-        if let known, known.revision == revision { return known.time }
-        guard let last = segments.first(where: { $0.key.through == revision }) else { return nil }
-        return try await log.read(last.key, at: last.value, selecting: .times).completeTime
+        if let known = recorded.progress, known.revision == revision { return known.time }
+        guard let last = segments.last(where: { $0.name.through == revision }) else { return nil }
+        return try await log.read(last.name, at: last.object.key, selecting: .times).completeTime
     }
 
     /// The best backup from which the log reaches a revision: `newest`, or an older one of the same history.
@@ -238,19 +267,22 @@ package struct StateSearch: Sendable {
         let history: [BackupManifest] = manifests.prefix { !newest.isEarlier(than: $0) }.reversed()
             .prefix { $0.replaced == newest.replaced }.map(\.self)
         let usable: [BackupManifest] = history.filter { map.fault(of: $0.name) == nil }
-        let opened: [BackupManifest] = usable.filter { missingKey(of: $0) == nil }
+        let opened: [BackupManifest] = usable.filter { obstacle(to: $0) == nil }
         let ordered: [BackupManifest] = [named].compactMap(\.self) + opened.filter(\.doubt.isEmpty) + opened + usable
         let found: BackupManifest? = ordered.first { backup in
             map.fault(of: backup.name) == nil && backup.content.revision <= revision
                 && map.reach(behind: backup.name) ?? 0 >= revision
         }
         let passed: RestoreGap? = named.flatMap { map.fault(of: $0.name) } ?? map.fault(of: newest.name)
-        if let found {
-            let key: String? = found == newest ? nil : missingKey(of: newest)
-            let problem: String? =
-                passed?.message ?? key.map { "the key \"\($0)\" of the backup \(newest.name) is missing" }
+        if let found, let route = LogRoute(from: found.content.revision, to: revision, in: segments) {
+            let problem: String? = passed?.message ?? (found == newest ? nil : obstacle(to: newest))
             let note: String? = problem.map { "\($0), so \(found.name) and the change log after it are used" }
-            return Choice(backup: found, revision: revision, note: found == named ? nil : note)
+            var choice: Choice = Choice(
+                backup: found, revision: revision, note: found == named ? nil : note, route: route)
+            if recorded.suspects.contains(found.name) {
+                choice.add("the backup \(found.name) has failed its last check")
+            }
+            return choice
         }
         guard let base = usable.first, let reach = map.reach(behind: base.name) else {
             throw passed.map(error(of:)) ?? tooEarly(.revision(revision))
@@ -258,7 +290,7 @@ package struct StateSearch: Sendable {
         let cause: RestoreGap? = passed ?? map.faults.first { $0.backup.isEmpty && $0.afterRevision <= reach }
         var extent: String =
             reach == base.content.revision ? "no change log follows it" : "its change log ends at revision \(reach)"
-        if let next = segments.keys.map(\.after).filter({ $0 > reach }).min() {
+        if let next = segments.names.map(\.after).filter({ $0 > reach }).min() {
             extent += ", and continues at revision \(next + 1) after a gap"
         }
         throw ArchiveError(
@@ -268,9 +300,13 @@ package struct StateSearch: Sendable {
             remedy: "restore revision \(reach) or an earlier one")
     }
 
-    /// The name of a backup's key if the given keys lack it; a user who has given none must be asked for them instead.
-    private func missingKey(of backup: BackupManifest) -> String? {
-        backup.stored.encryption.flatMap { log.keys?.contains($0.keyID) == false ? $0.keyID : nil }
+    /// Why a backup is the last choice; a user who has given no keys must be asked for them instead.
+    private func obstacle(to backup: BackupManifest) -> String? {
+        if let key = backup.stored.encryption?.keyID, log.keys?.contains(key) == false {
+            return "the key \"\(key)\" of the backup \(backup.name) is missing"
+        }
+        return recorded.suspects.contains(backup.name)
+            ? "the backup \(backup.name) cannot be used (it has failed its last check)" : nil
     }
 
     private func error(of fault: RestoreGap) -> ArchiveError {

@@ -4,14 +4,21 @@ import Threads
 
 /// The states of one cluster that its backups and change logs in a storage can give.
 package struct StoredStates: Sendable {
+    /// A plan, with the listing in which it was made.
+    package struct Planned: Sendable {
+        package let plan: StatePlan
+        fileprivate let search: StateSearch
+        fileprivate let route: LogRoute
+    }
+
     package let storage: any BackupStorage
     private let keys: BackupKeyring?
     private let namespace: String
     private let cluster: String
     /// The incarnation that the record of the cluster accepts; nil without a record.
     package var present: String?
-    /// How far the change log of one incarnation is known to be complete.
-    package var recorded: (incarnation: String, progress: ChangeLogRecorder.Progress)?
+    /// What the records know about an incarnation.
+    package var recorded: @Sendable (String) -> RecordedHistory = { _ in RecordedHistory() }
     /// The highest revision that the record has seen.
     package var seenRevision: Int64 = 0
     /// Whether the node files of the backup follow the plan.
@@ -26,10 +33,6 @@ package struct StoredStates: Sendable {
     package var continuesBackup: Bool = false
     /// Whether all bytes are read before the plan is made, so that a damaged backup is passed by.
     package var verifiesFirst: Bool = false
-    /// The highest revision that the records show to be stored here, by incarnation.
-    package var storedRevisions: [String: Int64] = [:]
-    /// The same for all storages.
-    package var overallRevisions: [String: Int64] = [:]
 
     /// Opens the states of a cluster; encrypted objects need `keys`.
     package init(of cluster: String, namespace: String, in storage: any BackupStorage, keys: BackupKeyring?) {
@@ -42,37 +45,52 @@ package struct StoredStates: Sendable {
     }
 
     /// Chooses the backup and the revision of a point.
-    package func plan(at point: PastPoint) async throws -> StatePlan {
+    package func plan(at point: PastPoint) async throws -> Planned {
         try await BlockingTask.run { try await choose(point) }
     }
 
     /// Passes on a plan and, unless only the plan is wanted, its data.
-    package func feed(of plan: StatePlan, isPlanOnly: Bool) -> StatePart.Feed {
+    package func feed(of planned: Planned, isPlanOnly: Bool) -> StatePart.Feed {
         { take in
+            let plan: StatePlan = planned.plan
             try await take(.plan(plan))
             if sendsNodeFiles {
                 try await take(.nodeFiles(try await NodeFileObject(of: plan.backup, in: storage).sets(keys: keys)))
             }
-            if !isPlanOnly { try await send(plan, to: take) }
+            if !isPlanOnly { try await send(planned, to: take) }
             try await take(.end)
         }
     }
 
     private var subject: String { "cluster \(namespace)/\(cluster) in \(storage.location)" }
 
-    private func log(of backup: BackupManifest) -> ChangeLog {
-        ChangeLog(of: backup.id.cluster, in: storage, keys: keys)
+    private func choose(_ point: PastPoint) async throws -> Planned {
+        let objects: BackupListing = try await BackupListing(
+            below: try ObjectKey([namespace, cluster]), .all, in: storage)
+        let reader: ManifestReader = ManifestReader(storage: storage)
+        // A plain history needs only the manifests around a time. Anything unusual is judged with all of them.
+        if let time = point.time, point.backup == nil,
+            let near = BackupChoice.manifests(around: time, among: objects.objects)
+        {
+            let listing: BackupListing = try await reader.completing(objects, only: near)
+            if listing.backups.count == near.count,
+                listing.backups.allSatisfy({ $0.replaced == nil && $0.doubt.isEmpty }),
+                let (planned, hasNote) = try? await choose(point, in: listing), !hasNote
+            {
+                return planned
+            }
+        }
+        return try await choose(point, in: try await reader.completing(objects)).planned
     }
 
-    private func choose(_ point: PastPoint) async throws -> StatePlan {
-        let archive = BackupArchive(storage: storage, keys: keys)
-        let listing = try await archive.backups(namespace: namespace, cluster: cluster)
+    private func choose(_ point: PastPoint, in listing: BackupListing) async throws -> (planned: Planned, hasNote: Bool)
+    {
         let (incarnation, named) = try self.incarnation(of: point, in: listing)
         let id = ClusterIncarnation(namespace: namespace, name: cluster, incarnation: incarnation)
-        var search = StateSearch(in: listing, ChangeLog(of: id, in: storage, keys: keys), subject: subject)
-        search.known = recorded.flatMap { $0.incarnation == incarnation ? $0.progress : nil }
-        search.storedRevision = storedRevisions[incarnation] ?? 0
-        search.overallRevision = overallRevisions[incarnation] ?? 0
+        var log: ChangeLog = ChangeLog(of: id, in: storage, keys: keys)
+        log.kept = point.time != nil || verifiesFirst ? KeptSegments() : nil
+        var search = StateSearch(in: listing, log, subject: subject)
+        search.recorded = recorded(incarnation)
         let exact = point.revision.map(PointInTime.revision) ?? point.time.map(PointInTime.time)
         let wanted: PointInTime? = exact ?? (named == nil || continuesBackup ? .latest : nil)
         var choice = try await search.find(wanted, from: named)
@@ -81,33 +99,30 @@ package struct StoredStates: Sendable {
         let notes: [String] = sendsNotes ? [origin, choice.note].compactMap(\.self) : []
         (plan.backup, plan.revision) = (choice.backup, choice.revision)
         plan.note = notes.isEmpty ? nil : notes.joined(separator: "; ")
-        _ = try await archive.confirm(plan.backup.id)
-        plan.location = try archive.location(of: plan.backup.id)
-        let segments: [LogSegmentName: ObjectKey] = search.segments
-        let logged: [Int64] = segments.keys.map(\.through)
-        if readsTime { plan.time = await time(of: plan, segments) }
+        if let key = plan.backup.stored.encryption?.keyID {
+            _ = try BackupKeyring.key(key, in: keys, of: plan.backup.id.description)
+        }
+        plan.location = storage.address(of: try plan.backup.id.key())
+        if readsTime { plan.time = await time(of: choice, search) }
         // A state can be read although its lock is unknown.
-        plan.lockedUntil = try? await lock(of: plan, segments)
-        plan.highestRevision = (listing.manifests.map(\.reached) + logged + [seenRevision]).max() ?? 0
-        return plan
+        plan.lockedUntil = try? await lock(of: choice, search)
+        plan.highestRevision = (listing.manifests.map(\.reached) + [search.segments.end ?? 0, seenRevision]).max() ?? 0
+        return (Planned(plan: plan, search: search, route: choice.route), choice.note != nil)
     }
 
     /// When the last change of a state was recorded; nil if its segment cannot be read, which the restore reports.
-    private func time(of plan: StatePlan, _ segments: [LogSegmentName: ObjectKey]) async -> Timestamp? {
-        guard plan.revision > plan.backup.content.revision,
-            let last = LogSegmentName.chain(
-                segments.keys.sorted(), from: plan.backup.content.revision, through: plan.revision)?.last
-        else { return plan.backup.finished }
-        let segment: LogSegment? = try? await log(of: plan.backup).times(in: last, listedAs: segments[last])
-        return segment?.entries.last { $0.change.revision <= plan.revision }?.time
+    private func time(of choice: StateSearch.Choice, _ search: StateSearch) async -> Timestamp? {
+        guard let last = choice.route.segments.last else { return choice.backup.finished }
+        let segment: LogSegment? = try? await search.reader(of: [last], selecting: .times).next()
+        return segment?.entries.last { $0.change.revision <= choice.revision }?.time
     }
 
     /// The first end of a lock among the backup and both ends of its changes; the locks between them end in order.
-    private func lock(of plan: StatePlan, _ segments: [LogSegmentName: ObjectKey]) async throws -> Timestamp? {
-        let chain: [LogSegmentName] =
-            LogSegmentName.chain(segments.keys.sorted(), from: plan.backup.content.revision, through: plan.revision)
-            ?? []
-        var needed: [ObjectKey] = Set(chain.prefix(1) + chain.suffix(1)).compactMap { segments[$0] }
+    private func lock(of plan: StateSearch.Choice, _ search: StateSearch) async throws -> Timestamp? {
+        let chain: [LogSegmentName] = plan.route.segments
+        var needed: [ObjectKey] = Set(chain.prefix(1) + chain.suffix(1)).compactMap {
+            search.segments.object(of: $0)?.key
+        }
         for name in [BackupID.manifestName, plan.backup.stored.name] { needed.append(try plan.backup.id.key(of: name)) }
         return try await ObjectProtection.of(needed, in: storage).lockedUntil
     }
@@ -145,7 +160,7 @@ package struct StoredStates: Sendable {
 
     /// Reads all stored bytes of a state; false if some are bad, which the search knows then.
     private func verify(_ choice: StateSearch.Choice, _ search: inout StateSearch) async throws -> Bool {
-        let (backup, log): (BackupManifest, ChangeLog) = (choice.backup, log(of: choice.backup))
+        let backup: BackupManifest = choice.backup
         do {
             try await BackupArchive(storage: storage).verifyStoredBytes(of: backup.id, withNodeFiles: false)
         } catch let error as ArchiveError {
@@ -153,11 +168,10 @@ package struct StoredStates: Sendable {
             return false
         }
         if sendsNodeFiles { try await NodeFileObject(of: backup, in: storage).verify() }
-        let names: [LogSegmentName] = Array(search.segments.keys)
-        for name in LogSegmentName.chain(names, from: backup.content.revision, through: choice.revision) ?? [] {
-            guard let key = search.segments[name] else { continue }
+        let reader: SegmentReader = search.reader(of: choice.route.segments, selecting: .times)
+        for name in choice.route.segments {
             do {
-                _ = try await log.read(name, at: key, selecting: .times)
+                _ = try await reader.next()
             } catch let error as ArchiveError where error.code == .contradiction {
                 search.reject(name, because: error)
                 return false
@@ -166,24 +180,12 @@ package struct StoredStates: Sendable {
         return true
     }
 
-    private func send(_ plan: StatePlan, to take: (StatePart) async throws -> Void) async throws {
-        try await StoredContent(plan.backup, in: storage, keys: keys).send { try await take(.content($0)) }
-        guard plan.revision > plan.backup.content.revision else { return }
-        let log = log(of: plan.backup)
-        let objects = try await log.objects()
-        let names = objects.keys.sorted()
-        guard let chain = LogSegmentName.chain(names, from: plan.backup.content.revision, through: plan.revision) else {
-            throw ArchiveError(
-                .incomplete, subject, "a part of its change log was deleted meanwhile", remedy: "use a newer backup")
-        }
-        for name in chain {
-            guard let key = objects[name] else { continue }
-            try await take(.segment(name, try await log.plainBytes(of: name, listedAt: key)))
-        }
-        // A lease that was granted just before the end of the last segment is noted in the next one.
-        guard let last = chain.last, let next = LogSegmentName.following(last.through, among: names),
-            let key = objects[next],
-            let bytes = try? await log.plainBytes(of: next, listedAt: key),
+    private func send(_ planned: Planned, to take: (StatePart) async throws -> Void) async throws {
+        try await StoredContent(planned.plan.backup, in: storage, keys: keys).send { try await take(.content($0)) }
+        let reader: SegmentReader = planned.search.reader(of: planned.route.segments)
+        while let (name, bytes) = try await reader.nextBytes() { try await take(.segment(name, bytes)) }
+        guard let next = planned.route.following,
+            let bytes = try? await planned.search.reader(of: [next]).nextBytes()?.bytes,
             (try? LogSegment(bytes: bytes, as: next)) != nil
         else { return }
         try await take(.segment(next, bytes))

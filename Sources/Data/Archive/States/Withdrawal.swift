@@ -40,7 +40,7 @@ package struct Withdrawal: Sendable {
         }
         let agreed: Int64 = members.map { $0.agreedRevision ?? 0 }.min() ?? .max
         let found: Int64 = members.map(\.foundRevision).max() ?? 0
-        for (name, object) in listing.log(of: log.cluster).segments.sorted(by: { $0.name < $1.name })
+        for (name, object) in listing.log(of: log.cluster).segments
         where name.through > agreed {
             if let member = try await sender(of: name, at: object.key) {
                 let key: ObjectKey = try log.place().appending(LogListing.mark(of: object.key))
@@ -55,7 +55,7 @@ package struct Withdrawal: Sendable {
     }
 
     /// Removes the marks of the segments that only cleared members have sent.
-    private func reinstate(_ segments: [LogListing.Segment]) async throws {
+    private func reinstate(_ segments: SegmentIndex) async throws {
         let cleared: [String?] = members.filter(\.isCleared).map(\.id)
         for (name, object) in segments {
             do {

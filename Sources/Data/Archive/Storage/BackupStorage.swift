@@ -37,6 +37,14 @@ public protocol BackupStorage: Sendable {
     /// All objects below a prefix, at any depth, in the order of their keys. An empty prefix lists everything.
     func list(below prefix: ObjectKey) async throws -> [StoredObject]
 
+    /// Passes on the objects below a prefix in any order, so that the caller need not hold them all.
+    func scan(below prefix: ObjectKey, _ scope: ListingScope, _ take: (StoredObject) -> Void) async throws
+
+    /// Deletes those of some objects that exist; they are given in the order in which they were written.
+    ///
+    /// - Throws: The first refusal, as `delete` reports it. Later objects may stay.
+    func delete(all keys: [ObjectKey]) async throws
+
     /// Deletes an object permanently.
     ///
     /// - Throws: `ArchiveError` with the code `notFound` if the object does not exist, `locked` if the storage refuses
@@ -81,6 +89,32 @@ extension BackupStorage {
         defer { file.discard() }
         try file.append(bytes)
         _ = try await publish(file, as: key)
+    }
+
+    /// Passes on the objects of one listing.
+    public func scan(below prefix: ObjectKey, _ scope: ListingScope, _ take: (StoredObject) -> Void) async throws {
+        for object in try await list(below: prefix) where scope.includes(object.key) { take(object) }
+    }
+
+    /// The objects of a scope, in the order of their keys.
+    func list(below prefix: ObjectKey, _ scope: ListingScope) async throws -> [StoredObject] {
+        var objects: [StoredObject] = []
+        try await scan(below: prefix, scope) { objects.append($0) }
+        return objects.sorted { $0.key < $1.key }
+    }
+
+    /// Deletes one object after the other.
+    public func delete(all keys: [ObjectKey]) async throws { try await delete(each: keys[...]) }
+
+    func delete(each keys: ArraySlice<ObjectKey>) async throws {
+        for key in keys {
+            try Task.checkCancellation()
+            do {
+                try await delete(key)
+            } catch let error as ArchiveError where error.code == .notFound {
+                // It was merged or pruned meanwhile.
+            }
+        }
     }
 
     /// Deletes the object, because most storages have no lock on objects.

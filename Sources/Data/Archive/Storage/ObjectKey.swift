@@ -14,6 +14,9 @@ public struct ObjectKey: Sendable, Hashable, Comparable, CustomStringConvertible
         self.components = components
     }
 
+    /// Joins the parts of a key that was valid.
+    init(directory: [String], name: String) { components = directory + [name] }
+
     /// This key with one more name.
     ///
     /// - Throws: `ArchiveError` as `init` does.

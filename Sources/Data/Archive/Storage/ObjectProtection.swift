@@ -8,8 +8,10 @@ public struct ObjectProtection: Sendable, Equatable {
     public var isHidden: Bool = false
 
     /// The protection of the weakest of some objects.
-    static func of(_ keys: [ObjectKey], in storage: any BackupStorage) async throws -> ObjectProtection {
-        var all: [ObjectProtection] = []
+    static func of(_ keys: [ObjectKey], in storage: any BackupStorage, and known: [ObjectProtection] = []) async throws
+        -> ObjectProtection
+    {
+        var all: [ObjectProtection] = known
         for key in keys { all.append(try await storage.protection(of: key)) }
         let ends: [Timestamp] = all.compactMap(\.lockedUntil)
         return ObjectProtection(

@@ -184,9 +184,14 @@ extension RemoteHost: MemberHost {
         var changes = changes
         let log = [changes.cluster.namespace, changes.cluster.name, changes.cluster.incarnation, ChangeLog.place]
         let base: Int64 = changes.base
-        changes.place = try await reachable(
-            changes.place, below: log, for: cluster,
-            only: { $0.hasPrefix(LogListing.markPrefix) || LogSegmentName(objectName: $0)?.through ?? 0 >= base })
+        let end: Int64 = if case .revision(let revision) = changes.point { revision } else { .max }
+        // The listing is in order. The segment after the one with the last change can have notes about its leases.
+        var limit: Int64 = end
+        changes.place = try await reachable(changes.place, below: log, for: cluster) { name in
+            guard let segment = LogSegmentName(objectName: name) else { return name.hasPrefix(LogListing.markPrefix) }
+            if segment.after < end { limit = max(limit, segment.through) }
+            return segment.through >= base && segment.after <= limit
+        }
         return try await perform(HostCalls.replay, changes, cluster, staging: cluster, progress: progress)
     }
 

@@ -13,7 +13,10 @@ struct RestoreFindings {
 
     private var name: String { cluster.metadata.name }
 
-    var all: [Finding] { [unchecked].compactMap(\.self) + uncheckedCopies + gaps + [shortLock].compactMap(\.self) }
+    var all: [Finding] {
+        [unchecked].compactMap(\.self) + uncheckedCopies + gaps + [shortLock].compactMap(\.self)
+            + GrowingStorage(cluster: cluster, backups: backups, now: now).findings
+    }
 
     /// The copies whose check has failed, unless BackupCopyBehind has the error.
     private var uncheckedCopies: [Finding] {
@@ -119,7 +122,7 @@ struct RestoreFindings {
             )
         }
         for (place, duration, retention) in [first] + copies {
-            let kept: Duration = Self.longestStay(by: retention, of: policy, at: now)
+            let kept: Duration = retention.longestStay(under: policy, at: now)
             guard let duration, duration < kept else { continue }
             return Finding(
                 .backupLockEndsEarly, .info,
@@ -129,19 +132,5 @@ struct RestoreFindings {
                     + "s3.lock.duration to \(kept.goText), or keep fewer backups.")
         }
         return nil
-    }
-
-    /// About how long retention keeps the oldest backup.
-    private static func longestStay(by retention: BackupRetention, of policy: BackupPolicy, at now: Timestamp)
-        -> Duration
-    {
-        let line: CronLine? = policy.schedule.flatMap { try? CronLine($0) }
-        let scheduled: Duration? = line?.next(after: now).flatMap { next in line?.next(after: next).map { $0 - next } }
-        let (pace, day): (Duration, Duration) = (policy.interval ?? scheduled ?? .zero, .seconds(86_400))
-        let rules: [(count: Int, period: Duration)] = [
-            (retention.keepLast, pace), (retention.hourly, .seconds(3600)), (retention.daily, day),
-            (retention.weekly, day * 7), (retention.monthly, day * 30), (retention.yearly, day * 365),
-        ]
-        return min(rules.map { max(pace, $0.period) * $0.count }.max() ?? .zero, day * 3660)
     }
 }

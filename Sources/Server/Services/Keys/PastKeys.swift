@@ -237,19 +237,14 @@ public final class PastKeys: Sendable {
         (place.copy, place.hasAlternative) = (copy?.name, policy?.copies.isEmpty == false)
         place.allKeys = try await access.allKeys(name, namespace)
         // The records have the storage with its defaults.
-        if copy == nil, let stored = owner?.status.storage ?? cluster.restoreMap?.storage {
-            place.storedRevision = cluster.storedRevision(in: stored, of: incarnation, among: backups)
-        }
+        let stored: BackupStorageSpec = copy?.storage ?? owner?.status.storage ?? cluster.restoreMap?.storage ?? spec
+        place.recorded = RecordedHistory(of: cluster, incarnation, in: stored, isCopy: copy != nil, among: backups)
         for backup in good { place.recordNames[backup.storedName] = backup.metadata.name }
         place.keysOfBackup = { [access] stored in
             try await access.keyring(good.first { $0.storedName == stored }?.status.encryption, namespace)
         }
         guard record != nil, incarnation == cluster.acceptedIncarnation else { return place }
-        if let log = cluster.status.backup?.log, log.incarnation == incarnation, let last = log.revision,
-            let time = log.time
-        {
-            place.known = ChangeLogRecorder.Progress(revision: last, time: time)
-        }
+
         guard incarnation == cluster.backupIncarnation else { return place }
         place.presentRevision = { [revision] in await revision(cluster) }
         if copy == nil, let interval = policy?.log?.interval, policy?.suspend == false {

@@ -12,7 +12,7 @@ actor S3Download {
     private let subject: String
     private var chunks: HTTPClientStream.Iterator?
     /// The ETag from the first answer, which ensures that all pieces belong to the same object.
-    private var tag: String?
+    private(set) var tag: String?
     private var offset = 0
     private var expected: Int?
     private var failuresInARow = 0

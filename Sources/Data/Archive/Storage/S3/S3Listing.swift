@@ -8,6 +8,8 @@ package struct S3Listing: Sendable {
         let byteCount: Int
         let modified: Timestamp
         var isArchived: Bool = false
+        /// The ETag; nil if the server shows none.
+        var tag: String?
     }
 
     /// An upload in parts that is neither completed nor aborted.
@@ -34,23 +36,47 @@ package struct S3Listing: Sendable {
     /// All objects whose names start with a text.
     package func objects(below beginning: String) async throws -> [Object] {
         var objects: [Object] = []
-        var token: String?
-        repeat {
-            let page = try await page(below: beginning, token, size: client.options.pageSize)
-            objects += try page.all("Contents").map(Self.object)
-            token = try next(page, after: token, "NextContinuationToken")
-        } while token != nil
+        try await scan(below: beginning, .all) { objects.append($0) }
         return objects
     }
 
-    /// The first object, in byte order, whose name starts with a text.
-    func first(below beginning: String) async throws -> String? {
-        try await page(below: beginning, nil, size: 1).child("Contents").map { try Self.object($0).name }
+    /// Passes on the objects whose names start with a text, and skips the pages outside a scope.
+    func scan(below beginning: String, _ scope: ListingScope, _ take: (Object) -> Void) async throws {
+        var position: [String: String] = [:]
+        var (maySkip, seen): (Bool, String) = (true, "")
+        while true {
+            let page: XMLNode = try await page(below: beginning, at: position)
+            let objects: [Object] = try page.all("Contents").map(Self.object)
+            // A server that ignores `start-after` begins again, and one without order cannot skip.
+            if let start = position["start-after"], objects.contains(where: { $0.name < start }) { maySkip = false }
+            if !zip(objects, objects.dropFirst()).allSatisfy({ $0.name < $1.name }) { maySkip = false }
+            for object in objects where object.name > seen { take(object) }
+            guard let token = try next(page, after: position["continuation-token"], "NextContinuationToken") else {
+                return
+            }
+            position = ["continuation-token": token]
+            if maySkip, let last = objects.last?.name, let start = scope.skip(after: last) {
+                (position, seen) = (["start-after": start], last)
+            }
+        }
     }
 
-    /// The versions and delete markers of the objects whose names start with a text, by name.
+    /// The versions and delete markers of the objects whose names start with a text, by name; for few objects.
     func histories(below beginning: String) async throws -> [String: ObjectHistory] {
+        var all: [String: ObjectHistory] = [:]
+        try await scanHistories(below: beginning, .all) { name, history in
+            all[name] = history
+            return true
+        }
+        return all
+    }
+
+    /// Passes on the whole history of each such object, in the order of their names, until `take` returns false.
+    func scanHistories(
+        below beginning: String, _ scope: ListingScope, _ take: (String, ObjectHistory) async throws -> Bool
+    ) async throws {
         var histories: [String: ObjectHistory] = [:]
+        var skipped: String = ""
         var query: [String: String] = [
             "versions": "", "prefix": beginning, "max-keys": "\(client.options.pageSize)", "encoding-type": "url",
         ]
@@ -69,10 +95,20 @@ package struct S3Listing: Sendable {
                     histories[name, default: ObjectHistory()].deletions.append(modified)
                 }
             }
-            guard let key = try next(page, after: nil, "NextKeyMarker") else { return histories }
+            let key: String? = try next(page, after: nil, "NextKeyMarker")
+            let names: [String] = histories.keys.sorted()
+            // The next page can have further versions of the last object.
+            for name in names.dropLast(key == nil ? 0 : 1) {
+                if let history = histories.removeValue(forKey: name), try await !take(name, history) { return }
+            }
+            guard let key else { return }
             let former: [String: String] = query
             query["key-marker"] = Self.name(key) ?? key
             query["version-id-marker"] = page["NextVersionIdMarker"].flatMap { $0.isEmpty ? nil : $0 }
+            if let start = names.last.flatMap(scope.skip), start > skipped {
+                (query["key-marker"], query["version-id-marker"]) = (start, nil)
+                (histories, skipped) = ([:], start)
+            }
             guard query != former else { throw Self.malformed("the same page of versions twice") }
         }
     }
@@ -118,10 +154,12 @@ package struct S3Listing: Sendable {
         return parts
     }
 
-    private func page(below beginning: String, _ token: String?, size: Int) async throws -> XMLNode {
+    private func page(below beginning: String, at position: [String: String]) async throws -> XMLNode {
         // Names may contain characters that XML does not allow, so the server must encode them.
-        var query = ["list-type": "2", "prefix": beginning, "max-keys": "\(size)", "encoding-type": "url"]
-        query["continuation-token"] = token
+        var query = [
+            "list-type": "2", "prefix": beginning, "max-keys": "\(client.options.pageSize)", "encoding-type": "url",
+        ]
+        query.merge(position) { $1 }
         let page = try await client.document(S3Request("GET", query: query))
         guard page.name == "ListBucketResult" else { throw Self.malformed("<\(page.name)> instead of a listing") }
         return page
@@ -149,7 +187,7 @@ package struct S3Listing: Sendable {
             let modified = node["LastModified"].flatMap({ Timestamp($0) })
         else { throw malformed("an object without key, size or date") }
         let isArchived: Bool = ["GLACIER", "DEEP_ARCHIVE"].contains(node["StorageClass"] ?? "")
-        return Object(name: name, byteCount: size, modified: modified, isArchived: isArchived)
+        return Object(name: name, byteCount: size, modified: modified, isArchived: isArchived, tag: node["ETag"])
     }
 
     private static func malformed(_ what: String) -> S3Failure {

@@ -1,8 +1,12 @@
+import Synchronization
 import Glibc
 import Model
 import System
 
 extension S3Storage {
+    /// When a place last had no upload, or refused to list them.
+    private static let withoutUploads: Mutex<[String: ContinuousClock.Instant]> = Mutex([:])
+
     /// Aborts the uploads of interrupted writers and deletes their staging files.
     ///
     /// The journal next to a staging file identifies an upload of this machine. Its writer is active while it holds the
@@ -44,12 +48,15 @@ extension S3Storage {
 
     private func endForgottenUploads(below prefix: ObjectKey) async throws -> Int {
         let listing = S3Listing(client: client)
-        let uploads: [S3Listing.Upload]
+        let (entry, pause): (String, Duration) = ("\(staging)/\(prefix)", options.foreignUploadAge / 2)
+        if let last = Self.withoutUploads.withLock({ $0[entry] }), .now - last < pause { return 0 }
+        var uploads: [S3Listing.Upload] = []
         do {
             uploads = try await listing.uploads(below: place.beginning(below: prefix))
-        } catch let failure as S3Failure where failure.isUnsupported {
-            return 0
+        } catch let failure as S3Failure where !failure.isTransient {
+            // A lifecycle rule of the bucket can end them.
         }
+        Self.withoutUploads.withLock { [isEmpty = uploads.isEmpty] in $0[entry] = isEmpty ? .now : nil }
         var removed = 0
         let oldest = Timestamp.now - options.foreignUploadAge
         for upload in uploads where upload.begun < oldest {
@@ -70,7 +77,7 @@ extension S3Storage {
             _ = try await client.send(S3Request("DELETE", name, query: ["uploadId": id]))
         } catch let failure as S3Failure where failure.isNotFound {
             // The upload was already completed or aborted.
-        } catch let failure as S3Failure where failure.isDenied {
+        } catch let failure as S3Failure where !failure.isTransient {
             // Credentials that cannot delete leave this to a lifecycle rule of the bucket.
         }
     }

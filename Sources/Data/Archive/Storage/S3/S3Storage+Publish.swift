@@ -30,20 +30,34 @@ extension S3Storage {
     /// - Throws: `ArchiveError`.
     public func store(_ bytes: [UInt8], as key: ObjectKey) async throws {
         guard bytes.count <= options.partByteCount else { return try await storeStaged(bytes, as: key) }
-        try await requireFree(key)
-        try await translatingFailures(of: subject(key)) { try await sendWhole(bytes, as: key) }
+        let isPlain: Bool = LogSegmentName(key: key) != nil && !replaceable.contains(key) && !lacksConditions.isSet
+        let care: WriteTrust.Care = isPlain ? trust.next() : .full
+        if care != .none { try await requireFree(key) }
+        try await translatingFailures(of: subject(key)) { try await sendWhole(bytes, as: key, care: care) }
         replaceable.remove(key)
     }
 
-    private func sendWhole(_ bytes: [UInt8], as key: ObjectKey) async throws {
+    private func sendWhole(_ bytes: [UInt8], as key: ObjectKey, care: WriteTrust.Care = .full) async throws {
         let token = Self.newToken()
         var request = S3Request("PUT", place.name(of: key))
         request.setBody(bytes)
         request.headers.append((Self.tokenField, token))
         request.headers.append(("x-amz-meta-lodestone-sha256", request.digest))
         request.headers += place.creationFields(at: .now)
-        try await onlyIfFree(key, request) { _ = try await put($0) }
-        try await confirm(key, token, bytes.count)
+        func isAccepted() async throws -> Bool {
+            var answer: HTTPClientResponse?
+            try await onlyIfFree(key, request) { answer = try await put($0) }
+            return answer != nil
+        }
+        if try await isAccepted(), care == .none { return }
+        do {
+            try await confirm(key, token, bytes.count)
+        } catch let error as ArchiveError where error.code != .exists {
+            trust.note(obeys: false)
+            throw error
+        }
+        // The segment is stored, so an error only leaves the question open.
+        if care == .trial, let isStoredTwice = try? await isAccepted() { trust.note(obeys: !isStoredTwice) }
     }
 
     /// Sends a request that writes an object, on the condition that the object does not exist.
@@ -94,6 +108,10 @@ extension S3Storage {
             throw ArchiveError(
                 .misconfigured, subject(key), "the storage shows no lock for the new object",
                 remedy: "give the user s3:GetObjectRetention, and use a bucket with object lock enabled")
+        }
+        if key.components.first == SelfBackupArchive.root {
+            // The controller reads each of its backups back, and no name is used twice.
+            versions.known.note(place.name(of: key), tag: head.header("etag"), counts: true)
         }
     }
 

@@ -27,7 +27,8 @@ public struct S3Storage: BackupStorage {
     let wantsMD5 = SharedFlag()
     /// The leftovers that could not be deleted, and are overwritten instead.
     let replaceable: SharedKeys = SharedKeys()
-    private let versions: S3Versions
+    let versions: S3Versions
+    let trust: WriteTrust = WriteTrust()
 
     /// The header field with the token that identifies the writer of an object.
     static let tokenField = "x-amz-meta-lodestone-token"
@@ -75,11 +76,14 @@ public struct S3Storage: BackupStorage {
     /// - Throws: `ArchiveError`.
     public func read(_ key: ObjectKey) async throws -> ByteStream {
         let name: String = place.name(of: key)
-        let version: String? = try await translatingFailures(of: subject(key)) {
-            try await versions.hiddenVersion(of: name)
+        let download: S3Download = try await translatingFailures(of: subject(key)) {
+            try await versions.withVersion(of: name) { version in
+                let download: S3Download = S3Download(
+                    client: client, name: name, version: version, subject: subject(key))
+                try await download.begin()
+                return (download, await download.tag)
+            }
         }
-        let download = S3Download(client: client, name: name, version: version, subject: subject(key))
-        try await download.begin()
         return ByteStream { try await download.next() }
     }
 
@@ -87,24 +91,36 @@ public struct S3Storage: BackupStorage {
     ///
     /// - Throws: `ArchiveError`.
     public func list(below prefix: ObjectKey) async throws -> [StoredObject] {
+        try await list(below: prefix, .all)
+    }
+
+    /// Passes on the objects page by page.
+    ///
+    /// - Throws: `ArchiveError`.
+    public func scan(below prefix: ObjectKey, _ scope: ListingScope, _ take: (StoredObject) -> Void) async throws {
         try await translatingFailures(of: location) {
-            let own = place.beginning(below: prefix)
-            let root = place.prefix.isEmpty ? "" : place.prefix + "/"
-            let chosen: [S3Listing.Object]? = try await versions.objects(below: own)
-            let objects: [S3Listing.Object] =
-                if let chosen { chosen } else { try await S3Listing(client: client).objects(below: own) }
-            return objects.compactMap { object in
-                guard object.name.hasPrefix(root) else { return nil }
-                let names = object.name.dropFirst(root.count).split(separator: "/", omittingEmptySubsequences: false)
-                // Objects with names that are not valid keys belong to other programs and are ignored.
-                guard let key = try? ObjectKey(names.map(String.init)), key.isBelow(prefix) else { return nil }
-                var stored: StoredObject = StoredObject(
-                    key: key, byteCount: object.byteCount, modified: object.modified)
-                stored.isArchived = object.isArchived
-                return stored
-            }.sorted { $0.key < $1.key }
+            try await versions.scan(below: place.beginning(below: prefix), scope) { listed in
+                if let object = stored(listed), object.key.isBelow(prefix), scope.includes(object.key) { take(object) }
+            }
         }
     }
+
+    /// Nil for a name that is no valid key, and so belongs to another program.
+    func stored(_ object: S3Listing.Object) -> StoredObject? {
+        let root: String = place.prefix.isEmpty ? "" : place.prefix + "/"
+        let names: [String] = object.name.utf8.dropFirst(root.utf8.count).split(
+            separator: UInt8(ascii: "/"), omittingEmptySubsequences: false
+        ).map { String(decoding: $0, as: UTF8.self) }
+        guard object.name.hasPrefix(root), let key = try? ObjectKey(names) else { return nil }
+        var stored: StoredObject = StoredObject(key: key, byteCount: object.byteCount, modified: object.modified)
+        stored.isArchived = object.isArchived
+        return stored
+    }
+
+    /// Deletes many objects with few requests.
+    ///
+    /// - Throws: `ArchiveError`.
+    public func delete(all keys: [ObjectKey]) async throws { try await BatchDeletion(storage: self).run(keys) }
 
     /// Deletes an object, unless an object lock protects it.
     ///
@@ -137,7 +153,13 @@ public struct S3Storage: BackupStorage {
     ///
     /// - Throws: `ArchiveError`.
     public func clear(_ key: ObjectKey) async throws {
-        if !place.isAppendOnly, try await translatingFailures(of: subject(key), { try await remove(key) }) { return }
+        do {
+            if !place.isAppendOnly, try await translatingFailures(of: subject(key), { try await remove(key) }) {
+                return
+            }
+        } catch let error as ArchiveError where error.code == .locked {
+            // The write shows whether the rule of the bucket forbids that too.
+        }
         replaceable.insert(key)
     }
 
@@ -164,9 +186,17 @@ public struct S3Storage: BackupStorage {
     ///
     /// - Throws: `ArchiveError`.
     public func protection(of key: ObjectKey) async throws -> ObjectProtection {
-        let (found, isHidden): (ObjectLock?, Bool) = try await lock(of: key)
-        return ObjectProtection(
-            lockedUntil: found?.until.flatMap { $0 > .now ? $0.wholeSeconds : nil }, isHidden: isHidden)
+        try await details(of: key).protection
+    }
+
+    /// The size and the lock of the version that is read, from one request.
+    func details(of key: ObjectKey) async throws -> (byteCount: Int?, protection: ObjectProtection) {
+        let (found, isHidden, size): (ObjectLock?, Bool, Int?) = try await lock(of: key)
+        return (
+            size,
+            ObjectProtection(
+                lockedUntil: found?.until.flatMap { $0 > .now ? $0.wholeSeconds : nil }, isHidden: isHidden)
+        )
     }
 
     /// Names the option or the permissions with which deleted versions are read.
@@ -174,13 +204,21 @@ public struct S3Storage: BackupStorage {
         await versions.remedy(below: place.prefix.isEmpty ? "" : place.prefix + "/")
     }
 
-    private func lock(of key: ObjectKey) async throws -> (lock: ObjectLock?, isHidden: Bool) {
-        try await translatingFailures(of: subject(key)) {
-            let version: String? = try await versions.hiddenVersion(of: place.name(of: key))
-            guard let head = try await client.head(place.name(of: key), version: version) else {
-                throw ArchiveError(.notFound, subject(key), "the object does not exist")
+    private func lock(of key: ObjectKey) async throws -> (lock: ObjectLock?, isHidden: Bool, byteCount: Int?) {
+        let name: String = place.name(of: key)
+        return try await translatingFailures(of: subject(key)) {
+            try await versions.withVersion(of: name) { version in
+                guard
+                    let head = try await translatingFailures(
+                        of: subject(key), { try await client.head(name, version: version) })
+                else {
+                    throw ArchiveError(.notFound, subject(key), "the object does not exist")
+                }
+                return (
+                    (ObjectLock(head), version != nil, head.header("content-length").flatMap { Int($0) }),
+                    head.header("etag")
+                )
             }
-            return (ObjectLock(head), version != nil)
         }
     }
 
@@ -192,13 +230,16 @@ public struct S3Storage: BackupStorage {
     /// An object as messages name it.
     func subject(_ key: ObjectKey) -> String { "\(address(of: key)) at \(place.endpoint.url)" }
 
-    /// Whether an object exists.
-    ///
-    /// A listing is used, because its errors contain the reason.
+    /// Whether a plain request finds an object.
     func exists(_ key: ObjectKey) async throws -> Bool {
         try await translatingFailures(of: subject(key)) {
-            let name = place.name(of: key)
-            return try await S3Listing(client: client).first(below: name) == name
+            let name: String = place.name(of: key)
+            do {
+                return try await client.head(name) != nil
+            } catch let failure as S3Failure where failure.status == 403 && failure.code.isEmpty {
+                // Amazon answers so for a missing object if the user may list only some prefixes.
+                return try await S3Listing(client: client).objects(below: name).contains { $0.name == name }
+            }
         }
     }
 

@@ -18,16 +18,86 @@ final class S3Versions: Sendable {
     private static let memory: Duration = .seconds(86_400)
     private static let mostRemembered: Int = 50_000
 
-    init(client: S3Client) { self.client = client }
+    let known: KnownObjects
+    /// The IDs of the hidden segments that the last listing has shown; after an attack, a restore reads thousands.
+    private let hidden: Mutex<[Int: String]> = Mutex([:])
+    /// How many deleted or overwritten objects are judged together.
+    private static let batchSize: Int = 8 * VersionChoice.runLength
 
-    /// The objects whose names start with a text; nil if the plain listing applies.
-    func objects(below beginning: String) async throws -> [S3Listing.Object]? {
-        guard let all = try await histories(below: beginning) else { return nil }
-        return try await choose(among: all).values.map(\.object)
+    init(client: S3Client) { (self.client, known) = (client, KnownObjects(in: client.place)) }
+
+    /// Passes on the objects that count among those whose names start with a text.
+    func scan(below beginning: String, _ scope: ListingScope, _ take: (S3Listing.Object) -> Void) async throws {
+        var hasBegun: Bool = false
+        if try await mayHaveLocks() {
+            do {
+                return try await scanVersions(below: beginning, scope) { object in
+                    hasBegun = true
+                    take(object)
+                }
+            } catch let failure as S3Failure where !failure.isTransient && !hasBegun {
+                try giveUp(after: failure)
+            }
+        }
+        try await S3Listing(client: client).scan(below: beginning, scope) { object in
+            if !VersionChoice.isOfLog(object.name) { known.note(object.name, tag: object.tag, counts: true) }
+            take(object)
+        }
+    }
+
+    private func scanVersions(below beginning: String, _ scope: ListingScope, _ take: (S3Listing.Object) -> Void)
+        async throws
+    {
+        var (batch, isInLog): ([String: ObjectHistory], Bool) = ([:], false)
+        func judge() async throws {
+            let chosen: [String: Version] = try await choose(among: batch)
+            for (name, history) in batch {
+                let version: Version? = chosen[name]
+                known.note(name, tag: history.current?.object.tag, counts: version?.isCurrent ?? false)
+                if isInLog { hidden.withLock { $0[name.hashValue] = version?.isCurrent == false ? version?.id : nil } }
+                if let version { take(version.object) }
+            }
+            batch = [:]
+        }
+        try await S3Listing(client: client).scanHistories(below: beginning, scope) { name, history in
+            let isOfLog: Bool = VersionChoice.isOfLog(name)
+            if isOfLog, history.isUntouched, client.place.versionTime == nil, let object = history.current?.object {
+                known.note(name, tag: object.tag, counts: true)
+                take(object)
+                return true
+            }
+            // The data of a backup is judged with its manifest. A log begins a batch, so each listing asks for the same locks.
+            if isOfLog != isInLog || batch.count >= Self.batchSize && VersionChoice.manifest(of: name) == nil {
+                try await judge()
+            }
+            (batch[name], isInLog) = (history, isOfLog)
+            return true
+        }
+        try await judge()
+    }
+
+    /// Sends a request for the version that counts; `send` gets its ID, or nil for the current one, and returns the ETag.
+    func withVersion<Answer>(of name: String, _ send: (String?) async throws -> (answer: Answer, tag: String?))
+        async throws -> Answer
+    {
+        if let version = hidden.withLock({ $0[name.hashValue] }) { return try await send(version).answer }
+        let plain: Result<Answer, ArchiveError>
+        do {
+            let (answer, tag): (Answer, String?) = try await send(nil)
+            if known.contains(name, tag: tag) { return answer }
+            plain = .success(answer)
+        } catch let error as ArchiveError
+            where error.mayBeOfOneObject && (!error.isRetryable || isUsed.withLock(\.self) ?? isRequired)
+        {
+            // What another client has put over the object can fail in any way.
+            plain = .failure(error)
+        }
+        guard let version = try await hiddenVersion(of: name) else { return try plain.get() }
+        return try await send(version).answer
     }
 
     /// The ID of the hidden version that counts for a name; nil if a plain request applies.
-    func hiddenVersion(of name: String) async throws -> String? {
+    private func hiddenVersion(of name: String) async throws -> String? {
         guard let history = try await histories(below: name)?[name], !history.isUntouched else { return nil }
         var all: [String: ObjectHistory] = [name: history]
         if let manifest = VersionChoice.manifest(of: name) {
@@ -39,10 +109,16 @@ final class S3Versions: Sendable {
     /// How to read the deleted objects whose names start with a text; nil if there are none.
     func remedy(below beginning: String) async -> String? {
         do {
-            let deleted: [ObjectHistory] = try await S3Listing(client: client).histories(below: beginning).values
-                .filter { $0.current == nil }
-            guard let last = deleted.compactMap({ $0.versions.first?.object.modified }).max() else { return nil }
-            return "the bucket keeps \(deleted.count) deleted objects as versions; to read them without a lock, add "
+            var (count, newest): (Int, Timestamp?) = (0, nil)
+            try await S3Listing(client: client).scanHistories(below: beginning, .all) { _, history in
+                guard history.current == nil else { return true }
+                (count, newest) = (
+                    count + 1, [newest, history.versions.first?.object.modified].compactMap(\.self).max()
+                )
+                return true
+            }
+            guard let last = newest else { return nil }
+            return "the bucket keeps \(count) deleted objects as versions; to read them without a lock, add "
                 + "--s3-version-at \(last.text(fractionDigits: 3)), the time of the last write, or another time before the deletion"
         } catch let failure as S3Failure where failure.isDenied {
             return "check the location; to find deleted backups in a bucket with versions, \(Self.permissions)"
@@ -74,11 +150,16 @@ final class S3Versions: Sendable {
         do {
             return try await S3Listing(client: client).histories(below: beginning)
         } catch let failure as S3Failure where !failure.isTransient {
-            if isRequired { throw failure.isDenied ? denial : failure }
-            if failure.mayBeOfExpiry { throw failure }
-            isUsed.withLock { $0 = false }
+            try giveUp(after: failure)
             return nil
         }
+    }
+
+    /// Uses plain requests from now on, unless the versions are needed or may be readable soon.
+    private func giveUp(after failure: S3Failure) throws {
+        if isRequired { throw failure.isDenied ? denial : failure }
+        if failure.mayBeOfExpiry { throw failure }
+        isUsed.withLock { $0 = false }
     }
 
     private func mayHaveLocks() async throws -> Bool {

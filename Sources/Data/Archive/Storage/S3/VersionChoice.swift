@@ -14,7 +14,7 @@ struct VersionChoice: Sendable {
     let isLocked: @Sendable (Version) async throws -> Bool
 
     /// The most segments of a change log that are judged by the first and the last of them.
-    private static let runLength: Int = 256
+    static let runLength: Int = 256
     private static let requestsAtOnce: Int = 8
     /// How the names of the objects beside a manifest begin.
     private static let dataNames: [String] = [BackupID.snapshotName, "node-files."]
@@ -25,6 +25,11 @@ struct VersionChoice: Sendable {
             return nil
         }
         return String(name.dropLast(last.count)) + BackupID.manifestName
+    }
+
+    /// Whether an object is in the directory of a change log.
+    static func isOfLog(_ name: String) -> Bool {
+        name.utf8.lastIndex(of: UInt8(ascii: "/")).map { name[..<$0].hasSuffix("/" + ChangeLog.place) } ?? false
     }
 
     /// The versions that count, by name.

@@ -1,0 +1,100 @@
+import Model
+
+/// Reads the manifests of backups.
+struct ManifestReader: Sendable {
+    let storage: any BackupStorage
+    var memory: StorageMemory?
+
+    /// The size limit of a manifest in bytes.
+    private static let limit: Int = 1 << 20
+    private static let atOnce: Int = 8
+
+    /// Adds the backups to a listing of objects: all, or those whose manifests are given.
+    func completing(_ objects: BackupListing, only wanted: [StoredObject]? = nil) async throws -> BackupListing {
+        var listing: BackupListing = objects
+        let sizes: [ObjectKey: Int] = Dictionary(objects.objects.map { ($0.key, $0.byteCount) }) { first, _ in first }
+        let listed: [StoredObject] = wanted ?? BackupID.manifests(among: objects.objects)
+        let results: [ObjectKey: Result<BackupManifest, ArchiveError>] = await read(listed)
+        try Task.checkCancellation()
+        for object in listed {
+            guard let id = BackupID(objectKey: object.key), let result = results[object.key] else { continue }
+            var found: BackupManifest?
+            do throws(ArchiveError) {
+                var manifest: BackupManifest = try result.get()
+                try manifest.noteWithdrawal(among: sizes)
+                guard !manifest.isWithdrawn else {
+                    listing.withdrawn.append(manifest)
+                    continue
+                }
+                found = manifest
+                try BackupArchive.requireData(of: manifest, id, sizes)
+                listing.backups.append(manifest)
+            } catch {
+                // The backup was deleted after the listing started. All other errors are reported.
+                guard error.code != .notFound else { continue }
+                listing.unusable.append(
+                    BackupListing.Unusable(id: id, error: error, manifest: found, modified: object.modified))
+            }
+        }
+        listing.clearFalseReplacements()
+        listing.backups.sort { $1.isOlder(than: $0) }
+        return listing
+    }
+
+    private func read(_ listed: [StoredObject]) async -> [ObjectKey: Result<BackupManifest, ArchiveError>] {
+        await withTaskGroup(of: (ObjectKey, Result<BackupManifest, ArchiveError>).self) { group in
+            var results: [ObjectKey: Result<BackupManifest, ArchiveError>] = [:]
+            for (index, object) in listed.enumerated() {
+                guard let id = BackupID(objectKey: object.key) else { continue }
+                if index >= Self.atOnce, let (key, result) = await group.next() { results[key] = result }
+                // The newest one is always read, which shows whether the storage still delivers.
+                let known: StoredObject? = index == listed.count - 1 ? nil : object
+                group.addTask { (object.key, await result(of: id, listedAs: known)) }
+            }
+            while let (key, result) = await group.next() { results[key] = result }
+            return results
+        }
+    }
+
+    private func result(of id: BackupID, listedAs object: StoredObject?) async -> Result<BackupManifest, ArchiveError> {
+        do {
+            return .success(try await read(id, listedAs: object))
+        } catch {
+            return .failure(error)
+        }
+    }
+
+    /// The manifest of a backup; only one that is `listedAs` an object can come from the memory.
+    func read(_ id: BackupID, listedAs object: StoredObject? = nil) async throws(ArchiveError) -> BackupManifest {
+        if let object, let known = memory?.manifest(object, in: storage) {
+            return try BackupManifest(bytes: known, subject: id.description)
+        }
+        let bytes: [UInt8]
+        do {
+            bytes = try await self.bytes(of: id)
+        } catch let error as ArchiveError {
+            guard error.code == .notFound else { throw error }
+            throw ArchiveError(.notFound, id.description, "it does not exist in \(storage.location)")
+        } catch {
+            throw ArchiveError(.storageUnavailable, id.description, "the manifest cannot be read: \(error)")
+        }
+        let manifest: BackupManifest = try BackupManifest(bytes: bytes, subject: id.description)
+        guard manifest.id == id else {
+            throw ArchiveError(.invalidManifest, id.description, "the manifest belongs to \(manifest.id)")
+        }
+        if let object { memory?.noteManifest(bytes, of: object, in: storage) }
+        return manifest
+    }
+
+    private func bytes(of id: BackupID) async throws -> [UInt8] {
+        func read(_ name: String) async throws -> [UInt8] {
+            try await storage.read(try id.key(of: name)).collect(upTo: Self.limit, of: id.description)
+        }
+        do {
+            return try await read(BackupID.manifestName)
+        } catch let error as ArchiveError where error.code == .notFound && !(storage is S3Storage) {
+            // A sealing through rclone was interrupted. Its files can be read as a directory too.
+            return try await read(BackupID.nextManifestName)
+        }
+    }
+}

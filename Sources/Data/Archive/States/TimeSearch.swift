@@ -1,0 +1,102 @@
+import Etcd
+package import Model
+
+/// Finds the revision of a time in a change log, and reads little beyond it.
+///
+/// If the controller's clock was set back, later changes can have earlier times. To notice that, the search reads one more
+/// segment, the last one that the storage had got at that time, and those in which a check has found a setback.
+package struct TimeSearch {
+    package enum Answer: Sendable, Equatable {
+        case revision(Int64)
+        /// The time can mean several revisions, which the sentence names.
+        case doubt(String)
+        /// The log ends with a revision before the time; no change followed it up to `covered`.
+        case beyond(Int64, covered: Timestamp?)
+    }
+
+    /// The log after one backup, and what else is known about its times.
+    struct Stretch {
+        let log: ChangeLog
+        let index: SegmentIndex
+        let start: Int64
+        let end: Int64
+        /// The backups of the same history, which show up to when the cluster had their revisions.
+        var backups: [BackupManifest] = []
+        var recorded: RecordedHistory = RecordedHistory()
+
+        /// The time up to which no change followed a revision, by the backups and the recorder.
+        func idleTime(at revision: Int64) -> Timestamp? {
+            let reported: [Timestamp] = recorded.progress.flatMap { $0.revision <= revision ? [$0.time] : nil } ?? []
+            return (reported + backups.filter { $0.content.revision == revision }.map(\.started)).max()
+        }
+    }
+
+    /// The times of the segments that were read, which a later search need not read again.
+    package var times: [LogSegmentName: SegmentTimes] = [:]
+    /// The events that `observe` gets.
+    package var selection: LogSegment.Selection = .times
+    /// Receives each segment that is read.
+    package var observe: (LogSegment) -> Void = { _ in }
+
+    package init() {}
+
+    mutating func find(_ time: Timestamp, in stretch: Stretch) async throws -> Answer {
+        var search: RevisionAtTime = RevisionAtTime(time, from: stretch.start)
+        let chain: [LogSegmentName] = stretch.index.chain(from: stretch.start, through: stretch.end) ?? []
+        let reached: Int64 = try await read(chain, of: stretch, for: time, into: &search)
+        if search.isPassed {
+            let setbacks: [RestoreGap] = stretch.recorded.untimed.filter {
+                $0.from ?? time < time && time < $0.to ?? time
+            }
+            let suspects: [LogSegmentName?] =
+                [stretch.index.last(storedBy: time, upTo: stretch.end)]
+                + setbacks.map { stretch.index.holder(of: $0.throughRevision) }
+            for name in suspects.compactMap(\.self).sorted() where name.through > reached {
+                _ = try await read([name], of: stretch, for: time, into: &search)
+            }
+        }
+        if let doubt = search.doubt(besides: stretch.backups) { return .doubt(doubt) }
+        // Changes after the end of the log are unknown, so an earlier state must not count as a success.
+        return Self.isSettled(search, at: time, in: stretch)
+            ? .revision(search.last) : .beyond(stretch.end, covered: Self.covered(search, in: stretch))
+    }
+
+    /// Adds segments up to the one after the time, and returns the last revision that was added.
+    private mutating func read(
+        _ names: [LogSegmentName], of stretch: Stretch, for time: Timestamp, into search: inout RevisionAtTime
+    ) async throws -> Int64 {
+        let known: [LogSegmentName: SegmentTimes] = times.filter {
+            $0.value.isRegular && ($0.value.latest <= time || $0.value.earliest > time)
+        }
+        let reader: SegmentReader = SegmentReader(
+            names.filter { known[$0] == nil }, in: stretch.index, of: stretch.log, selecting: selection)
+        var reached: Int64 = stretch.start
+        for name in names {
+            let (wasPassed, last): (Bool, Int64) = (search.isPassed, search.last)
+            if let own = known[name] {
+                search.add(min(name.through, stretch.end), at: own.latest <= time ? own.earliest : own.latest)
+            } else {
+                do {
+                    guard let segment = try await reader.next() else { break }
+                    for entry in segment.entries where entry.change.revision <= stretch.end { search.add(entry) }
+                    times[name] = SegmentTimes(segment)
+                    observe(segment)
+                } catch is ArchiveError where Self.isSettled(search, at: time, in: stretch) {
+                    // The state does not need this segment.
+                    break
+                }
+            }
+            (reached, search.covered) = (name.through, name.through <= stretch.end ? times[name]?.covered : nil)
+            if wasPassed, search.last == last, !search.isCatchingUp { break }
+        }
+        return reached
+    }
+
+    private static func covered(_ search: RevisionAtTime, in stretch: Stretch) -> Timestamp? {
+        [search.covered, stretch.idleTime(at: search.last)].compactMap(\.self).max()
+    }
+
+    private static func isSettled(_ search: RevisionAtTime, at time: Timestamp, in stretch: Stretch) -> Bool {
+        search.isPassed || covered(search, in: stretch).map { $0 >= time } ?? false
+    }
+}
