@@ -50,7 +50,9 @@ struct SelfBackupArchiveTests {
     func retention() async throws {
         for second: Int64 in [1, 9] { try await store(second) }
         for second: Int64 in [3, 4, 5] {
-            try await archive.prune(after: try await store(second, generation: 1), by: RetentionPolicy(keepLast: 2))
+            try await archive.prune(
+                after: try await store(second, generation: 1), among: try await archive.names(),
+                by: RetentionPolicy(keepLast: 2))
         }
         let refusal = await #expect(throws: ArchiveError.self) { try await store(10, of: "bb") }
         #expect(refusal?.code == .fenced)

@@ -107,16 +107,16 @@ struct StateSearchTests {
         let keys = try BackupKeyring(entries: ["held": [UInt8](repeating: 7, count: 32)], source: "test")
         let log = ChangeLog(of: orders, in: try DirectoryStorage(path: "/unused"), keys: keys)
         var search = StateSearch(in: listing, log, subject: "there")
-        search.segments = [LogSegmentName(after: 10, through: 30): try ObjectKey(["unused"])]
+        search.segments = SegmentIndex([LogSegmentName(after: 10, through: 30)])
         return search
     }
 
     @Test("The latest state of a storage says that another one has held more")
     func laterElsewhere() async throws {
         var search = try search([10])
-        search.overallRevision = 30
+        search.recorded.overallRevision = 30
         #expect(try await search.find(.latest).note == nil)
-        search.overallRevision = 31
+        search.recorded.overallRevision = 31
         #expect(try await search.find(.latest).note?.hasSuffix("30, but another one has held revision 31") == true)
     }
 
@@ -130,6 +130,15 @@ struct StateSearchTests {
         }
         let choice = try await search.find(.latest)
         #expect(choice.backup.name == given.backup && (choice.note != nil) == (lacksKey && given.backup == "b0"))
+    }
+
+    @Test("The plan passes by a backup that the records know to be damaged")
+    func knownDamage() async throws {
+        var search = try search([10, 20])
+        search.recorded.suspects = ["b1"]
+        let choice = try await search.find(.latest)
+        #expect(choice.backup.name == "b0" && choice.revision == 30 && choice.note?.contains("b1") == true)
+        #expect(choice.route.segments == [LogSegmentName(after: 10, through: 30)])
     }
 
     @Test("A named backup of a former history does not give the latest revision of the present one")

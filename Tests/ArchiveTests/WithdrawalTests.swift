@@ -38,7 +38,7 @@ struct WithdrawalTests {
 
             member.id = id.text
             for _ in 0..<2 { #expect(try await withdraw() == base) }
-            var plan = try await states.plan(at: PastPoint())
+            var plan = try await states.plan(at: PastPoint()).plan
             #expect(plan.backup == good && plan.revision == base + 1 && plan.warning?.contains("withdrawn") == true)
             member.isCleared = true
             _ = try await withdraw()
@@ -47,11 +47,11 @@ struct WithdrawalTests {
             _ = try await withdraw()
             var point = PastPoint()
             point.backup = wrong.name
-            plan = try await states.plan(at: point)
+            plan = try await states.plan(at: point).plan
             #expect(plan.revision == base + 2 && plan.warning?.contains("different data") == true)
 
             try await source.record(after: base + 1, through: base + 2)
-            plan = try await states.plan(at: PastPoint())
+            plan = try await states.plan(at: PastPoint()).plan
             #expect(plan.backup == good && plan.revision == base + 2 && plan.warning == nil)
             point.revision = base + 2
             let joined = point

@@ -316,7 +316,7 @@ struct PastReaderTests {
                 try await cluster.reader().value(RecordedCluster.query("c"), at: PastPoint(), in: cluster.place)
             }
             var shortened = cluster.place
-            shortened.storedRevision = 6
+            shortened.recorded.storedRevision = 6
             await expectRefusal("has held revision 6") { try await read(PastPoint(), in: shortened) }
         }
     }

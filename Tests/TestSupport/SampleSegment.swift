@@ -10,8 +10,11 @@ package struct SampleSegment: Sendable {
     package let bytes: [UInt8]
 
     /// Creates the segment; a note about a lease has the time to live 0 if the lease has ended.
+    ///
+    /// `caughtUpAt` is the second at which all changes were read from the history; `shift` is added to the other seconds.
     package init(
-        of cluster: ClusterIncarnation, after: Int64, through: Int64, valueSize: Int = 20,
+        of cluster: ClusterIncarnation, after: Int64, through: Int64, valueSize: Int = 20, caughtUpAt: Int64? = nil,
+        shift: Int64 = 0,
         leases: [(id: Int64, revision: Int64, seconds: Int64)] = []
     ) {
         var writer = ProtobufWriter()
@@ -23,7 +26,8 @@ package struct SampleSegment: Sendable {
         for revision in (after + 1)...through {
             writer.message(2) { change in
                 change.int64(1, revision)
-                change.int64(2, revision * 1000)
+                change.int64(2, (caughtUpAt ?? revision + shift) * 1000)
+                change.bool(5, caughtUpAt != nil)
                 change.message(3) { write in
                     write.string(1, "/sample/\(revision)")
                     write.int64(2, revision)
@@ -44,7 +48,7 @@ package struct SampleSegment: Sendable {
         writer.message(4) { footer in
             footer.int64(1, through)
             footer.int64(2, through - after)
-            footer.int64(3, through * 1000 + 500)
+            footer.int64(3, (caughtUpAt ?? through + shift) * 1000 + 500)
         }
         let content = Array("lodestone-log 1\n".utf8) + writer.bytes
         (name, bytes) = (LogSegmentName(after: after, through: through), content + SHA256.hash(content))

@@ -35,7 +35,7 @@ struct RestoreReader: Sendable {
 
     private func check(_ first: RestoreSource, for cluster: EtcdCluster) async throws -> ChosenBackup {
         var source: RestoreSource = first
-        let search: RestoreSearch? = try await RestoreSearch(for: cluster, in: source, sources)
+        let search: RestoreSearch? = try await RestoreSearch(for: cluster, in: source, sources, isFirstLook: true)
         if let search, !search.readsLog { source.id = try await search.find().backup.id }
         if let likely = search?.likelyBackup { source.id = likely.id }
         let keys = try await sources.keys(of: source, for: cluster)

@@ -12,12 +12,23 @@ struct RestoreSearch {
     private let point: PointInTime
 
     /// Lists the storage; nil if the record wants exactly the state of its backup.
-    init?(for cluster: EtcdCluster, in source: RestoreSource, _ sources: RestoreSources) async throws {
+    ///
+    /// For a time, `isFirstLook` leaves out the log if each backup can be used, because only `likelyBackup` is asked then.
+    init?(for cluster: EtcdCluster, in source: RestoreSource, _ sources: RestoreSources, isFirstLook: Bool = false)
+        async throws
+    {
         guard let wish = cluster.spec.restore, let wanted = wish.point else { return nil }
         let (id, store): (ClusterIncarnation, RecordStore) = (source.id.cluster, sources.store)
         let storage = try await sources.archives.storage(source.storage, with: sources.access.secrets(of: cluster))
-        let listing: BackupListing = try await BackupArchive(storage: storage).backups(of: id)
-        let log: ChangeLog = ChangeLog(of: id, in: storage, keys: try await sources.keys(of: source, for: cluster))
+        let (archive, keys): (BackupArchive, BackupKeyring?) = (
+            sources.archives.archive(in: storage), try await sources.keys(of: source, for: cluster)
+        )
+        let alone: BackupListing? = isFirstLook && wish.time != nil ? try await archive.backupsAlone(of: id) : nil
+        let listing: BackupListing =
+            if let alone, alone.unusable.isEmpty,
+                alone.backups.compactMap(\.stored.encryption).allSatisfy({ keys?.contains($0.keyID) ?? false })
+            { alone } else { try await archive.backups(of: id) }
+        let log: ChangeLog = ChangeLog(of: id, in: storage, keys: keys)
         self.cluster = cluster
         search = StateSearch(in: listing, log, subject: "\(storage.location), cluster \(id.namespace)/\(id.name)")
         search.version = cluster.spec.version.flatMap { EtcdVersion($0) }

@@ -45,7 +45,10 @@ struct FormerController {
         }
         await signals.withdraw(question: question)
         if hearing == .answered {
-            if hasBell { await signals.silence(bell: generation) }
+            // If another restore has won, the controller before it still needs the bell.
+            if hasBell, try await signals.fence().generation(afterBackups: []) <= generation {
+                await signals.silence(bell: generation)
+            }
             throw Self.alive("through the storage")
         }
         guard try await signals.send(.generation, generation) else {

@@ -89,7 +89,10 @@ package struct SuccessorWatch: Component {
             for duty in try await signals.fence().duties(ofGeneration: own) {
                 switch duty {
                 case .stop: try stop()
-                case .announce(let generation): try await signals.send(.generation, generation)
+                case .announce(let generation):
+                    // A restore that could not write has rung no bell.
+                    if generation > 0, signals.hasBell { try await signals.send(.bell, generation) }
+                    try await signals.send(.generation, generation)
                 case .answer(let question):
                     logger.info("The controller answers a question of \"lodestone controller restore\" in the storage")
                     try await signals.send(.answer, question)

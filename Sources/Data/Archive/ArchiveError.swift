@@ -59,6 +59,8 @@ public struct ArchiveError: RetryAdvice, Sendable, Equatable, CustomStringConver
     public internal(set) var retryAfter: Duration?
     /// Whether a segment of the change log could not be read.
     package internal(set) var isOfLog: Bool = false
+    /// Whether a server has answered that it will not serve this request, so that it is not just down or busy.
+    var isRefusal: Bool = false
 
     /// Creates an error.
     ///

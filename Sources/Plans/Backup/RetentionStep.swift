@@ -97,7 +97,11 @@ package enum RetentionStep {
             step.warning("PruneFailed", failure(error))
         }
         if !actions.isEmpty { step.effects.append(.retain(actions)) }
-        if facts.prunesLog, facts.plan.oldest(in: facts.place).map({ !isUnknown($0, facts) }) ?? true {
+        // The log's own retention has chosen a usable backup, whatever is wrong with older ones.
+        let start: Int64 = LogRetention.start(in: facts.place, of: cluster) ?? 0
+        if facts.prunesLog,
+            facts.plan.oldest(in: facts.place).map({ start > $0.heldRevision || !isUnknown($0, facts) }) ?? true
+        {
             ChangeLogPlan.prune(&step, facts, at: now)
         } else if case .succeeded(let revision) = facts.pruning {
             step.record.status.backup?.log?.firstRevision = revision

@@ -9,11 +9,15 @@ package enum LogRetention {
         let revision: Int64
         let finished: Timestamp
         let isUsable: Bool
+        /// Whether `keepLast`, `hourly` or `daily` keeps it, unlike a monthly backup or one on request.
+        var isRecent: Bool = false
     }
 
-    /// The revision of the last backup before the retention, or of the next one if that is more than twice as old.
+    /// The revision of the last backup before the retention.
     ///
-    /// While this backup cannot be used, the `former` beginning stays.
+    /// If the recent backups do not reach so far, a backup of more than twice that age would keep the log without end. The
+    /// log then begins at the next one, as it would without that backup. While the chosen backup cannot be used,
+    /// the `former` beginning stays.
     ///
     /// - Returns: nil if the log is kept from the oldest backup on.
     static func start(among backups: [Backup], keeping retention: Duration, former: Int64?, at now: Timestamp) -> Int64?
@@ -24,10 +28,25 @@ package enum LogRetention {
         var starts: [Int64] = [former].compactMap(\.self).filter { $0 <= newest.revision }
         let old: [Backup] = Array(sorted.prefix { now - $0.finished >= retention })
         if let last = old.last {
-            let base: Backup = now - last.finished > retention * 2 ? sorted.dropFirst(old.count).first ?? last : last
+            let isTooOld: Bool = now - last.finished > retention * 2 && !old.contains(where: \.isRecent)
+            let base: Backup = isTooOld ? sorted.dropFirst(old.count).first ?? last : last
             if base.isUsable { starts.append(base.revision) }
         }
         return starts.filter { $0 > oldest.revision }.max()
+    }
+
+    /// The names of the scheduled backups that `keepLast`, `hourly` or `daily` keeps.
+    static func recent(among scheduled: [StorageContents.Backup], by retention: BackupRetention, at now: Timestamp)
+        -> Set<String>
+    {
+        let figures: [StoredBackup] = scheduled.map { backup in
+            var stored: StoredBackup = StoredBackup()
+            (stored.name, stored.heldRevision, stored.finishTime) = (backup.name, backup.revision, backup.finished)
+            return stored
+        }
+        let policy: RetentionPolicy = RetentionPolicy(
+            keepLast: retention.keepLast, periods: [.hour: retention.hourly, .day: retention.daily])
+        return Set(RetentionPlan(of: figures, policy: policy, at: now).kept.map(\.backup.name))
     }
 
     /// The revision up to which the log in a storage may be removed; nil until a check has applied the present retention.

@@ -213,6 +213,10 @@ struct MapPlan {
         map.nextTime = order.time + (isUnsure ? BackupPresence.retryDelay : RestoreMapStatus.interval)
         (map.checks.readAfter, map.checks.readThrough) = (check.covered?.after, check.covered?.through)
         (map.checks.keys, map.checks.checkedRecordings) = (check.listing.keys, order.former.checks.recordings)
+        if let start = former.checks.logStart, map.checks.logStart ?? 0 < start {
+            // A lock may have kept the earlier segments, and their faults are forgotten.
+            map.checks.readAfter = map.checks.readAfter.map { max($0, start) }
+        }
         if let isPiling = check.listing.isPiling {
             map.checks.pileTime = isPiling ? former.checks.pileTime ?? order.time : nil
         }
@@ -251,7 +255,7 @@ struct MapPlan {
         }
         contents.faults +=
             missingSegments(in: contents, check.order).filter { !withdrawn.explains($0) } + withdrawn.faults
-        applyRetention(to: &contents, at: check.order.time)
+        applyRetention(to: &contents, of: check)
         guard check.order.former.checks.recordedTime != nil else { return RestoreMap(contents) }
         // The last changes of a new backup reach the log within its interval, which is no gap.
         var settled: StorageContents = contents
@@ -263,22 +267,33 @@ struct MapPlan {
     }
 
     /// Notes where the log begins, and promises nothing of it before.
-    private mutating func applyRetention(to contents: inout StorageContents, at time: Timestamp) {
-        let retention: Duration? = map.role == .other ? nil : cluster.spec.backup?.log?.retention
+    private mutating func applyRetention(to contents: inout StorageContents, of check: StorageCheck) {
+        guard map.role != .other, let policy = cluster.spec.backup, let retention = policy.log?.retention else {
+            (map.checks.logRetention, map.checks.logStart) = (nil, nil)
+            return
+        }
         let former: Int64? = retention == map.checks.logRetention ? map.checks.logStart : nil
+        // A bucket has a clock of its own, so a controller whose clock jumps ahead removes nothing there.
+        let witnessed: Timestamp? = map.storage.type == .s3 ? check.listing.modified.values.max() : nil
+        let time: Timestamp = min(check.order.time, witnessed ?? check.order.time)
+        let requested: Set<String> = Set(
+            facts.finished.filter { $0.metadata.labels[EtcdBackup.scheduledLabel] != "true" }.map(\.storedName))
+        let recent: Set<String> = LogRetention.recent(
+            among: contents.backups.filter { !requested.contains($0.name) },
+            by: policy.copies.first { $0.name == map.copy }?.retention ?? policy.retention, at: now)
         let bad: Set<String> = Set(contents.faults.map(\.backup) + facts.finished.filter(\.isInDoubt).map(\.storedName))
         // A missing backup may return with its mount.
         let backups: [LogRetention.Backup] =
             contents.backups.map {
-                LogRetention.Backup(revision: $0.revision, finished: $0.finished, isUsable: !bad.contains($0.name))
+                LogRetention.Backup(
+                    revision: $0.revision, finished: $0.finished, isUsable: !bad.contains($0.name),
+                    isRecent: recent.contains($0.name))
             }
             + records.filter { bad.contains($0.storedName) }.map {
                 LogRetention.Backup(revision: $0.heldRevision, finished: $0.finishTime, isUsable: false)
             }
         map.checks.logRetention = retention
-        map.checks.logStart = retention.flatMap {
-            LogRetention.start(among: backups, keeping: $0, former: former, at: time)
-        }
+        map.checks.logStart = LogRetention.start(among: backups, keeping: retention, former: former, at: time)
         if let start = map.checks.logStart { contents.dropLog(through: start) }
     }
 

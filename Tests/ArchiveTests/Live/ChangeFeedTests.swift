@@ -42,6 +42,28 @@ struct ChangeFeedTests {
         return events
     }
 
+    @Test("A transaction at the compact revision is delivered whole, or not at all", arguments: versions)
+    func atCompaction(version: RealEtcd.Version) async throws {
+        try await withLogSource(version: version) { source in
+            try await source.client.commit(
+                Transaction(then: [
+                    .deleteRange(DeleteRangeRequest(.key(Array("/registry/pods/pod-1".utf8)))),
+                    .put(PutRequest([47], [1])),
+                ]))
+            try await source.client.compact(at: source.base + 1, isPhysical: true)
+            do {
+                let events = try await ChangeFeed.with(
+                    EtcdEndpoints(source.client), after: source.base, care: MemberCare()
+                ) {
+                    try await Self.read($0, through: source.base + 1)
+                }
+                #expect(events.map(\.kind) == [.delete, .put])
+            } catch let error as EtcdError {
+                #expect(error.code == .compacted && version == .v3_4)
+            }
+        }
+    }
+
     @Test("A snapshot delivers the same changes as a watch, and the watch continues them", arguments: versions)
     func sameChanges(version: RealEtcd.Version) async throws {
         try await withLogSource(version: version) { source in

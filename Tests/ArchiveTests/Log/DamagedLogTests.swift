@@ -70,7 +70,7 @@ private struct LogScene {
         self.form = form
         self.last = last
         base = try DatabaseFile(path: source.snapshot)
-        chain = try #require(LogSegmentName.chain(try await source.log.segments(), from: source.base, through: last))
+        chain = try #require(try await source.log.index().chain(from: source.base, through: last))
         let storage = try DirectoryStorage(path: source.backups)
         let other = ClusterIncarnation(namespace: "default", name: "orders", incarnation: "0another")
         try await source.record(after: source.base, through: last, in: ChangeLog(of: other, in: storage, form: form))

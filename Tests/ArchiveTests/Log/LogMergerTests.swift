@@ -55,7 +55,7 @@ struct LogMergerTests {
 
         /// A reader with the first listing gets the recorded bytes, and one with a new listing the same revisions.
         func expectWhole() async throws {
-            let (log, objects) = (log, try await log.objects())
+            let (log, objects) = (log, try await log.index())
             for (sample, name) in zip(samples, names) {
                 #expect(try await log.plainBytes(of: sample.name, listedAt: key(name)) == sample.bytes)
                 let time = Timestamp(secondsSinceEpoch: sample.name.through) + .milliseconds(500)
@@ -121,7 +121,7 @@ struct LogMergerTests {
         "A part that is missing, damaged, foreign or locked is not deleted or hidden",
         arguments: [
             ("missing", ["0-4", "6-12"]), ("damaged", ["0-4", "4-6", "6-12"]), ("foreign", ["0-4", "4-6", "6-12"]),
-            ("locked", ["0-12", "4-6"]),
+            ("locked", ["0-12", "4-6", "6-8", "8-10", "10-12"]),
         ])
     func badPart(harm: String, expected: [String]) async throws {
         let scene = try await Scene(keys: Array(repeating: "", count: 6))
@@ -134,7 +134,12 @@ struct LogMergerTests {
             let bytes = SampleSegment(of: other, after: 4, through: 6).bytes
             try await FormWriter.store(bytes, as: key, in: scene.storage, form: StoredForm(compression: .zstd))
         }
-        try await scene.mergeAll()
+        if harm == "locked" {
+            let refusal = await #expect(throws: ArchiveError.self) { try await scene.mergeAll() }
+            #expect(refusal?.code == .locked)
+        } else {
+            try await scene.mergeAll()
+        }
         #expect(try await scene.ranges() == expected)
     }
 

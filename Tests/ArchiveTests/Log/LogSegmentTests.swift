@@ -7,11 +7,12 @@ import Testing
 
 struct LogSegmentTests {
     @Test(
-        "The shortest chain of segments is found, with or without overlaps, but not across a gap",
+        "The chain of first recordings is found, with or without overlaps, but not across a gap",
         arguments: [
             ([(5, 8), (8, 12)], 5, 12, [(5, 8), (8, 12)]),
             ([(5, 8), (8, 12)], 6, 10, [(5, 8), (8, 12)]),
-            ([(8, 12), (5, 8), (5, 12)], 5, 12, [(5, 12)]),
+            ([(8, 12), (5, 8), (5, 12)], 5, 12, [(5, 8), (8, 12)]),
+            ([(1, 14), (5, 8), (8, 12), (14, 15)], 6, 15, [(5, 8), (8, 12), (1, 14), (14, 15)]),
             ([(9, 12), (10, 20), (99, 100)], 9, 15, [(9, 12), (10, 20)]),
             ([(5, 8), (9, 12)], 5, 12, nil),
             ([(5, 8)], 4, 8, nil),
@@ -23,15 +24,16 @@ struct LogSegmentTests {
         ] as [([(Int64, Int64)], Int64, Int64, [(Int64, Int64)]?)])
     func chain(segments: [(Int64, Int64)], start: Int64, end: Int64, expected: [(Int64, Int64)]?) {
         let names = segments.map { LogSegmentName(after: $0.0, through: $0.1) }
-        let chain = LogSegmentName.chain(names, from: start, through: end)
+        let chain = SegmentIndex(names).chain(from: start, through: end)
         #expect(chain == expected?.map { LogSegmentName(after: $0.0, through: $0.1) })
     }
 
     @Test("The chain through the log of some weeks is found at once", .timeLimit(.minutes(1)))
     func longChain() {
         let names = (Int64(0)..<200_000).map { LogSegmentName(after: $0, through: $0 + 1) }
-        #expect(LogSegmentName.chain(names.reversed(), from: 0, through: 200_000) == names)
-        #expect(LogSegmentName.chain(names, from: 0, through: 200_001) == nil)
+        let index = SegmentIndex(names.reversed())
+        #expect(index.chain(from: 0, through: 200_000) == names)
+        #expect(index.chain(from: 0, through: 200_001) == nil)
     }
 
     @Test("The name of a segment is read correctly, and other objects are not segments")

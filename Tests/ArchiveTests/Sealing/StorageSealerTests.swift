@@ -165,7 +165,9 @@ struct StorageSealerTests {
                 try await holed.storage.delete(segment)
                 let careful = try await holed.seal(formerKeys: true)
                 #expect(careful.left == 1 && careful.obstacle?.contains("fill a gap") == true, "\(careful)")
-                #expect(try await holed.objects().formerVersions().map(\.object.key) == [segment])
+                var versions: [ObjectKey] = []
+                try await holed.objects().scanFormerVersions { versions.append($0.object.key) }
+                #expect(versions == [segment])
                 #expect(try await holed.showsFormerKey)
 
                 let locked = try await shelf(retentionDays: 1)

@@ -28,6 +28,7 @@ final class MemoryStorage: BackupStorage {
     }
 
     let faults = Mutex(Faults())
+    let reads = Mutex(0)
 
     init() throws {
         staging = try TemporaryDirectory("staging")
@@ -61,6 +62,7 @@ final class MemoryStorage: BackupStorage {
 
     func read(_ key: ObjectKey) async throws -> ByteStream {
         guard let object = objects.withLock({ $0[key] }) else { throw missing(key) }
+        reads.withLock { $0 += 1 }
         let rest = Holder(object.bytes)
         return ByteStream { rest.take(100_000) }
     }

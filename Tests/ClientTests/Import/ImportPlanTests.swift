@@ -52,6 +52,19 @@ struct ImportPlanTests {
         #expect(cluster.spec == before)
     }
 
+    @Test("Only a new import limits the log by itself, and that limit follows the backups")
+    func logRetention() {
+        var options = ProtectionOptions()
+        var policy = options.policy(changing: nil, given: [])
+        #expect(policy.log?.retention == .seconds(7 * 86_400))
+        options.keepDaily = 30
+        #expect(options.policy(changing: policy, given: ["keep-daily"]).log?.retention == .seconds(30 * 86_400))
+        for own: Duration? in [nil, .seconds(3600)] {
+            policy.log?.retention = own
+            #expect(options.policy(changing: policy, given: ["keep-daily"]).log?.retention == own)
+        }
+    }
+
     @Test("A second import changes only the backup settings on its command line")
     func policy() {
         var options = ProtectionOptions()

@@ -15,7 +15,7 @@ import Transport
 @Suite(.timeLimit(.minutes(5)))
 struct ControllerRestoreTests {
     private let directory: TemporaryDirectory
-    private let storage: DirectoryStorage
+    private var storage: any BackupStorage
     private let keys: BackupKeyring
     private let authority: CertificateAuthority
 
@@ -80,6 +80,29 @@ struct ControllerRestoreTests {
         }
         #expect(error?.description.contains("still runs") == true)
         try await present.check()
+    }
+
+    @Test(
+        "In a bucket, a restore rings the bell, at which a controller answers or stops",
+        .enabled(if: RealMinIO.isInstalled, "put micromamba on the PATH and run scripts/fetch-companions"))
+    func bell() async throws {
+        try await RealMinIO.with { minio in
+            var site = self
+            site.storage = S3Storage(
+                try await minio.place(minio.makeBucket()), stagingDirectory: directory.file("s3"), engine: minio.engine)
+            let watch = try await site.backUp(interval: .seconds(2))
+            var running = Task { await watch.run() }
+            defer { running.cancel() }
+            let error = await #expect(throws: TerminalError.self) { try await site.restore() }
+            #expect(error?.description.contains("still runs") == true)
+            running.cancel()
+            await running.value
+            #expect(try await site.restore() == 1)
+            running = Task { await watch.run() }
+            try await eventually("the controller stops", timeout: .seconds(60)) {
+                File.size(directory.file("halted")) != nil
+            }
+        }
     }
 
     @Test("Of two restores at the same time, one fails")

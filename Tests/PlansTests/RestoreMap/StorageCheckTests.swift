@@ -77,6 +77,49 @@ struct StorageCheckTests {
         #expect(actions == [.list, .readSegment(last)] + (isRead ? [.readSegment(old)] : []))
     }
 
+    @Test("A new segment with a receipt is not read, unless it is the last one")
+    func receipts() {
+        var (listing, map) = (Self.listing, Self.checked)
+        map.checks.readThrough = 45
+        for index in [45, 46, 48, 49] { listing.receipts[listing.contents.segments[index]] = StorageCheck.Reading() }
+        let actions = Self.run(after: map, at: Self.start, listing).actions
+        #expect(actions == [.list] + [49, 47].map { .readSegment(listing.contents.segments[$0]) })
+    }
+
+    @Test("Of a log that was recorded again, only the added changes lack their times")
+    func repetition() {
+        var (listing, map) = (Self.listing, Self.checked)
+        var (gap, late, last) = (
+            RestoreGap(.timesUnknown, "", after: 0, through: 53), StorageCheck.Reading(), StorageCheck.Reading()
+        )
+        let again = Segment(after: 0, through: 53)
+        gap.to = Self.start + .seconds(70)
+        (late.caughtUp, last.completeTime, map.faults) = ([gap], Self.start + .seconds(60), [gap])
+        listing.contents.segments.append(again)
+        listing.repetitions = [again: 50]
+        let check = Self.run(after: map, at: Self.start, listing) { .read($0 == .readSegment(again) ? late : last) }
+            .check
+        (gap.afterRevision, gap.from) = (50, last.completeTime)
+        #expect(check.contents.faults == [gap])
+    }
+
+    @Test(
+        "Retention reads the newest backup, unless one that stays is proven",
+        arguments: [("", "b3"), ("b2", "b2"), ("b1", "b3")])
+    func survivor(proven: String, expected: String) {
+        var listing = RetentionListing()
+        listing.proven = [proven]
+        listing.stored = (1...3).map { (number: Int64) in
+            var stored = StoredBackup()
+            (stored.name, stored.finishTime, stored.heldRevision) = ("b\(number)", Self.start, number)
+            return stored
+        }
+        #expect(
+            listing.survivor(
+                by: RetentionPolicy(keepLast: 2), besides: BackupsInUse(of: EtcdCluster(), by: []), at: Self.start)
+                == expected)
+    }
+
     @Test("A storage that fails again and again gives no map")
     func failing() {
         let (check, actions) = Self.run(after: RestoreMapStatus(), at: Self.start) { _ in
@@ -135,6 +178,12 @@ struct StorageCheckTests {
         let revisions: [Int64] = drawn.map { $0.revision ?? $0.backup.heldRevision }
         let promised: [Int64] = (10...33).filter { !(25...29).contains($0) }
         #expect(Set(revisions).sorted() == promised)
+
+        (span.firstRevision, span.lastRevision) = (10, 24)
+        (span.from, span.to) = (Self.start + .seconds(61), Self.start + .seconds(140))
+        cluster.status.backup?.maps[0].spans = [span]
+        let times = (0..<500).compactMap { latest.drawn(of: cluster, among: backups, seed: "\($0)").time }
+        #expect(Set(times).count > 40 && times.allSatisfy { span.from <= $0 && $0 <= span.to })
     }
 
     @Test("A trial restore of a former history, storage or key does not count, and the next one is due")

@@ -123,7 +123,9 @@ final class BackupCopyModel: Activity {
             life.require(hasNewer, .restorableBackup, "\(route.name) has no good backup after \(name)")
         case .pruneLog(let revision):
             let isNeeded = target.files.contains { $0.isRestorable && $0.figures.heldRevision < revision }
-            life.require(!isNeeded, .backupKept, "\(route.name) loses changes after a backup")
+            life.require(
+                !isNeeded || revision <= run.round.order.logStart, .backupKept,
+                "\(route.name) loses changes after a backup")
         }
         return .done
     }

@@ -17,6 +17,7 @@ import Testing
 private enum MergeScenario: Scenario {
     static let expected = [
         "segments are merged", "a merge is interrupted", "a merge is finished later", "a promised time is restored",
+        "the log has its own beginning",
     ]
 
     static func live(_ life: Life) {
@@ -27,6 +28,7 @@ private enum MergeScenario: Scenario {
         (policy.interval, policy.log, policy.copies) = (.seconds(400), ChangeLogPolicy(), life.either([], [copy]))
         policy.retention = BackupRetention()
         policy.retention.keepLast = life.either(3, 20)
+        policy.log?.retention = life.either(nil, .seconds(600))
         let story = BackupStory(policy, in: simulator)
         let (history, storage) = (History(simulator), simulator.world.storage(policy.storage))
         (storage.lock, east.lock) = (.zero, life.either(.zero, .seconds(86_400)))
@@ -35,6 +37,7 @@ private enum MergeScenario: Scenario {
         story.run(for: .seconds(1500)) {
             let faults = (story.cluster.status.backup?.maps ?? []).flatMap(\.faults)
             let alarm = faults.first { $0.backup.isEmpty && $0.cause.isHarm }
+            if story.cluster.restoreMap?.checks.logStart != nil { life.count("the log has its own beginning") }
             life.require(alarm == nil, .promisesRestore, "a check reports that \(alarm?.message ?? "")")
             return false
         }

@@ -73,6 +73,11 @@ package struct SegmentIndex: Sendable, Equatable, RandomAccessCollection {
         return low < entries.count && entries[low].name == name ? self[low].object : nil
     }
 
+    /// The objects that have all revisions of a segment.
+    func containing(_ name: LogSegmentName) -> [Element] {
+        indices.filter { entries[$0].name.contains(name) }.map { self[$0] }
+    }
+
     /// Each segment once.
     package var names: [LogSegmentName] {
         var names: [LogSegmentName] = []

@@ -22,7 +22,7 @@ final class MovedSegments: Sendable {
     }
 
     private func search(_ name: LogSegmentName, besides former: ObjectKey, in log: ChangeLog) async throws -> [UInt8]? {
-        for (holder, object) in objects.withLock(\.self) where holder.contains(name) && object.key != former {
+        for (holder, object) in objects.withLock(\.self).containing(name) where object.key != former {
             do {
                 let bytes: [UInt8] = try await log.plainBytes(at: object.key)
                 let segment: LogSegment = try log.verify(bytes, as: holder)

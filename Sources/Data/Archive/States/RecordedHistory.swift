@@ -4,6 +4,8 @@ package import Model
 package struct RecordedHistory: Sendable {
     /// The progress of the recorder, which shows up to when no change followed the end of the log.
     package var progress: ChangeLogRecorder.Progress?
+    /// The same at the last check of a copy, which may not have the latest changes yet.
+    var checked: ChangeLogRecorder.Progress?
     /// The highest revision that was stored here.
     package var storedRevision: Int64 = 0
     /// The same for all storages; a latest state below it gets a note.
@@ -25,6 +27,9 @@ package struct RecordedHistory: Sendable {
             let time = log.time
         {
             progress = ChangeLogRecorder.Progress(revision: revision, time: time)
+        }
+        if isCopy, let span = cluster.restoreMap(of: storage, incarnation: incarnation)?.spans.last, span.hasTimes {
+            checked = ChangeLogRecorder.Progress(revision: span.lastRevision, time: span.to)
         }
         storedRevision = isCopy ? 0 : cluster.storedRevision(in: storage, of: incarnation, among: backups)
         overallRevision = cluster.storedRevision(in: nil, of: incarnation, among: backups)

@@ -197,7 +197,7 @@ package struct StateSearch: Sendable {
             backups: manifests.filter { $0.replaced == backup.replaced }, recorded: recorded)
         // The revisions that the cluster reports may belong to the history that replaced this one.
         if manifests.contains(where: { backup.isEarlier(than: $0) && $0.replaced != backup.replaced }) {
-            stretch.recorded.progress = nil
+            (stretch.recorded.progress, stretch.recorded.checked) = (nil, nil)
         }
         return stretch
     }

@@ -26,7 +26,9 @@ package struct TimeSearch {
 
         /// The time up to which no change followed a revision, by the backups and the recorder.
         func idleTime(at revision: Int64) -> Timestamp? {
-            let reported: [Timestamp] = recorded.progress.flatMap { $0.revision <= revision ? [$0.time] : nil } ?? []
+            let reported: [Timestamp] = [recorded.progress, recorded.checked].compactMap(\.self).filter {
+                $0.revision <= revision
+            }.map(\.time)
             return (reported + backups.filter { $0.content.revision == revision }.map(\.started)).max()
         }
     }
@@ -48,11 +50,10 @@ package struct TimeSearch {
             let setbacks: [RestoreGap] = stretch.recorded.untimed.filter {
                 $0.from ?? time < time && time < $0.to ?? time
             }
-            let suspects: [LogSegmentName?] =
-                [stretch.index.last(storedBy: time, upTo: stretch.end)]
-                + setbacks.map { stretch.index.holder(of: $0.throughRevision) }
-            for name in suspects.compactMap(\.self).sorted() where name.through > reached {
-                _ = try await read([name], of: stretch, for: time, into: &search)
+            let known: [LogSegmentName] = setbacks.compactMap { stretch.index.holder(of: $0.throughRevision) }
+            let stored: [LogSegmentName] = [stretch.index.last(storedBy: time, upTo: stretch.end)].compactMap(\.self)
+            for name in (known + stored).sorted() where name.through > reached {
+                _ = try await read([name], of: stretch, for: time, into: &search, isRequired: known.contains(name))
             }
         }
         if let doubt = search.doubt(besides: stretch.backups) { return .doubt(doubt) }
@@ -63,7 +64,8 @@ package struct TimeSearch {
 
     /// Adds segments up to the one after the time, and returns the last revision that was added.
     private mutating func read(
-        _ names: [LogSegmentName], of stretch: Stretch, for time: Timestamp, into search: inout RevisionAtTime
+        _ names: [LogSegmentName], of stretch: Stretch, for time: Timestamp, into search: inout RevisionAtTime,
+        isRequired: Bool = false
     ) async throws -> Int64 {
         let known: [LogSegmentName: SegmentTimes] = times.filter {
             $0.value.isRegular && ($0.value.latest <= time || $0.value.earliest > time)
@@ -81,7 +83,7 @@ package struct TimeSearch {
                     for entry in segment.entries where entry.change.revision <= stretch.end { search.add(entry) }
                     times[name] = SegmentTimes(segment)
                     observe(segment)
-                } catch is ArchiveError where Self.isSettled(search, at: time, in: stretch) {
+                } catch is ArchiveError where !isRequired && Self.isSettled(search, at: time, in: stretch) {
                     // The state does not need this segment.
                     break
                 }

@@ -17,7 +17,7 @@ enum RefusedDeletions {
         var remedy: Remedy =
             refused.isEmpty
             ? "Wait for the end of the lock; the controller retries every hour."
-            : "Fix the reported error; the controller retries within 10 minutes."
+            : "Fix the reported error; the controller retries with growing pauses of up to 6 hours."
         remedy += " To keep the files and remove only the record, run \(retain)."
         var finding = Finding(
             .backupDeletionRefused, refused.isEmpty ? .info : .warning,

@@ -23,6 +23,7 @@ struct MinIOTests {
                 open(minio.place(minio.makeBucket(objectLock: true)), minio), manyObjects: 7
             ).run()
             try await hidden(minio)
+            for hasLocks in [false, true] { try await longLog(minio, hasLocks: hasLocks) }
             try await withoutDeletion(minio)
             try await role(minio)
             try await remote(minio)
@@ -58,6 +59,9 @@ struct MinIOTests {
         try await plain.delete(key("old/manifest.json"))
         let before = try await plain.protection(of: key("b/snapshot.db"))
         #expect(before.lockedUntil ?? .now > Timestamp.now + .seconds(3000) && !before.isHidden)
+        // A name between the manifest and the data must not separate them.
+        try await minio.overwrite("a b/b/n/log/x", in: bucket)
+        try await minio.delete("a b/b/n/log/x", in: bucket)
         for harm in [minio.overwriteEverything, minio.deleteEverything] {
             try await harm(bucket)
             #expect(try await plain.list(below: key("")).map(\.byteCount) == [1, large.count, 1])
@@ -72,6 +76,38 @@ struct MinIOTests {
         let unfit = open(try await minio.place(minio.makeBucket()), minio, isLocking: true)
         let error = await #expect(throws: ArchiveError.self) { try await write([1], "a", unfit) }
         #expect(error?.detail.contains("has no object lock") == true)
+    }
+
+    /// With locks, the segments after revision 105 have one.
+    private func longLog(_ minio: RealMinIO, hasLocks: Bool) async throws {
+        let bucket = try await minio.makeBucket(objectLock: hasLocks)
+        let place = try minio.place(bucket, prefix: "a b")
+        let (plain, locking) = (open(place, minio), open(place, minio, isLocking: hasLocks))
+        let log = ChangeLog(of: orders, in: plain)
+        for after in Int64(0)..<120 {
+            try await ChangeLog(of: orders, in: after < 105 ? plain : locking).store(
+                LogSegmentName(after: after, through: after + 1), [1])
+        }
+        let claim = try orders.key().appending("owner.json")
+        try await plain.store([1], as: claim)
+        #expect(try await plain.list(below: orders.key(), .withoutSegments).map(\.key) == [claim])
+        let middle = try await log.index(ListingScope(starts: 50..<54))
+        #expect(middle.map(\.name.after) == [50, 51, 52, 53])
+        #expect(plain.trust.next() == .none)
+        let second = await #expect(throws: ArchiveError.self) { try await plain.store([2], as: middle[0].object.key) }
+        #expect(second?.code == .exists)
+
+        #expect(try await !VersionPile.grows(of: orders, in: plain))
+        #expect(await (try? log.remove(through: 115)) == (hasLocks ? nil : 115))
+        #expect(try await minio.names(in: bucket).count == (hasLocks ? 16 : 6))
+        #expect(try await VersionPile.grows(of: orders, in: plain) == hasLocks)
+        guard hasLocks else { return }
+        let last = try #require(try await log.index().last).object.key
+        for harm in [minio.overwriteEverything, minio.deleteEverything] {
+            try await harm(bucket)
+            #expect(try await log.plainBytes(at: last) == [1])
+            #expect(try await log.segments().map(\.after) == Array(105..<120))
+        }
     }
 
     /// The permissions are those that the manual lists.

@@ -117,7 +117,7 @@ struct S3Failure: Error {
             case .malformed(let sentence): ArchiveError(.storageUnavailable, subject, sentence)
             case .answer(let status, let code, let message): error(status, code, message, subject, place)
             }
-        converted.retryAfter = retryAfter
+        (converted.retryAfter, converted.isRefusal) = (retryAfter, status != 0 && !isTransient)
         return converted
     }
 

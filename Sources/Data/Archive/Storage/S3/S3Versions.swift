@@ -48,16 +48,19 @@ final class S3Versions: Sendable {
     private func scanVersions(below beginning: String, _ scope: ListingScope, _ take: (S3Listing.Object) -> Void)
         async throws
     {
-        var (batch, isInLog): ([String: ObjectHistory], Bool) = ([:], false)
-        func judge() async throws {
+        // The log has batches of its own, so each listing asks for the same locks.
+        var (segments, others): ([String: ObjectHistory], [String: ObjectHistory]) = ([:], [:])
+        var backup: Substring?
+        func judge(_ batch: [String: ObjectHistory]) async throws {
             let chosen: [String: Version] = try await choose(among: batch)
             for (name, history) in batch {
                 let version: Version? = chosen[name]
                 known.note(name, tag: history.current?.object.tag, counts: version?.isCurrent ?? false)
-                if isInLog { hidden.withLock { $0[name.hashValue] = version?.isCurrent == false ? version?.id : nil } }
+                if VersionChoice.isOfLog(name) {
+                    hidden.withLock { $0[name.hashValue] = version?.isCurrent == false ? version?.id : nil }
+                }
                 if let version { take(version.object) }
             }
-            batch = [:]
         }
         try await S3Listing(client: client).scanHistories(below: beginning, scope) { name, history in
             let isOfLog: Bool = VersionChoice.isOfLog(name)
@@ -66,14 +69,16 @@ final class S3Versions: Sendable {
                 take(object)
                 return true
             }
-            // The data of a backup is judged with its manifest. A log begins a batch, so each listing asks for the same locks.
-            if isOfLog != isInLog || batch.count >= Self.batchSize && VersionChoice.manifest(of: name) == nil {
-                try await judge()
+            // The data of a backup is judged with its manifest, whatever lies between them.
+            if !(backup.map(name.hasPrefix) ?? false) {
+                if others.count >= Self.batchSize { try await judge(exchange(&others, with: [:])) }
+                backup = name.hasSuffix("/" + BackupID.manifestName) ? name.dropLast(BackupID.manifestName.count) : nil
             }
-            (batch[name], isInLog) = (history, isOfLog)
+            if segments.count >= Self.batchSize { try await judge(exchange(&segments, with: [:])) }
+            if isOfLog { segments[name] = history } else { others[name] = history }
             return true
         }
-        try await judge()
+        for batch in [others, segments] { try await judge(batch) }
     }
 
     /// Sends a request for the version that counts; `send` gets its ID, or nil for the current one, and returns the ETag.
@@ -87,7 +92,7 @@ final class S3Versions: Sendable {
             if known.contains(name, tag: tag) { return answer }
             plain = .success(answer)
         } catch let error as ArchiveError
-            where error.mayBeOfOneObject && (!error.isRetryable || isUsed.withLock(\.self) ?? isRequired)
+            where error.mayBeOfOneObject && (!error.isRetryable || error.isRefusal)
         {
             // What another client has put over the object can fail in any way.
             plain = .failure(error)

@@ -24,7 +24,7 @@ final class WriteTrust: Sendable {
     func next() -> Care {
         state.withLock { state in
             state.count += 1
-            guard let obeys = state.obeys else { return state.count >= Self.trial ? .trial : .full }
+            guard let obeys = state.obeys else { return state.count % Self.sample == Self.trial ? .trial : .full }
             return obeys && !state.count.isMultiple(of: Self.sample) ? .none : .full
         }
     }
