@@ -58,7 +58,7 @@ struct UndeleteCommand: Command {
             throw CommandFailure(
                 "no data of a deleted cluster \"\(cluster)\" exists in namespace \(connection.namespace); "
                     + "\(connection.command("undelete")) lists what is there. If it had backups, see \"lodestone "
-                    + "restore --help\"")
+                    + "restore --help\". If a migration had not filled it yet, see \"lodestone migrate --help\"")
         }
         let record = try Self.record(found, named: newName)
         let query = RecordQuery(EtcdCluster.kind, namespace: connection.namespace, name: record.metadata.name)
@@ -81,7 +81,22 @@ struct UndeleteCommand: Command {
                 created, as: output, or: "etcdcluster/\(record.metadata.name) created\(isDryRun ? " (dry run)" : "")")
             return .success
         }
-        let back = try await session.console.waiting(for: "the members") { try await follow(query, connection) }
+        let former: EtcdCluster = try EtcdCluster(answer: found.record)
+        let hadNoQuorum: Bool =
+            former.status.recovery.map { $0.phase != .succeeded && $0.startTime == nil } ?? false
+            && former.status.readyMembers <= former.status.members.count / 2 && !former.spec.hibernated
+        let back: EtcdCluster = try await session.console.waiting(for: "the members") {
+            try await follow(query, connection, hadNoQuorum: hadNoQuorum)
+        }
+        if !Self.isBack(back, hadNoQuorum: false) {
+            try session.console.note(
+                "\(cluster) was deleted before its recovery ended, and had no quorum; run "
+                    + "\(connection.command("recover \(back.metadata.name)"))")
+        } else if former.spec.restore?.migrationRef != nil, former.status.recovery == nil,
+            former.status.restore?.phase != .succeeded
+        {
+            try session.console.note("\(back.metadata.name) no longer follows its source, and accepts writes")
+        }
         try session.console.show(
             back.document, as: output,
             or: "etcdcluster/\(back.metadata.name): \(back.status.phase.rawValue), revision "
@@ -127,16 +142,16 @@ struct UndeleteCommand: Command {
         return record
     }
 
-    /// Waits until the members serve, or stay stopped because the cluster was hibernated.
+    /// Waits until the members serve, are hibernated, or have their data if they had no quorum.
     ///
     /// If the controller refuses, the new record is removed: it has no members.
-    private func follow(_ query: RecordQuery, _ connection: Connection) async throws -> EtcdCluster {
+    private func follow(_ query: RecordQuery, _ connection: Connection, hadNoQuorum: Bool) async throws -> EtcdCluster {
         let latest: EtcdCluster = try await pollState(every: .milliseconds(300), for: timeout) {
             try EtcdCluster(answer: try await connection.client.get(query))
         } until: { latest in
-            Self.isBack(latest) || Self.isRefused(latest)
+            Self.isBack(latest, hadNoQuorum: hadNoQuorum) || Self.isRefused(latest)
         }
-        if Self.isBack(latest) { return latest }
+        if Self.isBack(latest, hadNoQuorum: hadNoQuorum) { return latest }
         let message: String = latest.status.conditions[.ready]?.message ?? ""
         if Self.isRefused(latest) {
             _ = try await connection.client.delete(query, uid: latest.metadata.uid)
@@ -146,8 +161,9 @@ struct UndeleteCommand: Command {
             "etcdcluster/\(latest.metadata.name) does not serve after \(timeout.goText): \(message)", code: .timedOut)
     }
 
-    private static func isBack(_ cluster: EtcdCluster) -> Bool {
+    private static func isBack(_ cluster: EtcdCluster, hadNoQuorum: Bool) -> Bool {
         [.running, .degraded, .hibernated].contains(cluster.status.phase)
+            || hadNoQuorum && cluster.metadata.annotations[EtcdCluster.undeletionKey] == nil
     }
 
     private static func isRefused(_ cluster: EtcdCluster) -> Bool {

@@ -115,7 +115,8 @@ public enum ControllerLoops {
             FindingLog(problems: notifying.problems, events: parts.events, logger: logger),
             OrphanWatch(store: parts.store, hosts: parts.local.hosts, orphans: parts.orphans, logger: logger),
             QuarantineKeeper(
-                store: parts.store, hosts: parts.local.hosts, age: options.quarantineAge, logger: logger),
+                store: parts.store, hosts: parts.local.hosts, remains: parts.local.remains, age: options.quarantineAge,
+                logger: logger),
         ]
     }
 

@@ -8,7 +8,17 @@ struct KeptUserBook {
     /// The uid of the deleted record.
     let uid: String
 
-    private var name: String { "deleted-users-\(uid)" }
+    private static let prefix: String = "deleted-users-"
+    /// Distinguishes these Secrets from those of users.
+    private static let labels: [String: String] = ["lodestone.dev/kept-for": "undelete"]
+
+    private var name: String { Self.prefix + uid }
+
+    /// The Secrets of all namespaces, each with the uid of its deleted cluster.
+    static func all(in store: RecordStore) async throws -> [(uid: String, secret: Secret)] {
+        try await store.list(Secret.self, labels: labels).filter { $0.metadata.name.hasPrefix(prefix) }
+            .map { (String($0.metadata.name.dropFirst(prefix.count)), $0) }
+    }
 
     /// Copies the book before it is deleted with the record.
     func keep(from cluster: EtcdCluster) async throws {
@@ -19,6 +29,7 @@ struct KeptUserBook {
         else { return }
         var copy: Secret = Secret()
         copy.metadata = ObjectMeta(name: name, namespace: namespace)
+        copy.metadata.labels = Self.labels
         copy.data = book.data
         try await store.create(copy)
     }

@@ -105,6 +105,16 @@ package enum CreationStep {
         }
         // If restored data requires users, the controller needs a certificate of root.
         if former.status.restore?.phase == .succeeded { status.restore = former.status.restore }
+        if status.restore == nil, former.status.restore?.authEnabled == true {
+            var restore: ClusterRestoreStatus = ClusterRestoreStatus()
+            (restore.phase, restore.authEnabled) = (.succeeded, true)
+            restore.message = "the members have the data of a deleted cluster"
+            status.restore = restore
+        }
+        // The next recovery must state the same loss, and distrust the same members.
+        if let recovery = former.status.recovery, recovery.phase != .succeeded, !recovery.isBegun {
+            (status.history, status.doubtedMembers) = (former.history, former.status.doubtedMembers)
+        }
         func returning(_ member: MemberStatus) -> MemberStatus {
             var fresh = member
             (fresh.pid, fresh.startTime, fresh.unhealthyTime, fresh.restarts) = (nil, nil, nil, 0)

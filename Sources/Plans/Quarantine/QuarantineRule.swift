@@ -12,6 +12,20 @@ package enum QuarantineRule {
         clusters.contains(where: mayNeedData) ? age + reprieve : age
     }
 
+    /// Whether the cluster with this uid, which was deleted `time` ago, can no longer return.
+    ///
+    /// `stored` has the uids of the data in quarantine, and is nil while a host does not answer. It lacks the claims of Pods,
+    /// so the limit counts too.
+    package static func isOver(
+        for uid: String, after time: Duration, limit: Duration, stored: Set<String>?, clusters: [EtcdCluster]
+    ) -> Bool {
+        let isAwaited: Bool = clusters.contains {
+            $0.metadata.uid == uid || $0.metadata.annotations[EtcdCluster.undeletionKey] == uid
+        }
+        guard !isAwaited, time > limit else { return false }
+        return stored.map { !$0.contains(uid) } ?? (time > limit + reprieve)
+    }
+
     /// Whether an undeletion or a recovery was asked for, and has not succeeded.
     package static func mayNeedData(_ cluster: EtcdCluster) -> Bool {
         if cluster.metadata.annotations[EtcdCluster.undeletionKey] != nil { return true }

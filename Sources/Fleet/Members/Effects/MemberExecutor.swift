@@ -171,19 +171,76 @@ package struct MemberExecutor: Sendable {
             let former = MemberIdentity(
                 cluster: cluster.displayName, clusterUID: cluster.metadata.uid, incarnation: place[2], member: place[3])
             try await host.stop(former, grace: MemberEffect.stopGrace)
-            try await host.quarantine(
-                former, reason: "EtcdCluster \(cluster.displayName) was created again from other data", copy: nil,
-                record: nil)
+            try await host.quarantine(former, reason: Self.recoveryReason(of: cluster), copy: nil, record: nil)
+        }
+    }
+
+    /// The words must not change: they mark the homes that were in use until a recovery.
+    private static func recoveryReason(of cluster: EtcdCluster) -> String {
+        "EtcdCluster \(cluster.displayName) was created again from other data"
+    }
+
+    private static func deletionReason(of cluster: EtcdCluster) -> String {
+        "EtcdCluster \(cluster.displayName) was deleted"
+    }
+
+    /// Keeps the record with the data from before an unfinished recovery, in place of the new members' copies.
+    private func keepDataBeforeRecovery(of cluster: EtcdCluster) async throws {
+        try await perform(.quarantineFormerData, for: cluster)
+        let finder: RemainsFinder = RemainsFinder(hosts: hosts, processes: processes, staging: staging)
+        // Data that a repair had put aside before returns only if the user has chosen it.
+        let homes: [RemainsFinder.StoredHome] = try await finder.storedData(of: cluster).filter { name, home in
+            home.entry.reason == Self.recoveryReason(of: cluster) || home.entry.record != nil
+                || name == cluster.status.recovery?.approved
+        }.map(\.value)
+        guard let incarnation = homes.first?.entry.owner?.incarnation,
+            let former = InterruptedRebuild.beforeRecovery(cluster, incarnation: incarnation)
+        else { return }
+        let reason: String = Self.deletionReason(of: cluster)
+        try await quarantineCopies(of: cluster)
+        for (host, entry) in homes where entry.record == nil {
+            guard let owner = entry.owner else { continue }
+            // Agents of all releases write a note only with a move. It also begins the time in quarantine again.
+            try await host.takeBack(entry.name, for: owner)
+            try await host.quarantine(owner, reason: reason, copy: nil, record: former.document.json)
+        }
+    }
+
+    /// Puts the last complete copy of a migration back into the homes, if all members have it.
+    private func returnCompleteCopy(of cluster: EtcdCluster) async throws {
+        var copies: [(host: any MemberHost, entry: String, owner: MemberIdentity)] = []
+        for member in cluster.plannedMembers {
+            let owner: MemberIdentity = cluster.identity(of: member)
+            guard let host = hosts[member.hostName],
+                let entry = try await host.quarantined().last(where: { $0.owner == owner && $0.copy == .complete })
+            else { return }
+            copies.append((host, entry.name, owner))
+        }
+        try await quarantineCopies(of: cluster)
+        for (host, entry, owner) in copies { try await host.takeBack(entry, for: owner) }
+    }
+
+    /// Moves the unfinished homes of a deleted cluster aside; a host that was removed does not hold that up.
+    private func quarantineCopies(of cluster: EtcdCluster) async throws {
+        for (host, members) in try hosts.placed(cluster) {
+            for member in members {
+                try await host.quarantine(
+                    cluster.identity(of: member), reason: Self.deletionReason(of: cluster), copy: .partial, record: nil)
+            }
         }
     }
 
     private func disposeOfData(of cluster: EtcdCluster) async throws {
+        if cluster.spec.deletionPolicy == .retain {
+            if cluster.isRecoveryBegun { try await keepDataBeforeRecovery(of: cluster) }
+            if InterruptedRebuild.isBetweenCopies(cluster) { try await returnCompleteCopy(of: cluster) }
+        }
         for (host, member) in try hosts.placed(cluster).flatMap({ place in place.members.map { (place.host, $0) } }) {
             let identity = cluster.identity(of: member)
             switch cluster.spec.deletionPolicy {
             case .retain:
                 try await host.quarantine(
-                    identity, reason: "EtcdCluster \(cluster.displayName) was deleted", copy: nil,
+                    identity, reason: Self.deletionReason(of: cluster), copy: nil,
                     record: cluster.isDrill ? nil : cluster.document.json)
             case .delete: try await host.destroy(identity)
             }

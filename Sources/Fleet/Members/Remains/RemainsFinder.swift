@@ -108,7 +108,7 @@ package struct RemainsFinder: Sendable {
     }
 
     /// The newest homes of the cluster's members in quarantine that contain original data, by member.
-    private func storedData(of cluster: EtcdCluster) async throws -> [String: StoredHome] {
+    func storedData(of cluster: EtcdCluster) async throws -> [String: StoredHome] {
         let homes = try await storedHomes(near: cluster)
         let last = Self.servedIncarnations(of: cluster, besides: homes).first
         var newest: [String: StoredHome] = [:]
@@ -126,7 +126,7 @@ package struct RemainsFinder: Sendable {
         return newest
     }
 
-    private typealias StoredHome = (host: any MemberHost, entry: Quarantine.Entry)
+    typealias StoredHome = (host: any MemberHost, entry: Quarantine.Entry)
 
     /// The homes in quarantine on all hosts that can have members of a cluster and answer, the newest first.
     ///
@@ -166,6 +166,16 @@ package struct RemainsFinder: Sendable {
         return clusters
     }
 
+    /// The uids of the clusters that have data in quarantine; nil if a host does not answer.
+    package func quarantinedClusters() async throws -> Set<String>? {
+        var uids: Set<String> = []
+        for host in hosts.all {
+            guard let entries = try await hosts.reach(host.name, { try await $0.quarantined() }) else { return nil }
+            uids.formUnion(entries.compactMap(\.owner?.clusterUID))
+        }
+        return uids
+    }
+
     /// The homes in quarantine on all hosts that answer, the newest first.
     private func quarantined() async -> [Quarantine.Entry] {
         var entries: [Quarantine.Entry] = []
@@ -193,11 +203,10 @@ package struct RemainsFinder: Sendable {
                 "no machine that answers has data of a cluster with uid \(uid); see `lodestone undelete`")
         }
         let former = try EtcdCluster(document: found.record)
-        guard !former.awaitsRestoredData else {
-            throw refuse(
-                "it was deleted before its restore gave all members their data. Create it again with spec.restore, and "
-                    + "without the annotation \(EtcdCluster.undeletionKey)")
-        }
+        let holders: [String] = await quarantined()
+            .filter { $0.owner?.clusterUID == uid && $0.record != nil && $0.lastWrite != nil }
+            .compactMap(\.owner?.member)
+        if let problem = InterruptedRebuild.refusal(of: former, holders: Set(holders)) { throw refuse(problem) }
         // The members know each other by their peer URLs, so these cannot change. Clients get other ports if necessary.
         for member in former.plannedMembers {
             let ports = [member].ports()
