@@ -78,10 +78,16 @@ package final class SegmentReader {
             if let object = index.object(of: name) {
                 guard running.isEmpty || running.reduce(object.byteCount, { $0 + $1.object.byteCount }) <= Self.budget
                 else { return }
-                running.append((name, object, Task { [log] in try await Self.fetch(name, at: object.key, from: log) }))
+                running.append((name, object, Self.begin(name, at: object.key, from: log)))
             }
             waiting.removeFirst()
         }
+    }
+
+    private static func begin(_ name: LogSegmentName, at key: ObjectKey, from log: ChangeLog) -> Task<
+        Fetched, any Error
+    > {
+        Task { try await SegmentReader.fetch(name, at: key, from: log) }
     }
 
     private static func fetch(_ name: LogSegmentName, at key: ObjectKey, from log: ChangeLog) async throws -> Fetched {

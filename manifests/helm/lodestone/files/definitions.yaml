@@ -885,6 +885,11 @@ spec:
                         example: 30s
                         pattern: ^(0|([0-9.]+(ns|us|ms|s|m|h|d))+)$
                         description: How often changes are stored. Changes of the last interval are lost if all members are lost.
+                      retention:
+                        type: string
+                        example: 30s
+                        pattern: ^(0|([0-9.]+(ns|us|ms|s|m|h|d))+)$
+                        description: How far back any time can be restored. Without it, all changes since the oldest backup are kept.
                     description: The change log. If given, every change between backups is stored, so that any point in time can be restored.
                   drill:
                     type: object
