@@ -1,0 +1,34 @@
+import Glibc
+import TestSupport
+import Testing
+
+/// A controller whose clocks skip idle time, at a bucket that counts requests; `Tests/Rigs/Age` has the stories.
+@Suite(.enabled(if: RealEtcd.isAvailable(.v3_5) && geteuid() == 0, "run as root, after scripts/fetch-companions"))
+struct OldLogTests {
+    @Test("A steady hour and a restore stay within the budget of requests")
+    func budget() async throws { try await Self.check("budget") }
+
+    @Test("The budget of requests also holds in a locked bucket")
+    func lockedBudget() async throws { try await Self.check("budget-locked") }
+
+    @Test("Only about a third of the backups is downloaded again")
+    func downloads() async throws { try await Self.check("downloads") }
+
+    @Test("An old log keeps its times when the client certificate is renewed")
+    func renewal() async throws { try await Self.check("renewal") }
+
+    @Test("A forgotten backup keeps the log only until the log has its own retention")
+    func logRetention() async throws { try await Self.check("log-retention") }
+
+    private static func check(_ story: String) async throws {
+        try await withTemporaryDirectory { directory in
+            let log = "\(directory)/log"
+            let run = try await ChildProcess.start(
+                "\(Project.root)/Tests/Rigs/Age/run", [ControllerFixture.executable, directory, story], output: log)
+            defer { run.signal(SIGKILL) }
+            let status = try await run.waitForExit(timeout: .seconds(1000))
+            let lines = (readTextFile(log) ?? "").split(separator: "\n")
+            #expect(status == 0 && lines.last == "the story is over", "\(lines.suffix(80).joined(separator: "\n"))")
+        }
+    }
+}
