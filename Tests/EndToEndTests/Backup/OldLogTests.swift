@@ -5,14 +5,11 @@ import Testing
 /// A controller whose clocks skip idle time, at a bucket that counts requests; `Tests/Rigs/Age` has the stories.
 @Suite(.enabled(if: RealEtcd.isAvailable(.v3_5) && geteuid() == 0, "run as root, after scripts/fetch-companions"))
 struct OldLogTests {
-    @Test("A steady hour and a restore stay within the budget of requests")
+    @Test("A day of backups, a steady hour and a restore stay within their budgets")
     func budget() async throws { try await Self.check("budget") }
 
     @Test("The budget of requests also holds in a locked bucket")
     func lockedBudget() async throws { try await Self.check("budget-locked") }
-
-    @Test("Only about a third of the backups is downloaded again")
-    func downloads() async throws { try await Self.check("downloads") }
 
     @Test("An old log keeps its times when the client certificate is renewed")
     func renewal() async throws { try await Self.check("renewal") }

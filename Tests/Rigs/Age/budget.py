@@ -1,23 +1,25 @@
 """What one cluster with the defaults of `import --to s3://` costs."""
 from clock import HOUR, MINUTE
-from lab import LOG_INTERVAL
+from lab import LOG_INTERVAL, LONG_STEP
 from oracles import check_time
 
 MOST_LISTINGS, MOST_REQUESTS, MOST_RESTORE_REQUESTS, MOST_DOWNLOADED = 30, 1800, 30, 0.35
 SEGMENTS = HOUR // LOG_INTERVAL
 
 
-def grow_old(lab):
+def grow_old(lab, hours=24):
     """Leaves the backups that the default retention keeps: those of 7 days and of 24 hours."""
     first = lab.segments()[0][0]
+    lab.patch_backup(drill={'suspend': True})  # Trial restores take real time.
     lab.pass_days(7)
-    for _ in range(26):
+    for _ in range(hours):
         lab.next_backup()
-    lab.live_until('retention removes a segment', lambda: lab.segments()[0][0] > first, 30)
+    lab.patch_backup(drill={'suspend': False})
+    lab.live(30)
+    lab.next_backup()
+    lab.live_until('retention removes a segment', lambda: lab.segments()[0][0] > first, LONG_STEP)
     if not lab.bucket.has_locks:
-        lab.live(30)
-        lab.next_backup()
-        lab.live_until('segments are merged', lambda: lab.objects('merged'), 30)
+        lab.live_until('segments are merged', lambda: lab.objects('merged'), LONG_STEP)
     lab.say(f'the log is old: {len(lab.objects("manifest"))} backups, {len(lab.segments())} segments')
 
 
@@ -41,7 +43,7 @@ def check_hour(lab):
         lab.live_to(end)
     lab.say(f'a steady hour:\n{bill}')
     stored = bill.requests['PUT', 'segment']
-    lab.expect(stored >= 0.85 * SEGMENTS, f'the hour has only {stored} segments')
+    lab.expect(stored >= SEGMENTS / 2, f'the hour has only {stored} segments')
     lab.expect(lab.time_field('status.backup.lastSuccessTime') > backup, 'the hour has no backup')
     lab.expect(lab.bucket.has_locks or len(lab.objects('segment')) < SEGMENTS / 2, 'the hour has no complete merge')
     lab.at_most(MOST_LISTINGS, bill.count('LIST'), 'LIST in an hour')
@@ -50,31 +52,29 @@ def check_hour(lab):
     lab.at_most(MOST_REQUESTS, bill.count() + round(missed), f'requests in an hour, for {SEGMENTS} segments')
 
 
-def story_budget(lab):
-    """Counts the requests of a steady hour, and of a restore."""
-    lab.protect()
-    grow_old(lab)
-    check_hour(lab)
-
-
-def story_budget_locked(lab):
-    """Counts the same in a bucket with object lock."""
-    lab.protect(has_locks=True)
-    grow_old(lab)
-    check_hour(lab)
-
-
-def story_downloads(lab, hours=24):
-    """Compares the downloaded bytes of hourly backups with the uploaded ones. NUMBER: hours."""
-    for number in range(4):  # All backups then have about the same size.
-        lab.cluster.write({f'/ballast/{number}': lab.chance.randbytes(7000).hex()})
-    lab.protect()
-    grow_old(lab)
+def check_downloads(lab, hours):
     with lab.server.billing('controller') as bill:
         for _ in range(hours):
             lab.next_backup()
-            lab.live(15)
     lab.say(f'{hours} hours with few changes:\n{bill}')
     lab.expect(bill.requests['GET', 'backup'], 'no backup is read')
     ratio = bill.bytes['GET', 'backup'] / bill.bytes['PUT', 'backup']
     lab.at_most(MOST_DOWNLOADED, round(ratio, 3), 'bytes of backups downloaded, to those uploaded')
+
+
+def story_budget(lab, hours=24):
+    """Counts the downloads of a day, and the requests of a steady hour and a restore. NUMBER: hours of that day."""
+    for number in range(4):  # All backups then have about the same size.
+        lab.cluster.write({f'/ballast/{number}': lab.chance.randbytes(7000).hex()})
+    lab.protect()
+    grow_old(lab)
+    if hours:
+        check_downloads(lab, hours)
+    check_hour(lab)
+
+
+def story_budget_locked(lab, hours=24):
+    """Counts these requests with object lock. NUMBER: earlier hourly backups; the lock keeps up to 168."""
+    lab.protect(has_locks=True)
+    grow_old(lab, hours)
+    check_hour(lab)

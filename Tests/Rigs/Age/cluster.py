@@ -29,7 +29,8 @@ class Cluster:
                  'cert-file': 'server.crt', 'key-file': 'server.key', 'trusted-ca-file': 'ca.crt',
                  'heartbeat-interval': 200, 'log-level': 'error'}
         self.service = Service([f'{os.environ["ETCD_DIR"]}/{etcd_versions()[0]}/etcd',
-                                *(f'--{name}={value}' for name, value in flags.items())], log, {'GOMAXPROCS': '1'})
+                                *(f'--{name}={value}' for name, value in flags.items())], log, {'GOMAXPROCS': '1'},
+                               own_session=False)
         if not within(120, self.connect, 0.1):
             raise TimeoutError('etcd does not start')
 
@@ -39,12 +40,13 @@ class Cluster:
             return self.etcd.revision()
 
     def issue_certificate(self, name, days=365):
-        """It is valid from etcd's present until so many days after the controller's."""
+        """It is valid for etcd, and for so many days by the controller's clock."""
         signed = ['-CA', 'ca.crt', '-CAkey', 'ca.key', '-addext', 'subjectAltName=IP:127.0.0.1',
                   '-addext', 'basicConstraints=CA:FALSE']
-        shell('openssl', 'req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes',
-              '-days', str(days + int(self.clock.ahead / DAY)), '-subj', f'/CN={name}', '-keyout', f'{name}.key',
-              '-out', f'{name}.crt', *([] if name == 'ca' else signed))
+        earlier_clock = map('='.join, self.clock.environment.items()) if self.clock.ahead < 0 else []
+        shell('env', *earlier_clock, 'openssl', 'req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256',
+              '-nodes', '-days', str(days + max(0, int(self.clock.ahead / DAY))), '-subj', f'/CN={name}',
+              '-keyout', f'{name}.key', '-out', f'{name}.crt', *([] if name == 'ca' else signed))
 
     def write(self, changes):
         """Makes one revision."""

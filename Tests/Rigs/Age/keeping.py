@@ -2,6 +2,7 @@
 import re
 
 from clock import DAY, HOUR, MINUTE
+from lab import LONG_STEP
 from oracles import (BUCKET, CONTROLLER, check_report, check_revision, check_state, check_still_promised, check_time,
                      export, promised_times)
 
@@ -15,7 +16,7 @@ def story_renewal(lab):
     lab.protect(*FEW_BACKUPS, '--backup-interval', '2m')
     first = lab.segments()[0][0]
     # A long skip would restart the recording, which must be older than the oldest segment.
-    lab.live_until('retention removes a segment', lambda: lab.segments()[0][0] > first, 15)
+    lab.live_until('retention removes a segment', lambda: lab.segments()[0][0] > first, LONG_STEP)
     lab.patch_backup(retention={'keepLast': 100})
     lab.await_check()
     former, oldest, second = promised_times(lab), lab.segments()[0][0], int(lab.now()) - MINUTE
@@ -57,13 +58,13 @@ def story_log_retention(lab):
         lab.pass_days(1)
         lab.live(20)
         revisions.append(lab.cluster.ledger[-1].revision)
-    lab.expect(lab.lives_to_see(lambda: notes_about_manual_backup(lab), 30), f'no finding names {MANUAL}')
+    lab.expect(lab.lives_to_see(lambda: notes_about_manual_backup(lab), LONG_STEP), f'no finding names {MANUAL}')
     check_revision(lab, secret)
     check_report(lab)
 
     lab.say('the log gets a retention of 36 hours, so it begins at the backup from 2 days ago')
     lab.patch_backup(log={'retention': '36h'})
-    lab.live_until('the older log is removed', lambda: lab.segments()[0][1] > revisions[1] - 1, 30)
+    lab.live_until('the older log is removed', lambda: lab.segments()[0][1] > revisions[1], LONG_STEP)
     lab.await_check()
     lab.expect(export(lab, *BUCKET, '--at-revision', secret)[0] is None, 'the deleted secret can still be restored')
     check_state(lab, [manual], *BUCKET, '--from-backup', MANUAL)

@@ -12,15 +12,15 @@ import time
 from pathlib import Path
 
 from bucket import Bucket
-from clock import DAY, HOUR, MINUTE, WEEK, Clock
+from clock import DAY, HOUR, MINUTE, Clock
 from cluster import TLS_URL, Cluster
 from records import dig, seconds_of, time_text
 from server import ENDPOINT, Server, kind_of
 from system import Service, mount_memory, shell, within
 
-# In real seconds.
-DEADLINE = 300
 LOG_INTERVAL = 5
+# A watch ends after 30 seconds without an answer.
+LONG_STEP = 20
 RECORDS = '/apis/lodestone.dev/v1alpha1/namespaces/default'
 IMPORT = ['import', 'prod', '--endpoints', TLS_URL, '--cacert', 'ca.crt', '--cert', 'client.crt', '--key', 'client.key']
 X509_V_FLAG_NO_CHECK_TIME = 0x200000
@@ -33,19 +33,19 @@ class Failure(Exception):
 class Lab:
     def __init__(self):
         self.out, self.began, self.complaints = os.getcwd(), time.time(), []
+        self.deadline = 300  # Of each wait, in real seconds.
         shell('ip', 'link', 'set', 'lo', 'up')
         mount_memory(root := f'{self.out}/memory')
         os.chdir(root)
         self.chance = random.Random(os.environ['AGE_SEED'])
         self.clock = Clock(f'{self.out}/skip.so')
         self.now = self.clock.now
-        # Retention follows the calendar, so each story begins at the same time of the week.
-        self.clock.skip_to((self.now() // WEEK + 1) * WEEK + 10 * MINUTE)
         self.environment = {'PATH': os.environ['PATH'], 'HOME': root, 'TMPDIR': root, **self.clock.environment,
                             'LODESTONE_KUBECONFIG': f'{root}/data/kubeconfig', 'AWS_EC2_METADATA_DISABLED': 'true',
                             'AWS_ACCESS_KEY_ID': 'controller', 'AWS_SECRET_ACCESS_KEY': 'only-for-this-test'}
         self.controller = Service([os.environ['LODESTONE'], 'controller', '--data-dir', f'{root}/data', '--etcd-dir',
-                                   os.environ['ETCD_DIR']], f'{self.out}/controller.log', self.environment)
+                                   os.environ['ETCD_DIR']], f'{self.out}/controller.log', self.environment,
+                                  own_session=False)
         self.cluster = Cluster(self.clock, self.chance, f'{self.out}/etcd.log')
         self.cluster.work()
         self.await_controller()
@@ -65,14 +65,14 @@ class Lab:
 
     # What a user does
 
-    def command(self, *words, user='controller', limit=DEADLINE):
+    def command(self, *words, user='controller'):
         """Runs lodestone; returns its exit code and its output."""
         try:
-            done = subprocess.run([os.environ['LODESTONE'], *map(str, words)], input='', text=True, timeout=limit,
-                                  env={**self.environment, 'AWS_ACCESS_KEY_ID': user}, stdout=subprocess.PIPE,
-                                  stderr=subprocess.STDOUT)
+            done = subprocess.run([os.environ['LODESTONE'], *map(str, words)], input='', text=True,
+                                  env={**self.environment, 'AWS_ACCESS_KEY_ID': user}, timeout=self.deadline,
+                                  stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
         except subprocess.TimeoutExpired:
-            return 124, f'no end within {limit} s'
+            return 124, f'no end within {self.deadline} s'
         return done.returncode, done.stdout.strip()
 
     def require(self, *words):
@@ -113,7 +113,7 @@ class Lab:
                 return json.load(answer) if answer.status == 200 else None
 
     def read(self, path):
-        if not (found := within(DEADLINE, lambda: self.try_to_read(path), 0.1)):
+        if not (found := within(self.deadline, lambda: self.try_to_read(path), 0.1)):
             raise Failure(f'the controller does not serve {path}')
         return found
 
@@ -149,12 +149,12 @@ class Lab:
         if self.controller.has_ended():
             raise Failure(f'the controller has ended with code {self.controller.process.returncode}')
         pids = [self.controller.process.pid, self.cluster.service.process.pid, os.getpid()]
-        idle_rounds, pause, end = 0, 0.001, time.time() + DEADLINE
+        idle_rounds, pause, end = 0, 0.001, time.time() + self.deadline
         while idle_rounds < 2:
             answered = self.server.answered
             if self.server.active or any(map(self.clock.is_busy, pids)) or answered != self.server.answered:
                 if time.time() > end:
-                    raise Failure(f'the controller is busy for {DEADLINE} s')
+                    raise Failure(f'the controller is busy for {self.deadline} s')
                 idle_rounds, pause = 0, min(pause * 1.3, 0.02)
                 time.sleep(pause)
             else:
@@ -164,17 +164,19 @@ class Lab:
         self.settle()
         # The etcd of a trial restore starts in real time.
         if glob.glob(trials := 'data/members/default/*-drill-*'):
-            within(min(DEADLINE, moment - self.now()), lambda: not glob.glob(trials), 0.1)
+            within(min(self.deadline, moment - self.now()), lambda: not glob.glob(trials), 0.1)
             self.settle()
         self.clock.skip_to(moment)
         self.settle()
 
     def step(self, seconds=LOG_INTERVAL):
         """Writes one revision, and lets time pass."""
-        entry = self.cluster.work()
+        stored, entry = self.server.stored_segments, self.cluster.work()
         self.settle()
         entry.seen = self.now()
         self.skip_to(entry.sent + seconds)
+        if stored == self.server.stored_segments:
+            time.sleep(0.1)  # etcd serves a watch that is behind only every 100 ms of real time.
 
     def live_to(self, moment, step=LOG_INTERVAL):
         while self.now() < moment:
@@ -199,12 +201,13 @@ class Lab:
 
     def await_check(self):
         began = self.now()
-        self.live_until('a check', lambda: self.time_field('status.backup.maps.0.checkedTime') >= began, 30)
+        self.live_until('a check', lambda: self.time_field('status.backup.maps.0.checkedTime') >= began, LONG_STEP)
 
     def next_backup(self, pause=HOUR):
         """Skips a time without writes, after which a backup is due."""
         known = set(self.objects('manifest'))
-        self.skip_to(self.now() + pause)
+        for seconds in pause, 1, 1:  # The watch connects again before the next write.
+            self.skip_to(self.now() + seconds)
         self.live_until('a scheduled backup', lambda: set(self.objects('manifest')) - known)
         self.await_log()
 

@@ -1,6 +1,7 @@
 """Compares restored states with the ledger, and judges the report."""
 import os
 
+from lab import LONG_STEP
 from records import seconds_of, time_text
 from server import ENDPOINT
 from snapshot import read_snapshot
@@ -55,5 +56,5 @@ def check_report(lab):
         if report['state'] == 'OK' or report['state'] == 'Warning' and {each['code'] for each in warnings} <= TOLERATED:
             return []
         return [report['state'], *(f'{finding["code"]}: {finding["message"]}' for finding in warnings)]
-    if not lab.lives_to_see(lambda: not problems(), 30):
+    if not lab.lives_to_see(lambda: not problems(), LONG_STEP):
         lab.expect(False, 'the report is ' + '; '.join(problems()))

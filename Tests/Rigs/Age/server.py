@@ -55,7 +55,7 @@ class Server:
         self.bucket, self.lock = bucket, threading.Lock()
         self.delay = 0  # Real seconds before each answer.
         self.bills = {}
-        self.answered, self.active = 0, set()
+        self.answered, self.stored_segments, self.active = 0, 0, set()
         listener = socket.create_server(('127.0.0.1', PORT))
         threading.Thread(target=self.accept, args=[listener], daemon=True).start()
 
@@ -104,6 +104,7 @@ class Server:
             if bill := self.bills.get(re.search(r'Credential=(\w+)', request.headers['authorization'])[1]):
                 bill.add(request, len(sent))
             self.answered += 1
+            self.stored_segments += request.method == 'PUT' and kind_of(request.key) == 'segment'
         lines = [f'HTTP/1.1 {status} {http.HTTPStatus(status).phrase}', f'content-length: {len(body)}',
                  *(f'{name}: {text}' for name, text in headers.items()), '', '']
         return '\r\n'.join(lines).encode() + sent

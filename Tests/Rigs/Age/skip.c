@@ -23,6 +23,8 @@
 #define SECOND 1000000000LL
 // The nanoseconds of much later times do not fit into 64 bits.
 #define LAST_SECOND 9000000000LL
+// Later times are dates; earlier ones count from the start of the machine.
+#define FIRST_DATE (1000000000LL * SECOND)
 #define MOST_TIMERS 16
 // Declares `original`, the C library's function of this name.
 #define ORIGINAL(name)                 \
@@ -31,6 +33,7 @@
 
 struct offset {
     _Atomic int64_t nanoseconds;
+    int64_t calendar;        // Added only to dates; it can be negative.
     _Atomic uint32_t skips;  // Also the futex on which processes wait for the next skip.
 };
 
@@ -53,6 +56,8 @@ void skip_open(const char *path) {
 }
 
 __attribute__((constructor)) static void begin(void) { skip_open(getenv("SKIP_FILE")); }
+
+void skip_move_calendar(int64_t nanoseconds) { offset->calendar = nanoseconds; }
 
 void skip_by(int64_t nanoseconds) {
     offset->nanoseconds += nanoseconds;
@@ -93,11 +98,17 @@ static struct timespec time_of(int64_t nanoseconds) {
     return (struct timespec){nanoseconds / SECOND, nanoseconds % SECOND};
 }
 
+static int64_t offset_at(int64_t time) { return offset->nanoseconds + (time > FIRST_DATE ? offset->calendar : 0); }
+
+static struct timespec own_time(int64_t real) { return time_of(real + offset_at(real)); }
+
+static struct timespec real_time(int64_t own) { return time_of(own - offset_at(own)); }
+
 int clock_gettime(clockid_t clock, struct timespec *time) {
     ORIGINAL(clock_gettime);
     int code = original(clock, time);
     int counts_work = clock < 0 || clock == CLOCK_PROCESS_CPUTIME_ID || clock == CLOCK_THREAD_CPUTIME_ID;
-    if (code == 0 && !counts_work) *time = time_of(nanoseconds_of(time) + offset->nanoseconds);
+    if (code == 0 && !counts_work) *time = own_time(nanoseconds_of(time));
     return code;
 }
 
@@ -131,18 +142,18 @@ int fdatasync(int file) { return fsync(file); }
 
 int sem_timedwait(sem_t *semaphore, const struct timespec *deadline) {
     ORIGINAL(sem_timedwait);
-    struct timespec real = time_of(nanoseconds_of(deadline) - offset->nanoseconds);
+    struct timespec real = real_time(nanoseconds_of(deadline));
     return original(semaphore, &real);
 }
 
 int pthread_cond_timedwait(pthread_cond_t *condition, pthread_mutex_t *mutex, const struct timespec *deadline) {
     ORIGINAL(pthread_cond_timedwait);
-    struct timespec real = time_of(nanoseconds_of(deadline) - offset->nanoseconds);
+    struct timespec real = real_time(nanoseconds_of(deadline));
     return original(condition, mutex, &real);
 }
 
 static int arm(const struct timer *timer) {
-    struct itimerspec real = {.it_value = time_of(timer->due - offset->nanoseconds)};
+    struct itimerspec real = {.it_value = real_time(timer->due)};
     return syscall(SYS_timerfd_settime, timer->file, TFD_TIMER_ABSTIME, &real, NULL);
 }
 

@@ -6,15 +6,19 @@ from pathlib import Path
 
 import budget
 import keeping
+import measurements
+import year
 from lab import RECORDS, Failure, Lab
 
-STORIES = {name.removeprefix('story_').replace('_', '-'): story for module in (budget, keeping)
+STORIES = {name.removeprefix('story_').replace('_', '-'): story
+           for module in (budget, keeping, year, measurements)
            for name, story in vars(module).items() if name.startswith('story_')}
 
 
 def keep_evidence(lab):
+    lab.deadline = 30
     for name, words in ('report', ['report', 'prod']), ('events', ['events']):
-        Path(f'{lab.out}/{name}.txt').write_text(lab.command(*words, limit=30)[1])
+        Path(f'{lab.out}/{name}.txt').write_text(lab.command(*words)[1])
     Path(f'{lab.out}/cluster.json').write_text(json.dumps(lab.try_to_read(f'{RECORDS}/etcdclusters/prod'), indent=2))
     Path(f'{lab.out}/objects.txt').write_text('\n'.join(lab.bucket.live_keys))
     for line in Path(lab.controller.log).read_text().splitlines()[-10:]:

@@ -61,15 +61,15 @@ def unblock():
 class Service:
     """A program that is meant to run, except between kill() and start()."""
 
-    def __init__(self, words, log, environment=None):
-        self.words, self.log, self.environment = words, log, environment or {}
+    def __init__(self, words, log, environment=None, own_session=True):
+        self.words, self.log, self.environment, self.own_session = words, log, environment or {}, own_session
         self.start()
 
     def start(self):
         # Linux shares the processors among sessions, and each member has its own.
         with open(self.log, 'a') as log:
             self.process = subprocess.Popen(self.words, env=self.environment, stdin=subprocess.DEVNULL, stdout=log,
-                                            stderr=log, start_new_session=True)
+                                            stderr=log, start_new_session=self.own_session)
 
     def kill(self):
         process, self.process = self.process, None
