@@ -7,6 +7,9 @@ from lab import SetUpFailed
 from nodes.machine import Machine
 from system import shell, within
 
+REQUEST = ['openssl', 'req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes',
+           '-days', '365']
+
 
 class ImportedCluster:
     def __init__(self, lab, plan):
@@ -15,18 +18,14 @@ class ImportedCluster:
         self.folder = f'{lab.root}/imported'
         self.services = {}
         os.mkdir(self.folder)
-        request = ['openssl', 'req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes',
-                   '-days', '365']
-        ca, own = f'{self.folder}/ca', f'{self.folder}/tls'
-        shell(*request, '-subj', '/CN=authority', '-keyout', f'{ca}.key', '-out', f'{ca}.crt',
+        shell(*REQUEST, '-subj', '/CN=authority', '-keyout', f'{self.folder}/ca.key', '-out', f'{self.folder}/ca.crt',
               '-addext', 'keyUsage=keyCertSign')
-        shell(*request, '-subj', '/CN=etcd', '-keyout', f'{own}.key', '-out', f'{own}.crt', '-CA', f'{ca}.crt',
-              '-CAkey', f'{ca}.key', '-addext', 'subjectAltName=IP:127.0.0.1', '-addext', 'basicConstraints=CA:false')
+        self.issue('tls')
         for number in range(plan.size):
             self.start(number, range(plan.size), 'new')
         if not self.insist(Etcd.revision):
             raise SetUpFailed('etcd does not start')
-        options = ['--endpoints', self.url(0)]
+        self.login = []
         if 'users' in plan.features:
             with Etcd(self.url(0), self.folder) as etcd:
                 etcd.call('Auth/RoleAdd', (1, b'root'))
@@ -36,10 +35,19 @@ class ImportedCluster:
                 etcd.call('Auth/AuthEnable')
             with open(f'{self.folder}/password', 'w') as file:
                 file.write(PASSWORD)
-            options += ['--user', 'root', '--password-file', file.name]
-        if 'tls' in plan.features:
-            options += ['--cacert', f'{ca}.crt', '--cert', f'{own}.crt', '--key', f'{own}.key']
-        lab.require('import', 'a', *options, '--drill=false', '--wait=false')
+            self.login = ['--user', 'root', '--password-file', file.name]
+        lab.require(*self.import_command(), '--drill=false')
+
+    def issue(self, name):
+        """Writes a new certificate; returns the options that name it."""
+        ca, own = f'{self.folder}/ca', f'{self.folder}/{name}'
+        shell(*REQUEST, '-subj', '/CN=etcd', '-keyout', f'{own}.key', '-out', f'{own}.crt', '-CA', f'{ca}.crt',
+              '-CAkey', f'{ca}.key', '-addext', 'subjectAltName=IP:127.0.0.1', '-addext', 'basicConstraints=CA:false')
+        return ['--cacert', f'{ca}.crt', '--cert', f'{own}.crt', '--key', f'{own}.key']
+
+    def import_command(self):
+        certificate = self.issue('client') if self.scheme == 'https' else []
+        return ['import', 'a', '--endpoints', self.url(min(self.services)), *self.login, *certificate, '--wait=false']
 
     def url(self, number):
         return f'{self.scheme}://127.0.0.1:{12000 + number}'
@@ -103,6 +111,11 @@ def step_owner_replaces(life, chance):
         raise RuntimeError('etcd refuses the new member')
     cluster.start(new, [*cluster.services, new], 'existing')
     within(60, life.voters)
+
+
+def step_owner_renews(life, _):
+    """The owner repeats the import; with TLS, it has a new client certificate."""
+    life.lab.run(*life.imported.import_command())
 
 
 def step_owner_compacts(life, _):

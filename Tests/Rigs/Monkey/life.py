@@ -37,6 +37,7 @@ class Life:
         self.had_users = 'users' in plan.features
         self.reuses_revisions = self.may_hold = False
         self.objects_lost_at = 0
+        self.log_released_until = 0  # A short retention of the log may have taken the earlier times.
         self.tolerated = set()
 
     def log(self, text):
@@ -93,6 +94,8 @@ class Life:
         """Sets a field of a spec; returns the former spec, or None if the controller refuses."""
         self.log(f'  edit {path}: {json.dumps(value)}')
         former = self.lab.change(*target or ('ec', self.current), lambda spec: replaced(spec, path, value))
+        if former and dig(former, 'backup.log.retention'):
+            self.log_released_until = time.time()
         if former and remember and 'edit' not in self.troubles:
             self.history.append((path, dig(former, path)))
         return former

@@ -5,6 +5,8 @@ import random
 PLACES = {'local': 5, 'imported': 2, 'hosts': 2, 'controllers': 1}
 FEATURES = {'tls': 0.4, 'users': 0.3, 'log': 0.8, 'gateway': 0.4, 'standby': 0.15, 's3': 0.3, 'copy': 0.35,
             'key': 0.4, 'lock': 0.3, 'large': 0.35, 'often': 0.5}
+# Among the lives in which retention can remove a segment; that is half of all lives.
+AGES = {'old': 0.69}
 EVERYWHERE = {'field': 12, 'backup': 3, 'restore_time': 3, 'restore_keys': 3, 'operation': 7, 'new_key': 3,
               'short_lease': 2, 'kill': 7, 'stop': 5, 'block': 5, 'kill_controller': 9, 'power_cut': 2,
               'storage_fails': 5, 'storage_loses': 5, 'merge': 3, 'diverge': 5}
@@ -13,7 +15,7 @@ LOCAL = {'scale': 8, 'upgrade': 6, 'setting': 5, 'bad_setting': 2, 'switch_users
 MACHINES = {**LOCAL, 'lose_machine': 8, 'drain': 4}
 STEPS = {'local': {**LOCAL, 'switch_tls': 4}, 'hosts': MACHINES, 'controllers': MACHINES,
          'imported': {'owner_replaces': 10, 'owner_compacts': 8, 'break_node': 6, 'erase_node': 6, 'cut_off_node': 4,
-                      'lose_nodes': 6}}
+                      'lose_nodes': 6, 'owner_renews': 6}}
 
 Step = collections.namedtuple('Step', 'number name pause seed')
 
@@ -38,6 +40,9 @@ class Plan:
         # Each step has its own seed, so it draws the same when other steps are left out.
         self.steps = [Step(number, draw({**EVERYWHERE, **STEPS[self.place]}),
                            chance.choice([0, 0.3, 1, 2, 3, 5, 8, 12, 20]), chance.random()) for number in range(count)]
+        if 'log' in self.features and not {'s3', 'lock'} <= self.features:
+            if random.Random(f'age {seed}').random() < weights.get('old', AGES['old']):
+                self.features.add('old')
 
     def __str__(self):
         return ' '.join([self.place, self.version, f'x{self.size}', *sorted(self.features)])

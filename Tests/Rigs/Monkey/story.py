@@ -15,6 +15,8 @@ import operations
 import restores
 import settling
 import storages
+from age.promises import Promises
+from age.start import grow_old
 from etcd import PASSWORD
 from lab import SetUpFailed
 from nodes import nights
@@ -87,12 +89,17 @@ def begin(life):
     life.repeat(1.5, lambda: (move := life.migration) and move.follow())
     if 'large' in features:
         life.repeat(4, monitor.check_holds, life, {})
+    if 'old' in features:
+        grow_old(life)
     if 'standby' in features:
         migration.Migration(life, chance, is_standby=True).apply()
 
 
 def live(life, numbers):
     begin(life)
+    promises = Promises(life)
+    promises.observe()
+    life.repeat(2, promises.observe)
     for step in life.plan.steps:
         if step.number in numbers and not life.complaints:
             time.sleep(step.pause)
@@ -114,4 +121,5 @@ def live(life, numbers):
             debt()
         restores.check_latest(life)
         restores.check_promises(life)
+        promises.check_at_end()
         settling.check_leftovers(life)

@@ -1,0 +1,84 @@
+"""The oracle `kept`: a time once promised stays promised, until retention or harm takes it."""
+import random
+import threading
+import time
+
+from life import Life
+from records import dig, seconds_of, time_text
+from restores import check_point
+from storages import location
+from system import within
+
+# A controller that has just started shows an older state until its first check.
+ABSENCE_LIMIT = 45
+# With these causes the objects are whole, and their times must return when the cause ends.
+PASSING_CAUSES = {'Unreadable', 'KeyMissing', 'NewerVersion'}
+
+
+def place(found: dict, cluster: str) -> tuple[str, str] | None:
+    """The storage and the incarnation of a map, or of the status of a backup or a copy."""
+    if dig(found, 'storage.type') in ('Directory', 'S3'):
+        return location(found['storage'], cluster)[0], found.get('incarnation')
+
+
+def retained_since(found: dict, record: dict, backups: list[dict]) -> int:
+    """The first second after the oldest backup that retention has left in the storage of a map."""
+    name = dig(record, 'metadata.name')
+    if found['role'] == 'Copy':
+        statuses, field = dig(record, 'status.backup.copies', []), 'recoverableFrom'
+    else:
+        statuses = [backup['status'] for backup in backups if dig(backup, 'status.phase') == 'Succeeded'
+                    and not dig(backup, 'metadata.deletionTimestamp')]
+        field = 'completionTime'
+    return min((seconds_of(status[field]) + 1 for status in statuses
+                if field in status and place(status, name) == place(found, name)), default=0)
+
+
+class Promises:
+    def __init__(self, life: Life) -> None:
+        self.life, self.lock = life, threading.Lock()
+        self.shown: dict[tuple, dict[int, float]] = {}  # By place: each promised second, and when it was last in order.
+        self.due: list[int] = []  # The seconds that the first storage must restore.
+        self.doubted_at, self.is_over = 0.0, False
+
+    def observe(self) -> bool:
+        """Returns whether no time is missing."""
+        life = self.life
+        with self.lock:
+            if life.damaged:
+                self.doubted_at = time.time()
+            record, backups = life.lab.get('ec', life.current), life.lab.get('eb')
+            if self.is_over or not record or not backups:
+                return False
+            return all([self.judge(found, record, backups['items']) for found in dig(record, 'status.backup.maps', [])
+                        if found['role'] != 'Other' and 'checkedTime' in found])
+
+    def judge(self, found: dict, record: dict, backups: list[dict]) -> bool:
+        life, now, own = self.life, time.time(), place(found, dig(record, 'metadata.name'))
+        shown = self.shown.setdefault(own, {})
+        if seconds_of(found['checkedTime']) <= max(life.objects_lost_at, self.doubted_at):
+            shown.clear()  # Only the next check shows what the harm has left.
+            return True
+        for span in found.get('spans', []):
+            shown.update(dict.fromkeys(range(seconds_of(span['from']), seconds_of(span['to']) + 1), now))
+        if found.get('failures') or any(fault['cause'] in PASSING_CAUSES for fault in found.get('faults', [])):
+            shown.update(dict.fromkeys(shown, now))
+        oldest = max(retained_since(found, record, backups), life.log_released_until)
+        for second in [second for second in shown if second < oldest]:
+            del shown[second]
+        if found['role'] == 'First':
+            self.due = sorted(shown)
+        lost = sorted(second for second, last in shown.items() if now - max(last, life.calm_since) > ABSENCE_LIMIT)
+        if lost and not life.troubles:
+            life.complain('kept', f'{own[0]} no longer promises {len(lost)} seconds from {time_text(lost[0])} to '
+                                  f'{time_text(lost[-1])}: {[gap["message"] for gap in found.get("gaps", [])]}')
+        return all(last == now for last in shown.values())
+
+    def check_at_end(self) -> None:
+        """Waits for the verdict on missing times, and restores some of the others."""
+        life = self.life
+        within(ABSENCE_LIMIT + 15, lambda: self.observe() or 'kept' in life.complaints, 2)
+        self.is_over, due = True, self.due
+        life.judged['kept seconds'] += len(due)
+        for second in random.Random(life.plan.seed).sample(due, min(3, len(due))):
+            check_point(life, [f'ec/{life.current}'], '--at-time', second)
