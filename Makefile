@@ -65,7 +65,8 @@ check: setup
 reference: build
 	@scripts/reference .build/debug/lodestone
 
-soak: setup
+# The year of skipped time needs the optimised build.
+soak: setup release
 	@scripts/soak
 
 # Random lives of the optimised build, as root. MONKEY has options, such as --seeds 1-200.

@@ -50,7 +50,8 @@ class Bucket:
 
     def store(self, key, data, given=None):
         version_id, now = f'{next(self.numbers):032x}' if self.has_versions else 'null', self.now()
-        headers = {name: text for name, text in (given or {}).items() if name.startswith(('x-amz-meta', 'x-amz-object'))}
+        headers = {name: text for name, text in (given or {}).items()
+                   if name.startswith(('x-amz-meta', 'x-amz-object-lock'))}
         row = tags(Key=escape(key), LastModified=stamp(int(now)))
         if data is not None:
             headers['etag'] = f'"{hashlib.md5(data).hexdigest()}"'

@@ -50,8 +50,8 @@ class Cluster:
 
     def write(self, changes):
         """Makes one revision."""
-        steps = [(3, encode((1, key.encode()))) if value is None else (2, encode((1, key.encode()), (2, value.encode())))
-                 for key, value in changes.items()]
+        steps = [(3, encode((1, key.encode()))) if value is None
+                 else (2, encode((1, key.encode()), (2, value.encode()))) for key, value in changes.items()]
         sent = self.clock.now()
         revision = revision_of(self.etcd.call('KV/Txn', *((2, encode(step)) for step in steps)))
         self.ledger.append(Entry(revision, changes, sent, self.clock.now()))

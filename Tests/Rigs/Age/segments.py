@@ -18,7 +18,8 @@ KEY = '/app/counter'
 
 def zstd_frame(data):
     """One raw block (RFC 8878)."""
-    return bytes.fromhex('28b52ffda0') + struct.pack('<I', len(data)) + (len(data) << 3 | 1).to_bytes(3, 'little') + data
+    header = bytes.fromhex('28b52ffda0') + struct.pack('<I', len(data))
+    return header + (len(data) << 3 | 1).to_bytes(3, 'little') + data
 
 
 def sealed(data, identity, key_name, secret):

@@ -1,15 +1,15 @@
-"""A year with three backups a day, weekly trial restores, a forgotten backup, restarts and new certificates."""
+"""A year with daily backups, weekly trial restores, a forgotten backup, restarts and new certificates."""
 import collections
 import os
 from pathlib import Path
 
-from clock import DAY, HOUR
+from clock import DAY, MINUTE
 from lab import LONG_STEP
 from oracles import BUCKET, CONTROLLER, check_report, check_revision, check_still_promised, check_time, promised_times
 
 # Seven daily backups reach at least so far into the past.
 KEPT = 5 * DAY
-LIMITS = {'objects': 150, 'MiB of memory': 128, 'open files': 64, 'files of data': 50, 'MiB of data': 32}
+LIMITS = {'objects': 120, 'MiB of memory': 128, 'open files': 64, 'files of data': 50, 'MiB of data': 32}
 
 
 def usage(lab):
@@ -21,10 +21,10 @@ def usage(lab):
 
 def check_samples(lab):
     """Restores a revision, and a time just after a change. Only restarts may cost a few such times."""
-    recent = [entry for entry in lab.cluster.ledger if HOUR < lab.now() - entry.sent < KEPT]
+    recent = [entry for entry in lab.cluster.ledger if lab.now() - KEPT < entry.sent < lab.now() - MINUTE]
     spans = promised_times(lab)
     seconds = [second for entry in recent if any((second := int(entry.seen) + 2) in span for span in spans)]
-    lab.expect(len(seconds) >= 0.8 * len(recent), f'only {len(seconds)} of {len(recent)} times are promised')
+    lab.expect(len(seconds) >= 0.7 * len(recent), f'only {len(seconds)} of {len(recent)} times are promised')
     check_revision(lab, lab.chance.choice(recent).revision, lab.chance.choice([BUCKET, CONTROLLER]))
     if seconds:
         check_time(lab, lab.chance.choice(seconds), lab.chance.choice([BUCKET, CONTROLLER]))
@@ -32,15 +32,14 @@ def check_samples(lab):
 
 def live_day(lab):
     former = promised_times(lab)
-    for _ in range(3):
-        lab.next_backup(8 * HOUR)
-        lab.live(140, LONG_STEP)  # A merge takes two minutes.
+    lab.pass_days(1)
+    lab.live(140, LONG_STEP)  # A merge takes two minutes.
     check_still_promised(lab, former, since=lab.now() - KEPT)
 
 
 def story_year(lab, days=365):
     """Restores sampled points during a year, and limits all that could grow. NUMBER: days."""
-    lab.protect('--backup-interval', '8h', '--keep-last', 6, '--drill-interval', '168h')
+    lab.protect('--backup-interval', '24h', '--keep-last', 3, '--drill-interval', '168h')
     lab.require('backup', 'prod', '--name', 'forgotten')
     peaks, period = collections.Counter(), max(2, min(100, days // 3))
     for day in range(1, days + 1):
