@@ -53,6 +53,16 @@ package struct CheckOrder: Sendable, Equatable {
         }
         return round(at: last) != round(at: time)
     }
+
+    /// The same for an older backup, whose first turn comes within a week of its end, but not on its first day.
+    ///
+    /// Most backups are removed by then.
+    func isTurn(of backup: StorageContents.Backup) -> Bool {
+        guard let last = former.checkedTime else { return false }
+        let first: Timestamp = backup.finished + Self.day + (Self.week - Self.day) * StableHash.share(of: backup.name)
+        func round(at time: Timestamp) -> Double { ((time - first).seconds / Self.week.seconds).rounded(.down) }
+        return round(at: last) != round(at: time)
+    }
 }
 
 extension RestoreMapStatus {

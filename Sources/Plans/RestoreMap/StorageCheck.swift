@@ -177,9 +177,14 @@ package struct StorageCheck: Sendable {
         var actions: [Action] = segmentsToRead(newest: backups.first?.revision ?? 0).map(Action.readSegment)
         for backup in backups {
             let former: RestoreGap? = order.verified.contains(backup.name) ? nil : order.former.fault(of: backup.name)
-            let isWatched: Bool = backup == backups.first || former?.cause == .damaged
+            // Whichever backup is the newest has one turn each day.
+            let isTurn: Bool =
+                backup == backups.first
+                ? order.isTurn(of: order.former.incarnation, every: CheckOrder.day)
+                : former?.cause == .damaged
+                    ? order.isTurn(of: backup.name, every: CheckOrder.day) : order.isTurn(of: backup)
             let isRewritten: Bool = former?.foundTime.map { found.modified[backup.name] ?? $0 >= $0 } ?? false
-            if order.isTurn(of: backup.name, every: isWatched ? CheckOrder.day : CheckOrder.week)
+            if isTurn
                 || former?.cause == .unreadable || former?.cause == .damaged && isRewritten
             {
                 actions.append(.readBackup(backup.name, isWhole: true))

@@ -32,7 +32,7 @@ struct ReachFieldsTests {
         spec.restore.storage.s3: allowInsecure
         spec.backup: interval schedule jitter storage.type compression encryption.secretRef.name nodeFiles.secretRef.name
         spec.backup: retention.keepLast retention.hourly retention.daily retention.weekly retention.monthly
-        spec.backup: retention.yearly log.interval drill.interval drill.schedule drill.suspend suspend
+        spec.backup: retention.yearly log.interval log.retention drill.interval drill.schedule drill.suspend suspend
         spec.backup.storage: s3.lock.mode s3.lock.duration s3.appendOnly rclone.remote rclone.path
         spec.backup.storage.s3: bucket prefix region pathStyle credentialsSecretRef.name caSecretRef.name
         spec.backup.storage.s3: allowInsecure

@@ -29,8 +29,11 @@ struct RunningChange: Sendable {
 
     static let imported: [RunningChange] = [
         RunningChange(
-            ["backup": ["log": ["interval": "1s"], "interval": "3h"]],
+            ["backup": ["log": ["interval": "1s", "retention": "5h"], "interval": "3h"]],
             [
+                "backup.log.retention": {
+                    try await $0.status.backup?.maps.first?.checks.logRetention == .seconds(18_000)
+                },
                 "backup.log.interval": { try await $0.newestSegment() != nil },
                 "backup.interval": { try await $0.status.backup?.nextTime ?? .now > Timestamp.now + .seconds(7200) },
             ]),

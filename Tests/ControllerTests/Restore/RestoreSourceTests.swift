@@ -34,11 +34,11 @@ struct RestoreSourceTests {
 
     @Test(
         "An undeleted cluster still knows whether its restored data requires users",
-        arguments: [(RestorePhase.succeeded, true), (.proving, false), (.failed, false)])
+        arguments: [(RestorePhase.succeeded, true), (.proving, true), (.proving, false)])
     func undeletedUsers(phase: RestorePhase, isKnown: Bool) {
         var (former, cluster) = (EtcdCluster(), EtcdCluster())
         var restore = ClusterRestoreStatus()
-        (restore.phase, restore.authEnabled) = (phase, true)
+        (restore.phase, restore.authEnabled) = (phase, isKnown)
         former.status.restore = restore
         var facts = CreationFacts()
         (facts.done, facts.former) = ([.requireReach], former)

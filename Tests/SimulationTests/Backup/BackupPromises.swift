@@ -71,7 +71,15 @@ final class BackupPromises {
     }
 
     /// Checks the decision to remove the beginning of a change log.
-    func checkPruning(of incarnation: String, in storage: BackupStorageSpec, through revision: Int64) {
+    func checkPruning(
+        of incarnation: String, in storage: BackupStorageSpec, through revision: Int64, keeping retention: Duration?
+    ) {
+        // The log's own retention needs a backup from before its time.
+        let hasBase = records.contains { record in
+            record.status.phase == .succeeded && record.status.storage == storage && record.heldRevision >= revision
+                && retention.map { life.now - record.finishTime >= $0 } ?? false
+        }
+        guard !hasBase else { return }
         let needed = records.first {
             $0.status.phase == .succeeded && $0.metadata.deletionTimestamp == nil && $0.status.storage == storage
                 && $0.status.incarnation == incarnation && $0.heldRevision < revision

@@ -52,7 +52,8 @@ extension ScheduleEffect {
         case .stopRecording: backups.logs.stopRecording(of: cluster)
         case .endLog: backups.logs.end(of: cluster)
         case .pruneLog(let storage, let incarnation, let revision, let delay):
-            backups.promises.checkPruning(of: incarnation, in: storage, through: revision)
+            backups.promises.checkPruning(
+                of: incarnation, in: storage, through: revision, keeping: cluster.spec.backup?.log?.retention)
             backups.logs.prune(of: cluster, in: storage, through: revision, after: delay)
         case .retain(let actions):
             for action in actions {

@@ -50,9 +50,8 @@ struct FormerKeySearch {
     }
 
     private func read(_ item: Item) async throws -> ByteStream {
-        guard let version = item.version, let bucket = objects.storage as? any VersionedStorage else {
-            return try await objects.storage.read(item.object.key)
-        }
-        return try await bucket.read(version)
+        guard let bucket = objects.storage as? S3Storage else { return try await objects.storage.read(item.object.key) }
+        if let version = item.version { return try await bucket.beginning(of: version) }
+        return try await bucket.read(item.object.key, limit: ObjectSealer.headerLimit(of: item.object))
     }
 }

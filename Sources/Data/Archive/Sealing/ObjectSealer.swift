@@ -81,6 +81,13 @@ package struct ObjectSealer: Sendable {
         return name.map { $0 != current.id } ?? false
     }
 
+    /// How many bytes of an object contain its header; nil if it is no longer than that.
+    static func headerLimit(of object: StoredObject) -> Int? {
+        // The fixed part, and two texts of up to 1,024 bytes with their lengths.
+        let longest: Int = 76 + 2 * 1026
+        return object.byteCount > longest ? longest : nil
+    }
+
     /// Checks that an encrypted object can be read, and is complete and unchanged.
     func verify(_ key: ObjectKey, in storage: any BackupStorage) async throws { _ = try await read(key, in: storage) }
 

@@ -186,7 +186,9 @@ package struct StorageSealer: Sendable {
             let key: ObjectKey = version.object.key
             var result: Result = Result()
             do {
-                if ObjectSealer.isSealed(key), try await !sealer.hasFormerKey(bucket.read(version)) { return result }
+                if ObjectSealer.isSealed(key), try await !sealer.hasFormerKey(bucket.beginning(of: version)) {
+                    return result
+                }
                 guard !missed.contains(key) else {
                     throw ArchiveError(
                         .incomplete, bucket.address(of: key),

@@ -13,7 +13,8 @@ protocol VersionedStorage: BackupStorage {
     /// - Throws: `ArchiveError`, with the code `accessDenied` if the user may not list them.
     func scanFormerVersions(below prefix: ObjectKey, _ take: (FormerVersion) async throws -> Void) async throws
 
-    func read(_ version: FormerVersion) async throws -> ByteStream
+    /// At least the header of an encrypted version.
+    func beginning(of version: FormerVersion) async throws -> ByteStream
 
     /// The time until which the storage refuses to remove a version; nil if it can be removed.
     func keptUntil(_ version: FormerVersion) async throws -> Timestamp?
@@ -45,10 +46,11 @@ extension S3Storage: VersionedStorage, ReplacingStorage {
         }
     }
 
-    func read(_ version: FormerVersion) async throws -> ByteStream {
+    func beginning(of version: FormerVersion) async throws -> ByteStream {
         let key: ObjectKey = version.object.key
         let download: S3Download = S3Download(
-            client: client, name: place.name(of: key), version: version.id, subject: subject(key))
+            client: client, name: place.name(of: key), version: version.id,
+            limit: ObjectSealer.headerLimit(of: version.object), subject: subject(key))
         try await download.begin()
         return ByteStream { try await download.next() }
     }

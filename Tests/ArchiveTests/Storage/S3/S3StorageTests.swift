@@ -199,7 +199,7 @@ struct S3StorageTests {
             let place = try S3Place(url: url ?? server.url, bucket: name ?? bucket, credentials: credentials)
             let storage = S3Storage(
                 place, stagingDirectory: "/tmp/unused", engine: engine, options: S3Fixture.impatient)
-            return await #expect(throws: ArchiveError.self) { try await storage.stage(try ObjectKey(["a"])) }
+            return await #expect(throws: ArchiveError.self) { try await storage.store([1], as: try ObjectKey(["a"])) }
         }
         let wrongKey = try await refusal(key: "AKNOBODY")
         #expect(wrongKey?.code == .accessDenied)

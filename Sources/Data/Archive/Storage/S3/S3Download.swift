@@ -9,6 +9,8 @@ actor S3Download {
     private let name: String
     /// The ID of the wanted version; nil for the current one.
     private let version: String?
+    /// How many bytes are wanted; nil for all.
+    private let limit: Int?
     private let subject: String
     private var chunks: HTTPClientStream.Iterator?
     /// The ETag from the first answer, which ensures that all pieces belong to the same object.
@@ -17,8 +19,8 @@ actor S3Download {
     private var expected: Int?
     private var failuresInARow = 0
 
-    init(client: S3Client, name: String, version: String? = nil, subject: String) {
-        self.version = version
+    init(client: S3Client, name: String, version: String? = nil, limit: Int? = nil, subject: String) {
+        (self.version, self.limit) = (version, limit)
         self.client = client
         self.name = name
         self.subject = subject
@@ -66,7 +68,8 @@ actor S3Download {
     private func connect() async throws {
         var request = S3Request("GET", name)
         request.query["versionId"] = version
-        if offset > 0 { request.headers.append(("Range", "bytes=\(offset)-")) }
+        let last: String = limit.map { "\($0 - 1)" } ?? ""
+        if offset > 0 || limit != nil { request.headers.append(("Range", "bytes=\(offset)-\(last)")) }
         if let tag { request.headers.append(("If-Match", tag)) }
         let answer = try await client.stream(request)
         if offset == 0 {

@@ -74,12 +74,15 @@ public struct S3Storage: BackupStorage {
     /// A broken connection is resumed at the same position.
     ///
     /// - Throws: `ArchiveError`.
-    public func read(_ key: ObjectKey) async throws -> ByteStream {
+    public func read(_ key: ObjectKey) async throws -> ByteStream { try await read(key, limit: nil) }
+
+    /// The first bytes of an object that is not empty; a download that is abandoned would still be charged.
+    func read(_ key: ObjectKey, limit: Int?) async throws -> ByteStream {
         let name: String = place.name(of: key)
         let download: S3Download = try await translatingFailures(of: subject(key)) {
             try await versions.withVersion(of: name) { version in
                 let download: S3Download = S3Download(
-                    client: client, name: name, version: version, subject: subject(key))
+                    client: client, name: name, version: version, limit: limit, subject: subject(key))
                 try await download.begin()
                 return (download, await download.tag)
             }
