@@ -33,6 +33,7 @@ def story_later_segments(lab, count=121_000):
     lab.protect('--drill=false', has_locks=True)
     second = lab.time_field('status.backup.lastSuccessTime') + 20
     record_segments(lab, count)
+    lab.deadline = HOUR  # A debug build needs minutes for the listing.
     check_restore(lab, second)
 
 
