@@ -1,6 +1,8 @@
 // The records for a new cluster, from the values of a form. Those of an import are the ones that `lodestone import`
 // writes; DashboardRuleTests compares both.
 
+import { duration } from "./time.js";
+
 const label = "lodestone.dev/imported-for";
 /** The entries of the Secret, by the name of their field. */
 const entries = { ca: "ca.crt", certificate: "tls.crt", key: "tls.key", user: "username", password: "password" };
@@ -9,9 +11,10 @@ const listOf = (text) => text.split(/[\s,]+/).filter(Boolean);
 function backupOf(values) {
   const s3 = { endpoint: values.s3Endpoint, bucket: values.s3Bucket, ...(values.s3Region && { region: values.s3Region }), ...(values.s3Secret && { credentialsSecretRef: { name: values.s3Secret } }) };
   const storage = { directory: { type: "Directory", path: values.path }, s3: { type: "S3", s3 } }[values.storage];
+  const retention = `${Math.max(168, Math.ceil((24 * duration(values.interval)) / 3600e3))}h`;
   return {
     interval: values.interval, ...(storage && { storage }), ...(values.encryption && { encryption: { secretRef: { name: values.encryption } } }),
-    retention: { keepLast: 24, daily: 7 }, ...(values.log && { log: { interval: "5s" } }), ...(values.drill && { drill: { interval: "24h" } }),
+    retention: { keepLast: 24, daily: 7 }, ...(values.log && { log: { interval: "5s", retention } }), ...(values.drill && { drill: { interval: "24h" } }),
   };
 }
 
