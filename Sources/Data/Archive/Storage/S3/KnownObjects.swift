@@ -6,11 +6,11 @@ import Synchronization
 /// An object is known by its name and its ETag. One that is deleted or overwritten later is therefore not known.
 final class KnownObjects: Sendable {
     /// All but segments, for the whole process: each check of a backup opens its storage again.
-    private static let shared: Mutex<Set<Int>> = Mutex([])
+    private static let shared: Mutex<[Int: Int]> = Mutex([:])
     private static let mostShared: Int = 200_000
     private static let mostSegments: Int = 1_000_000
 
-    private let segments: Mutex<Set<Int>> = Mutex([])
+    private let segments: Mutex<[Int: Int]> = Mutex([:])
     /// Users with other rights, and readers of another time, see other versions.
     private let view: String
 
@@ -19,17 +19,22 @@ final class KnownObjects: Sendable {
             "\(place.host)/\(place.bucket) \(place.credentials.accessKeyID) \(place.versionTime?.nanosecondsSinceEpoch ?? 0)"
     }
 
+    func contains(_ name: String) -> Bool { knownTag(of: name) != nil }
+
     func contains(_ name: String, tag: String?) -> Bool {
-        guard let entry = entry(name, tag) else { return false }
-        return segments.withLock { $0.contains(entry) } || Self.shared.withLock { $0.contains(entry) }
+        tag.map { knownTag(of: name) == Self.hash(ofTag: $0) } ?? false
+    }
+
+    private func knownTag(of name: String) -> Int? {
+        let entry: Int = entry(of: name)
+        return segments.withLock { $0[entry] } ?? Self.shared.withLock { $0[entry] }
     }
 
     /// Notes whether the object that a plain request reads is the one that counts.
     func note(_ name: String, tag: String?, counts: Bool) {
-        guard let entry = entry(name, tag) else { return }
-        func update(_ entries: inout Set<Int>, limit: Int) {
-            if entries.count >= limit { entries = [] }
-            if counts { entries.insert(entry) } else { entries.remove(entry) }
+        func update(_ entries: inout [Int: Int], limit: Int) {
+            if entries.count >= limit { entries = [:] }
+            entries[entry(of: name)] = counts && tag != "" ? tag.map(Self.hash(ofTag:)) : nil
         }
         if VersionChoice.isOfLog(name) {
             segments.withLock { update(&$0, limit: Self.mostSegments) }
@@ -39,8 +44,7 @@ final class KnownObjects: Sendable {
     }
 
     /// A hash with the secret key of this process, which takes a tenth of the memory of a name.
-    private func entry(_ name: String, _ tag: String?) -> Int? {
-        guard let tag, !tag.isEmpty else { return nil }
-        return [view, name, tag.hasPrefix("\"") ? tag : "\"\(tag)\""].hashValue
-    }
+    private func entry(of name: String) -> Int { [view, name].hashValue }
+
+    private static func hash(ofTag tag: String) -> Int { (tag.hasPrefix("\"") ? tag : "\"\(tag)\"").hashValue }
 }

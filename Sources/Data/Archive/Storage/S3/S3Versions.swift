@@ -86,19 +86,16 @@ final class S3Versions: Sendable {
         async throws -> Answer
     {
         if let version = hidden.withLock({ $0[name.hashValue] }) { return try await send(version).answer }
-        let plain: Result<Answer, ArchiveError>
-        do {
-            let (answer, tag): (Answer, String?) = try await send(nil)
-            if known.contains(name, tag: tag) { return answer }
-            plain = .success(answer)
-        } catch let error as ArchiveError
-            where error.mayBeOfOneObject && (!error.isRetryable || error.isRefusal)
-        {
-            // What another client has put over the object can fail in any way.
-            plain = .failure(error)
+        if known.contains(name) {
+            do {
+                let (answer, tag): (Answer, String?) = try await send(nil)
+                if known.contains(name, tag: tag) { return answer }
+            } catch let error as ArchiveError where !error.isRetryable || error.isRefusal {
+                // What another client has put over the object can fail in any way.
+            }
         }
-        guard let version = try await hiddenVersion(of: name) else { return try plain.get() }
-        return try await send(version).answer
+        // No download is open during these requests; an unread one can hold up a proxy.
+        return try await send(try await hiddenVersion(of: name)).answer
     }
 
     /// The ID of the hidden version that counts for a name; nil if a plain request applies.
