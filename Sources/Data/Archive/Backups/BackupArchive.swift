@@ -14,7 +14,7 @@ public struct BackupArchive: Sendable {
     /// Spares reads of what has not changed; nil reads everything.
     package var memory: StorageMemory?
 
-    private var manifests: ManifestReader { ManifestReader(storage: storage, memory: memory) }
+    private var manifests: BackupManifestReader { BackupManifestReader(storage: storage, memory: memory) }
 
     /// The age after which data without a manifest is a leftover of an interrupted backup or deletion.
     ///

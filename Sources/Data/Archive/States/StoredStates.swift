@@ -67,7 +67,7 @@ package struct StoredStates: Sendable {
     private func choose(_ point: PastPoint) async throws -> Planned {
         let objects: BackupListing = try await BackupListing(
             below: try ObjectKey([namespace, cluster]), .all, in: storage)
-        let reader: ManifestReader = ManifestReader(storage: storage)
+        let reader: BackupManifestReader = BackupManifestReader(storage: storage)
         // A plain history needs only the manifests around a time. Anything unusual is judged with all of them.
         if let time = point.time, point.backup == nil,
             let near = BackupChoice.manifests(around: time, among: objects.objects)

@@ -1,7 +1,7 @@
 import Model
 
 /// Reads the manifests of backups.
-struct ManifestReader: Sendable {
+struct BackupManifestReader: Sendable {
     let storage: any BackupStorage
     var memory: StorageMemory?
 
