@@ -5,10 +5,10 @@ import json
 import os
 import shlex
 import shutil
-import ssl
 import subprocess
 import threading
 
+from connections import Connections
 from records import dig
 from system import Service, etcd_versions, mount_memory, processes, shell, within
 
@@ -27,6 +27,7 @@ class Lab:
         self.root = f'{out}/memory'
         self.data = f'{self.root}/controller0'
         self.controllers, self.agents = [], {}
+        self.connections = Connections(f'{self.data}/api/ca.crt')
         self.environment = {'PATH': os.environ['PATH'], 'HOME': self.root, 'NO_COLOR': '1',
                             'LODESTONE_KUBECONFIG': f'{self.data}/kubeconfig'}
         shell('ip', 'link', 'set', 'lo', 'up')
@@ -116,9 +117,7 @@ class Lab:
         """The status and the JSON from the first controller that answers."""
         for port in range(7420, 7420 + len(self.controllers)):
             with contextlib.suppress(OSError, ValueError, http.client.HTTPException):
-                context = ssl.create_default_context(cafile=f'{self.data}/api/ca.crt')
-                connection = http.client.HTTPSConnection('127.0.0.1', port, context=context, timeout=10)
-                with open(f'{self.data}/api/admin.token') as token, contextlib.closing(connection):
+                with open(f'{self.data}/api/admin.token') as token, self.connections.to(port) as connection:
                     headers = {'Authorization': 'Bearer ' + token.read().strip(), 'Content-Type': 'application/json'}
                     connection.request(method, path, body and json.dumps(body), headers)
                     answer = connection.getresponse()
