@@ -1,6 +1,6 @@
 # `make quickstart` and `make test` also install and build what they need.
 .PHONY: setup build release quick-build test check soak reference lint format quickstart quickstart-stop bench clean install \
-	uninstall dist package test-package test-release monkey image build-tests typecheck
+	uninstall dist package test-package test-release monkey image build-tests build-bench typecheck
 SHELL := /bin/bash
 SWIFT := swift
 PREFIX ?= /usr/local
@@ -41,6 +41,9 @@ RELEASE = LODESTONE_COMMIT=$$(scripts/source-commit) $(SWIFT) build $(STRICT) -c
 release:
 	@scripts/setup --run
 	LODESTONE_BUILD=full $(RELEASE) --product lodestone
+
+build-bench:
+	LODESTONE_BUILD=full $(RELEASE) --product lodestone-bench
 
 quick-build:
 	@scripts/setup --run

@@ -134,7 +134,8 @@ struct ProtectedFleetBenchmark {
         return [
             ("objects that a cluster stores in a minute", Text.fixed(growth(\.objects), 1)),
             ("bytes that a cluster stores in a minute", Text.fixed(growth(\.bytes), 0)),
-            ("clusters with a backup", Text.grouped(after.count(where: \.hasBackup))),
+            ("backups that a cluster stores in an hour", Text.fixed(growth(\.backups) * 60, 2)),
+            ("clusters with a backup", Text.grouped(after.count { $0.backups > 0 })),
             ("clusters with a change log", Text.grouped(lags.count)),
             (
                 "age of their newest segment: median (highest)",

@@ -6,7 +6,8 @@ import Transport
 /// Many clusters with an hourly backup and a change log, each of which takes one write a second.
 ///
 /// As in `Fleet`, few real clusters answer for all records, and each record has its own addresses and connections. The
-/// records of one real cluster see its writes at the same moment.
+/// records of one real cluster see its writes at the same moment. Every sixth has a backup every 10 minutes, so that a
+/// window of that length has as many backups as the average of an hour.
 struct ProtectedFleet: Sendable {
     /// The names are those of the benchmarks.
     enum Kind: Sendable {
@@ -121,7 +122,7 @@ struct ProtectedFleet: Sendable {
                       provider: Imported
                       endpoints: \(endpoints)
                       endpointMap: [\(map.joined(separator: ", "))]
-                      backup: {interval: 1h, log: {}}
+                      backup: {interval: \(records.count.isMultiple(of: 6) ? "10m" : "1h"), log: {}}
                       \(authority == nil ? "" : "tls: {secretRef: {name: \(name)}, serverName: \(Self.serverName)}")
 
                     """)

@@ -5,7 +5,7 @@ import TestSupport
 struct StoredFigures {
     private(set) var objects: Int = 0
     private(set) var bytes: Int = 0
-    private(set) var hasBackup: Bool = false
+    private(set) var backups: Int = 0
     /// The seconds since a segment was written; nil without one.
     private(set) var lag: Double?
 
@@ -21,7 +21,7 @@ struct StoredFigures {
             }
             objects += 1
             bytes += file.st_size
-            hasBackup = hasBackup || name == "manifest.json"
+            if name == "manifest.json" { backups += 1 }
             if name.split(separator: ".").dropFirst().contains("log") {
                 lag = min(lag ?? .infinity, Self.age(of: file.st_mtim))
             }
