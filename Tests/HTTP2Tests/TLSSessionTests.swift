@@ -4,6 +4,14 @@ import Testing
 
 /// Tests a client and a server of TLS with each other, in memory.
 struct TLSSessionTests {
+    @Test("A client offers a key on the curve X25519, whichever the system prefers")
+    func cheapCurve() throws {
+        var hello = ByteQueue()
+        try TLSSession(.client(authority: nil, certificate: nil, key: nil, verifies: false)).start(output: &hello)
+        // A key share has the number of its curve and its length.
+        #expect(Array(hello.bytes).firstRange(of: [0, 29, 0, 32] as [UInt8]) != nil)
+    }
+
     private final class Side {
         let session: TLSSession
         var output = ByteQueue()

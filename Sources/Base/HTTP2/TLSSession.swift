@@ -262,6 +262,7 @@ public final class TLSContext: @unchecked Sendable {
         authority: String?, certificate: String?, key: String?, verifies: Bool = true, protocols: [String] = ["h2"]
     ) throws(TLSFailure) -> TLSContext {
         let context = TLSContext(isServer: false, protocols: protocols)
+        lodestone_tls_prefer_cheap_curves(context.pointer)
         if let certificate { try context.identify(certificate: certificate, key: key ?? certificate) }
         if verifies {
             if let authority {

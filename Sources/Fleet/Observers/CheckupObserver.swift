@@ -80,7 +80,7 @@ public struct CheckupObserver: Sendable {
             member.v2Store = await v2Stores.content(at: client.endpoint, timeout: limit(), on: finder.engine)
         }
         if case .answered(let bytes) = await finder.page(
-            "/debug/vars", at: client.endpoint, timeout: limit(), isLast: true)
+            "/debug/vars", at: client.endpoint, timeout: limit(), sharesConnection: true, isLast: true)
         {
             member.process = Self.process(String(decoding: bytes, as: UTF8.self))
         }

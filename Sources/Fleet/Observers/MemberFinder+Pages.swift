@@ -22,7 +22,8 @@ extension MemberFinder {
             if Self.isPage(page, of: member) ?? false { return .answered(page) }
         }
         let answer = await page(
-            "/metrics", at: own, timeout: max(.milliseconds(50), deadline - ContinuousClock.now), isLast: isLast,
+            "/metrics", at: own, timeout: max(.milliseconds(50), deadline - ContinuousClock.now),
+            sharesConnection: true, isLast: isLast,
             noteCertificates: noteCertificates)
         guard let page = answer.answer, Self.isPage(page, of: member) == false else { return answer }
         return .failed(EvidenceFailure(.otherMember, "another member answers at \(own.url)/metrics"))
@@ -39,17 +40,19 @@ extension MemberFinder {
 
     /// Reads a page that a member serves over HTTP, such as `/debug/vars`.
     ///
-    /// The connection ends after the last page, because it would hold memory and a file on both sides for minutes.
+    /// With TLS, the client port serves it over the connection of the probes if it `sharesConnection`. A connection of its
+    /// own ends after the last page, because it would hold memory and a file on both sides for minutes.
     func page(
-        _ path: String, at endpoint: Endpoint, timeout: Duration, isLast: Bool = false,
+        _ path: String, at endpoint: Endpoint, timeout: Duration, sharesConnection: Bool = false, isLast: Bool = false,
         noteCertificates: (([String]) -> Void)? = nil
     ) async -> Evidence<[UInt8]> {
         var request = HTTPClientRequest(path: path, timeout: timeout)
-        if isLast { request.headers = [("Connection", "close")] }
+        request.endsConnection = isLast
         request.maximumAnswerByteCount = Self.largestPage
         request.readsCertificates = noteCertificates != nil
         do {
-            let answer = try await HTTPClient(engine: engine, endpoint: endpoint).send(request)
+            let answer = try await HTTPClient(engine: engine, endpoint: endpoint, sharesConnection: sharesConnection)
+                .send(request)
             noteCertificates?(answer.certificates)
             guard answer.status == 200 else {
                 return .failed(.status(answer.status, at: path))

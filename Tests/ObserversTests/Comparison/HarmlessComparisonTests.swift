@@ -68,7 +68,7 @@ struct HarmlessComparisonTests {
         }
     }
 
-    @Test("A comparison leaves only the connection of the probes open")
+    @Test("With TLS, a comparison needs only the connection of the probes")
     func connections() async throws {
         let fixture = try TLSFixture()
         try await withRealEtcd(tls: fixture.server) { etcd in
@@ -80,7 +80,7 @@ struct HarmlessComparisonTests {
             let seen = await ConsistencyObserver.forTests(finder, pause: .milliseconds(50))
                 .observe(target, named: "test", timeout: .seconds(60), budget: &budget)
             #expect(seen.members.first?.gauges != nil)
-            try await eventually("the connection for pages is closed") { engine.statistics.openConnections == 1 }
+            #expect(engine.statistics.connectionsOpened == 1)
             #expect(finder.clientCount == 1)
         }
     }

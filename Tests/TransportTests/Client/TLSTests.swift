@@ -33,6 +33,48 @@ struct TLSTests {
         }
     }
 
+    @Test(
+        "Pages share the connection of the probes, unless they ask for the present certificate",
+        arguments: RealEtcd.availableReleases)
+    func sharedPages(release: RealEtcd.Version) async throws {
+        let fixture = try TLSFixture()
+        try await withRealEtcd(version: release, tls: fixture.server) { etcd in
+            let engine = HTTPEngine()
+            defer { engine.shutdown() }
+            let endpoint = try Endpoint(url: etcd.endpoints[0], tls: fixture.client)
+            let channel = GRPCChannel(engine: engine, endpoint: endpoint)
+            let http = HTTPClient(engine: engine, endpoint: endpoint, sharesConnection: true)
+            _ = try await channel.unary(
+                EtcdWire.range, EtcdWire.rangeRequest("k"),
+                options: CallOptions(timeout: .seconds(30), isIdempotent: true, lane: .shared))
+            var request = HTTPClientRequest(path: "/metrics", timeout: .seconds(30))
+            request.endsConnection = true
+            #expect(try await http.send(request).text.contains("etcd_server_id"))
+            #expect(try await http.send(HTTPClientRequest(path: "/nothing")).status == 404)
+            #expect(engine.statistics.connectionsOpened == 1)
+            request.readsCertificates = true
+            #expect(try await http.send(request).certificates == [fixture.http.certificatePEM])
+            #expect(engine.statistics.connectionsOpened == 2 && engine.statistics.openConnections == 1)
+            #expect(channel.lostConnections == 0)
+        }
+    }
+
+    @Test("A server without HTTP/2 gives its pages to a client that would share a connection")
+    func pagesWithoutHTTP2() async throws {
+        let fixture = try TLSFixture()
+        try await withServer { options in
+            options.tls = fixture.http
+        } handler: {
+            await echo($0)
+        } _: { server in
+            let engine = HTTPEngine()
+            defer { engine.shutdown() }
+            let endpoint = try Endpoint(url: "https://127.0.0.1:\(server.port)", tls: fixture.client)
+            let http = HTTPClient(engine: engine, endpoint: endpoint, sharesConnection: true)
+            #expect(try await http.send(HTTPClientRequest(path: "/")).status == 200)
+        }
+    }
+
     @Test("A client key with a passphrase is an error, not a crash")
     func encryptedKey() async throws {
         let fixture = try TLSFixture()

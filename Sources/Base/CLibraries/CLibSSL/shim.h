@@ -14,6 +14,19 @@ static inline void lodestone_tls_prepare(SSL_CTX *context, int is_server) {
     SSL_CTX_set_mode(context, SSL_MODE_RELEASE_BUFFERS | (is_server ? SSL_MODE_NO_AUTO_CHAIN : 0));
 }
 
+/// Lets a client offer the key exchanges of Go, the cheap ones first.
+///
+/// Some systems put P-384 first, which makes a handshake several times as costly. If OpenSSL lacks one of the curves, as
+/// in FIPS mode, the system's list stays.
+static inline void lodestone_tls_prefer_cheap_curves(SSL_CTX *context) {
+    ERR_set_mark();
+    // Only OpenSSL 3.5 and later understand the first list.
+    if (SSL_CTX_set1_groups_list(context, "*X25519MLKEM768:*X25519:P-256:P-384:P-521") != 1) {
+        SSL_CTX_set1_groups_list(context, "X25519:P-256:P-384:P-521");
+    }
+    ERR_pop_to_mark();
+}
+
 /// Whether the extended key usage of a certificate allows a use, such as XKU_SSL_CLIENT.
 static inline int lodestone_tls_allows(X509 *certificate, uint32_t use) {
     return (X509_get_extended_key_usage(certificate) & (use | XKU_ANYEKU)) != 0;

@@ -56,7 +56,7 @@ final class V2StoreSearch: Sendable {
             guard let path = open.popLast() else { return nil }
             let client: EtcdV2Client = EtcdV2Client(
                 engine: engine, endpoint, timeout: max(.milliseconds(50), deadline - .now),
-                maximumListingByteCount: Self.largestListing)
+                maximumListingByteCount: Self.largestListing, sharesConnection: true)
             do throws(EtcdV2Error) {
                 let node: EtcdV2Node = try await client.get(path).node
                 if let key = ([node] + node.children).first(where: { !$0.isDirectory }) {

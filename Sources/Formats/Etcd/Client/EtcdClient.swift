@@ -67,7 +67,7 @@ public struct EtcdClient: Sendable {
         self.sharesConnection = sharesConnection
         let channel = GRPCChannel(engine: engine, endpoint: endpoint)
         self.channel = channel
-        http = HTTPClient(engine: engine, endpoint: endpoint)
+        http = HTTPClient(engine: engine, endpoint: endpoint, sharesConnection: sharesConnection)
         session = credentials.map { credentials in
             AuthSession(at: endpoint.url) { () async throws(EtcdError) in
                 do throws(EtcdError) {

@@ -33,12 +33,12 @@ public struct EtcdV2Client: Sendable {
     /// It sends no request yet.
     public init(
         engine: HTTPEngine, _ first: Endpoint, _ others: [Endpoint] = [], credentials: EtcdCredentials? = nil,
-        timeout: Duration = .seconds(8), maximumListingByteCount: Int = 1 << 30
+        timeout: Duration = .seconds(8), maximumListingByteCount: Int = 1 << 30, sharesConnection: Bool = false
     ) {
         endpoints = [first] + others
         self.timeout = timeout
         self.maximumListingByteCount = maximumListingByteCount
-        clients = endpoints.map { HTTPClient(engine: engine, endpoint: $0) }
+        clients = endpoints.map { HTTPClient(engine: engine, endpoint: $0, sharesConnection: sharesConnection) }
         authorization =
             credentials.map { credentials in
                 let text = Base64.encode([UInt8]("\(credentials.user):\(credentials.password)".utf8))

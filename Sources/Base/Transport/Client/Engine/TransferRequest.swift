@@ -44,11 +44,14 @@ struct TransferRequest: Sendable {
     ///
     /// If it is set, the remaining time is sent as `grpc-timeout`.
     var serverGrace: Duration?
-    /// Whether the outcome has the certificates of the server, if libcurl opens a connection for the request.
+    /// Whether the outcome has the certificates of the server; with libcurl, only if it opens a connection for the request.
     var readsCertificates: Bool = false
 
     /// Whether it is a gRPC call that shares its connection with others at the same time.
-    var isShared: Bool { lane == .shared && kind == .call && isIdempotent }
+    var isShared: Bool { lane == .shared && isIdempotent && !needsNewConnection }
+
+    /// Whether it gets a connection of HTTP/2 that ends with it.
+    var needsNewConnection: Bool { kind != .call || readsCertificates }
 }
 
 /// The bytes of a request at a fixed memory address, so that libcurl does not copy them.

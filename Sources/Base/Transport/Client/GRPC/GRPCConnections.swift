@@ -148,12 +148,12 @@ final class GRPCConnections {
                 close(old)
             }
             found = pool.sharedConnection.flatMap { all[$0] }.flatMap { $0.isUsable ? $0 : nil }
-        } else if transfer.request.kind == .call, !isRepeated {
+        } else if !transfer.request.needsNewConnection, !isRepeated {
             // What ended one connection may have ended the other idle ones, so a repeated call gets a new one.
             found = takeIdleConnection(of: pool)
         }
         let connection = found ?? makeConnection(of: pool, isShared: isShared)
-        connection.isRetired = transfer.request.kind == .stream
+        connection.isRetired = transfer.request.needsNewConnection
         connection.add(transfer)
         loop.counters.attempts.add(1, ordering: .relaxed)
         schedule(connection)
@@ -185,7 +185,8 @@ final class GRPCConnections {
             return attempt(transfer, isRepeated: true)
         }
         loop.deadlines.remove(transfer)
-        transfer.finish(TransferOutcome(failure: failure, wasStarted: transfer.wasStarted))
+        let certificates: [String] = transfer.request.readsCertificates ? connection.link.certificates : []
+        transfer.finish(TransferOutcome(failure: failure, wasStarted: transfer.wasStarted, certificates: certificates))
         if !transfer.request.isShared, let next = transfer.pool.release(transfer) { attempt(next) }
     }
 

@@ -12,11 +12,7 @@ enum GRPCRequestHeaders {
     static func make(
         _ endpoint: Endpoint, method: String, metadata: [(name: String, value: String)]
     ) throws(GRPCError) -> HTTP2Headers {
-        var headers = HTTP2Headers()
-        headers.append(":method", "POST")
-        headers.append(":scheme", endpoint.scheme.rawValue)
-        headers.append(":authority", endpoint.requestAuthority)
-        headers.append(":path", method)
+        var headers: HTTP2Headers = HTTP2Headers("POST", method, at: endpoint)
         headers.append(contentsOf: common)
         for (name, value) in metadata {
             guard HeaderLine.isValid(name, value) else {
@@ -29,5 +25,16 @@ enum GRPCRequestHeaders {
             headers.append(name, value)
         }
         return headers
+    }
+}
+
+extension HTTP2Headers {
+    /// The fields with which each request begins.
+    init(_ method: String, _ path: String, at endpoint: Endpoint) {
+        self.init()
+        append(":method", method)
+        append(":scheme", endpoint.scheme.rawValue)
+        append(":authority", endpoint.requestAuthority)
+        append(":path", path)
     }
 }

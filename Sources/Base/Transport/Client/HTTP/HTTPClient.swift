@@ -1,3 +1,5 @@
+import HTTP2
+
 /// Sends HTTP/1.1 requests to one server, through libcurl.
 ///
 /// Copies of a client, and separate clients for the same endpoint, share their connections. Up to eight requests run at
@@ -6,11 +8,15 @@ public struct HTTPClient: Sendable {
     public let endpoint: Endpoint
     private let engine: HTTPEngine
     private let pool: EndpointPool
+    /// The connections for gRPC, if simple requests use them too.
+    private let shared: EndpointPool?
 
     /// Creates a client.
     ///
-    /// It connects at the first request.
-    public init(engine: HTTPEngine, endpoint: Endpoint) {
+    /// It connects at the first request. With TLS, etcd serves its pages on the connections for gRPC too. If the client
+    /// `sharesConnection`, a GET without headers therefore joins the lane `shared`, and needs no handshake.
+    public init(engine: HTTPEngine, endpoint: Endpoint, sharesConnection: Bool = false) {
+        shared = sharesConnection && endpoint.scheme == .https ? engine.pool(for: endpoint, .grpc) : nil
         self.engine = engine
         self.endpoint = endpoint
         pool = engine.pool(for: endpoint, .http)
@@ -20,7 +26,23 @@ public struct HTTPClient: Sendable {
     ///
     /// Cancelling the task cancels the request. A status of 400 or higher is not an error.
     public func send(_ request: HTTPClientRequest) async throws(HTTPClientError) -> HTTPClientResponse {
-        let transfer = try transfer(request, .call)
+        let own: Transfer = try transfer(request, .call)
+        guard let shared, request.method == "GET", request.headers.isEmpty else { return try await run(own, request) }
+        var joining: TransferRequest = own.request
+        (joining.lane, joining.fields) = (.shared, HTTP2Headers("GET", request.path, at: endpoint))
+        do {
+            let answer: HTTPClientResponse = try await run(Transfer(joining, on: shared), request)
+            if answer.status == 200 || answer.status == 404 { return answer }
+        } catch {
+            guard error.kind == .unavailable else { throw error }
+        }
+        // A proxy may take everything that comes over HTTP/2 for gRPC.
+        return try await run(own, request)
+    }
+
+    private func run(_ transfer: Transfer, _ request: HTTPClientRequest) async throws(HTTPClientError)
+        -> HTTPClientResponse
+    {
         let result = await withTaskCancellationHandler {
             await withCheckedContinuation { caller in
                 transfer.observer = HTTPClientCall(endpoint.url, request, caller)

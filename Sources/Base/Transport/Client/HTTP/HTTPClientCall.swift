@@ -1,4 +1,4 @@
-/// The observer of an HTTP/1.1 request with a complete answer.
+/// The observer of an HTTP request with a complete answer.
 ///
 /// `@unchecked Sendable` is correct because only the engine's thread uses it during the transfer, and no thread uses it
 /// afterwards.
@@ -21,6 +21,8 @@ final class HTTPClientCall: TransferObserver, @unchecked Sendable {
     }
 
     func received(headerLine: UnsafeRawBufferPointer) { _ = reader.read(headerLine) }
+
+    func received(name: UnsafeRawBufferPointer, value: UnsafeRawBufferPointer) { reader.read(name: name, value: value) }
 
     func received(body chunk: UnsafeRawBufferPointer) -> BodyVerdict {
         guard body.count + chunk.count <= request.maximumAnswerByteCount else {

@@ -18,6 +18,16 @@ public struct HTTPClientHead: Sendable {
 struct HTTPHeadReader {
     private(set) var head = HTTPClientHead(status: 0, headers: [])
 
+    /// Reads one field of HTTP/2.
+    mutating func read(name: UnsafeRawBufferPointer, value: UnsafeRawBufferPointer) {
+        let text: String = String(decoding: value, as: UTF8.self)
+        if name.elementsEqual(":status".utf8) {
+            head = HTTPClientHead(status: Int(text) ?? 0, headers: [])
+        } else {
+            head.headers.append((String(decoding: name, as: UTF8.self), text))
+        }
+    }
+
     /// Reads one line.
     ///
     /// Returns true if the header is complete.

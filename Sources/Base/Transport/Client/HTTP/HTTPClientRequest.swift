@@ -34,6 +34,8 @@ public struct HTTPClientRequest: Sendable {
     public var maximumAnswerByteCount: Int
     /// Whether the response has the `certificates` of the server.
     public var readsCertificates: Bool = false
+    /// Whether a connection of HTTP/1.1 ends after the answer.
+    public var endsConnection: Bool = false
 
     public init(
         method: String = "GET", path: String, headers: [(name: String, value: String)] = [], body: [UInt8]? = nil,
@@ -64,6 +66,7 @@ public struct HTTPClientRequest: Sendable {
         if !headers.contains(where: { $0.name.lowercased() == "content-type" }) {
             lines.append("Content-Type:")
         }
+        if endsConnection { lines.append("Connection: close") }
         for (name, value) in headers {
             guard let line = HeaderLine.make(name, value) else {
                 throw .init(sentence: "the header \"\(name)\" has characters that are not allowed")

@@ -85,6 +85,12 @@ final class HTTP2Link {
     /// Whether TCP is connected, but the server has not yet confirmed the TLS handshake with its settings.
     var isInHandshake: Bool { !isGreeted && tls != nil && socket >= 0 }
 
+    /// The verified certificates of the server as PEM texts, its own first.
+    var certificates: [String] {
+        let end: String = "-----END CERTIFICATE-----\n"
+        return (tls?.peerCertificatePEM ?? "").split(separator: end).map { $0 + end }
+    }
+
     /// When `dialNext` is due; nil if the link is connected or has no further address.
     var nextDial: ContinuousClock.Instant? { dialer?.nextAttempt }
 
