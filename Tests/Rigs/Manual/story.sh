@@ -80,12 +80,13 @@ END
 
 before_import_check_first() { put_object namespaces/default Namespace '"name":"default"'; }
 
-after_import_protect_the_backups() { shows 'Checklist for production' lodestone advise prod; }
+after_import_protect_the_backups() {
+    shows 'Checklist for production' lodestone advise prod
+    eventually compgen -G '/var/backups/etcd/default/prod/*/*/node-files.json.zst.sealed'
+}
 
 # The reader uses the new key file from now on.
-after_backups_encrypt_backups() { [ ! -e keys-2.yaml ] || cp keys-2.yaml keys.yaml; }
-
-after_import_keep_the_files_of_the_nodes() { compgen -G '/var/backups/etcd/default/prod/*/*/node-files.json.zst.sealed'; }
+after_backups_change_the_key() { cp keys-2.yaml keys.yaml; }
 
 after_backups_set_up_backups() { compgen -G '/var/backups/etcd/default/prod/*/*-before-upgrade-*/snapshot.db.zst.sealed'; }
 
