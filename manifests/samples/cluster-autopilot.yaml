@@ -1,4 +1,4 @@
-# A cluster whose quota, memory and CPU follow its load; see docs/advice.md.
+# A cluster whose quota, memory and CPU follow its load; see docs/resources.md.
 apiVersion: lodestone.dev/v1alpha1
 kind: EtcdCluster
 metadata:

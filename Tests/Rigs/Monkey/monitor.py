@@ -9,7 +9,7 @@ from etcd import tls_context
 from records import dig
 
 GREEN_LIMIT, OUTAGE_LIMIT = 45, 60
-# docs/calls.md allows a hash of up to 6.8 MiB by default.
+# docs/inspections.md allows a hash of up to 6.8 MiB by default.
 LARGEST_HASH = 7 << 20
 
 
