@@ -2,13 +2,13 @@ import Model
 import TestSupport
 import Testing
 
-/// Every route and field of the first release is still there, with the same type.
+/// Every route and field of the releases up to 1bf128c8 is still there, with the same type.
 struct ReleasedAPITests {
     @Test("Released routes and fields are still in the OpenAPI documents")
     func released() async throws {
         let released = try #require(readTextFile("\(Project.root)/Tests/Fixtures/Released/api.txt")).split(
             separator: "\n")
-        #expect(released.count > 800)
+        #expect(released.count > 2300)
         let api = try await APIFixture()
         var offered: Set<String> = []
         for path in ["api/v1", "apis/lodestone.dev/v1alpha1"] {

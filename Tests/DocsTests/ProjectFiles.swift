@@ -32,6 +32,14 @@ enum ProjectFiles {
         return Set(found.output.split(separator: "\n"))
     }
 
+    /// The lines of a list in `Tests/Fixtures/Released`, without its comments.
+    static func released(_ file: String) throws -> [String] {
+        let text: String = try #require(readTextFile("\(Project.root)/Tests/Fixtures/Released/\(file)"))
+        let lines: [String] = text.split(separator: "\n").filter { !$0.hasPrefix("#") }.map { String($0) }
+        try #require(!lines.isEmpty)
+        return lines
+    }
+
     /// All Swift code of the product.
     static func sources() async throws -> [File] { try await files(below: ["Sources"], endings: [".swift"]) }
 

@@ -2,7 +2,7 @@ import Model
 import TestSupport
 import Testing
 
-/// What scripts and dashboards of the first release use is still there: `Tests/Fixtures/Released` has the lists.
+/// What scripts and dashboards of earlier releases use is still there: `Tests/Fixtures/Released` has the lists.
 @Suite(.timeLimit(.minutes(5)))
 struct ReleasedInterfaceTests {
     private static func text(_ path: String) throws -> String {
@@ -16,13 +16,13 @@ struct ReleasedInterfaceTests {
     @Test("Released commands still take their options")
     func commands() async throws {
         let released = try Self.lines("commands.txt")
-        #expect(released.count > 40)
+        #expect(released.count > 110)
         for line in released {
             let parts = line.split(separator: ": ", maxSplits: 1)
             let command = parts[0].split(separator: " ").map(String.init)
             let help = try await ChildProcess.run(ControllerFixture.executable, command + ["--help"])
             #expect(help.status == 0, "\(parts[0]): \(help.errors)")
-            let words = Set(help.output.split { " ,\n".contains($0) })
+            let words = Set(help.output.split { " ,[\n".contains($0) })
             let missing = parts[1].split(separator: " ").filter { !words.contains($0) }
             #expect(missing.isEmpty, "lodestone \(parts[0])")
         }
@@ -56,6 +56,12 @@ struct ReleasedInterfaceTests {
             for line in scrape.output.split(separator: "\n") where !line.hasPrefix("#") {
                 let labels = line.matches(of: /([a-z_]+)="/).map(\.1)
                 offered[String(line.prefix { $0 != "{" && $0 != " " })] = Set(labels)
+            }
+            // Most of these need more than one plain cluster; ReleasedNameTests looks for all of them in the code.
+            for line in try Self.lines("later-metrics.txt") where !line.hasPrefix("#") {
+                let parts = line.split { "{},".contains($0) }
+                guard let labels = offered[String(parts[0])] else { continue }
+                #expect(labels.isSuperset(of: parts.dropFirst()), "\(line) has the labels \(labels)")
             }
             let reference = try Self.text("docs/reference.md")
             for line in try Self.lines("metrics.txt") {
