@@ -18,6 +18,31 @@ struct RestoreSourceTests {
         #expect(RestoreFailure(ArchiveError(code, "backup x", "something")).course == course)
     }
 
+    @Test(
+        "The restore of a backup that cannot be used keeps its released reason",
+        arguments: [
+            (BackupPhase.failed, "", "BackupUnusable"), (.lost, "Damaged", "BackupDamaged"),
+            (.lost, "Lost", "BackupMissing"), (.running, "", "BackupNotDone"),
+        ])
+    func releasedReason(phase: BackupPhase, stored: String, reason: String) async throws {
+        try await ControllerParts.run { parts in
+            var (backup, cluster) = (EtcdBackup(), EtcdCluster())
+            (backup.metadata, cluster.metadata) = (ObjectMeta(name: "b"), ObjectMeta(name: "new", namespace: "default"))
+            backup.spec.clusterRef = LocalReference(name: "orders")
+            backup = try await parts.store.create(backup)
+            backup.status.phase = phase
+            if phase == .lost { backup.status.conditions = [Condition(.stored, .false, reason: stored, message: "")] }
+            _ = try await parts.store.updateStatus(backup)
+            cluster.spec.restore = ClusterRestore()
+            cluster.spec.restore?.backupRef = LocalReference(name: "b")
+            let all = parts.services
+            let sources = RestoreSources(
+                store: parts.store, access: all.access, reach: all.reach, archives: all.archives, events: all.events)
+            let failure = await #expect(throws: RestoreFailure.self) { try await sources.find(for: cluster) }
+            #expect(failure?.reason == reason)
+        }
+    }
+
     @Test("A restore does not replace the data of a deleted cluster that the members have")
     func undeletion() async throws {
         try await ControllerParts.run { parts in
