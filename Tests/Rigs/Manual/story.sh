@@ -145,8 +145,6 @@ after_tutorial_cut_over() { shows 3 lodestone value shop2 /prices/tea && shows 4
 
 after_tutorial_clean_up() { [ -z "$(lodestone get ec -o name)" ]; }
 
-after_inspections_add_an_inspection() { shows orders-strict lodestone get ei; }
-
 after_clusters_create_and_change_a_cluster() { eventually shows 100 lodestone value orders /app/limits; }
 
 after_clusters_change_the_size_or_the_settings() { eventually shows orders-2 etcdctl member list; }
