@@ -257,6 +257,27 @@ struct PastReaderTests {
     }
 
     @Test(
+        "A backup that has just overtaken the log makes no gap",
+        arguments: [PastPoint(), PastPoint(revision: 3), PastPoint(time: RecordedCluster.time(of: 3))])
+    func overtaken(until: PastPoint) async throws {
+        try await RecordedCluster.run(isSealed: false) { cluster in
+            try await cluster.put("a", "1")
+            try await cluster.backUp(as: "first")
+            try await cluster.put("b", "2")
+            try await cluster.backUp(as: "second") { ($0.started, $0.finished) = (.now, .now) }
+            var (place, query) = (cluster.place, ChangeQuery())
+            place.patience = .seconds(120)
+            // The segment arrives after the reader has listed the storage.
+            place.presentRevision = {
+                try? await cluster.record(after: 2, through: 3)
+                return 3
+            }
+            (query.since.revision, query.until) = (2, until)
+            #expect(try await cluster.reader().changes(query, in: place).page.changes.map(\.key.text) == ["b"])
+        }
+    }
+
+    @Test(
         "A damaged backup, a damaged segment, a missing key and a full disk give no answer", arguments: [false, true])
     func damage(isSealed: Bool) async throws {
         try await RecordedCluster.run(isSealed: isSealed) { cluster in

@@ -19,6 +19,12 @@ struct PastCatalog: Sendable {
     /// The highest stored revision.
     var end: Int64 { (backups.map(\.content.revision) + segments.map(\.through)).max() ?? 0 }
 
+    /// The highest revision without the backups after a time, which may have overtaken the log; it begins at the first one.
+    func end(settledAt time: Timestamp) -> Int64 {
+        let settled: [BackupManifest] = Array(backups.prefix(1)) + backups.filter { $0.finished <= time }
+        return (settled.map(\.content.revision) + segments.map(\.through)).max() ?? 0
+    }
+
     /// The revision up to which two histories share the storage, because the data was replaced by an older state.
     var usedTwice: Int64 { backups.map { max($0.replaced?.log ?? 0, $0.replaced?.backups ?? 0) }.max() ?? 0 }
 

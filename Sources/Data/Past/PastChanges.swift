@@ -31,6 +31,7 @@ struct PastChanges {
         let finder = StateFinder(session: session, opensBackup: false)
         let since = try await finder.state(at: query.since)
         let until = try await finder.state(at: query.until)
+        if until.revision > max(since.revision, session.settledEnd) { try await session.catchUp() }
         let segments = try chain(from: since, to: until)
         let (prefix, keys) = (query.keys.prefix, query.keys)
         let subject =

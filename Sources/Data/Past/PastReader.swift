@@ -73,7 +73,7 @@ package final class PastReader: Sendable {
             if place.hasAlternative, session.catalog.backups.isEmpty {
                 throw KeyReadingError(.notFound, "\(place.storage.location) has no backup of \(place.cluster)")
             }
-            let end = session.catalog.end
+            let end: Int64 = session.settledEnd
             if live?.history.last.map({ $0.modRevision - 1 > end }) ?? true { try await session.catchUp() }
             var known = live ?? StoredKey()
             let last = query.revision ?? max(session.catalog.end, session.present?.revision ?? 0)

@@ -49,6 +49,8 @@ final class PastSession {
 
     var catalog: PastCatalog { memory.catalog }
     var index: SegmentIndex { memory.search?.segments ?? SegmentIndex() }
+    /// The revision after which the recorder may still bring changes.
+    var settledEnd: Int64 { catalog.end(settledAt: .now - place.patience) }
 
     init(_ place: PastPlace, _ memory: PastMemory, scratch: PastReader.Scratch) {
         (self.place, self.memory, self.scratch) = (place, memory, scratch)
@@ -92,7 +94,7 @@ final class PastSession {
         guard let revision = await place.presentRevision() else { return }
         present = ChangeLogRecorder.Progress(revision: revision, time: time)
         let deadline = ContinuousClock.now + place.patience
-        while catalog.end < revision, ContinuousClock.now < deadline {
+        while settledEnd < revision, ContinuousClock.now < deadline {
             try await Task.sleep(for: .milliseconds(500))
             take(try await place.log.index(), beside: catalog.backups)
         }

@@ -170,7 +170,7 @@ struct StateFinder {
             return (choice.backup, choice.note)
         }
         if opensBackup { await session.prepare(try choose(base.content.revision).backup) }
-        let isLast = catalog.reach(behind: base) >= catalog.end
+        let isLast = catalog.reach(behind: base) >= session.settledEnd
         // An earlier time does not need the last segment, which may be damaged.
         if isLast, (try? await covered(behind: base)).map({ $0 < time }) ?? true { try await session.catchUp() }
         var search: TimeSearch = TimeSearch()
