@@ -2,7 +2,7 @@ import Glibc
 import System
 
 /// A place for a kubeconfig: one file, or several files that are merged.
-struct KubeconfigPlace: Sendable, Equatable {
+package struct KubeconfigPlace: Sendable, Equatable {
     /// How the place was found.
     ///
     /// This decides how far its content is trusted.
@@ -24,7 +24,7 @@ struct KubeconfigPlace: Sendable, Equatable {
     let kind: Kind
 
     /// The directory of the controller service, which only its own user and root can read.
-    private static let serviceDirectory = "/var/lib/lodestone"
+    package static let serviceDirectory: String = "/var/lib/lodestone"
     private static let serviceFile = "\(serviceDirectory)/kubeconfig"
 
     /// Returns the command that starts the controller of a kubeconfig.
@@ -94,5 +94,6 @@ struct KubeconfigPlace: Sendable, Equatable {
         return
             "no controller is configured: there is no .lodestone/kubeconfig in this directory or above it, and no "
             + "\(serviceFile); start a controller with \"\(command)\", or give the kubeconfig of a running one \(other)"
+            + ". If the machine of the controller was lost, see \"lodestone controller restore --help\""
     }
 }

@@ -25,8 +25,9 @@ struct DeleteCommand: Command {
         Delete. Imported cluster: only the record is deleted, the cluster itself does not change. Backup: the stored
         data is kept, unless the deletionPolicy of the EtcdBackup is Delete.
 
-        A cluster with data is protected, unless its spec.deletionProtection is false. A Secret with the keys of backups
-        or with the certificate authority of a cluster is protected too. --unprotect removes this protection first.
+        A Local cluster with data is protected, unless its spec.deletionProtection is false. A Secret with the keys of
+        backups or with the certificate authority of a cluster is protected too. --unprotect removes this protection
+        first.
 
         The deletion of a Local cluster waits for the machines of its members. If one never returns, run "lodestone host
         remove NAME --force". The ports of the members stay unused while their data is in quarantine, and for at least a

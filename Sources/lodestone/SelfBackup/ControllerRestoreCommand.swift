@@ -103,6 +103,11 @@ struct ControllerRestoreCommand: Command {
         let what: String = "\(name.name), made \((session.now() - name.finishTime).ageText) ago, to \(data)"
         try session.console.print(isDryRun ? "would restore \(what) (dry run)" : "restored \(what)")
         for line in fleet.lines { try session.console.print(line) }
+        if !isDryRun, data == KubeconfigPlace.serviceDirectory {
+            try session.console.note(
+                "if the controller is a service, write its options into /etc/lodestone/controller.env, and run \"systemctl start lodestone\" instead"
+            )
+        }
         return .success
     }
 }
