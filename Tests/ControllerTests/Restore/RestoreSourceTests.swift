@@ -1,3 +1,4 @@
+import Store
 import Archive
 import Etcd
 import Model
