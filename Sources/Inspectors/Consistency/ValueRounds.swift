@@ -25,6 +25,8 @@ package struct ValueRounds: Sendable {
     package private(set) var isRoutine: Bool
     /// Whether the members must hash their newest revision, which avoids a kept hash.
     package private(set) var isNewest: Bool = false
+    /// Whether all snapshots begin at once, because a compaction has come between the answers of a round.
+    package private(set) var isSimultaneous: Bool = false
     private var attempts: Int
     private var rounds: [ComparisonRound] = []
     private var began: Timestamp?
@@ -43,7 +45,7 @@ package struct ValueRounds: Sendable {
         )
         fastest = [fastest, result.fastest].compactMap(\.self).min()
         if result.round.wasOvertaken {
-            isNewest = result.hasKeptHash
+            (isNewest, isSimultaneous) = (result.hasKeptHash, true)
             // A member that has missed a compaction never gives a comparable hash, but its snapshot does.
             if attempts == 0, source == .hashes { (source, attempts) = (.snapshots, 2) }
             if attempts > 0 { return true }

@@ -1,3 +1,4 @@
+import Synchronization
 import Archive
 import Etcd
 import Inspectors
@@ -107,6 +108,35 @@ struct HarmlessComparisonTests {
             let before = try await comparer.work()
             #expect(await comparer.judge().verdict == .diverged)
             #expect(try await comparer.work() == before && before[0] == 1)
+        }
+    }
+
+    @Test("Members are compared although a compaction comes during each snapshot")
+    func overtaken() async throws {
+        try await withRealEtcd(members: 3) { etcd in
+            let comparer = try Comparer(etcd)
+            let (client, reading) = (comparer.client, Mutex(0))
+            _ = try await client.put("key", "first")
+            let observer = ConsistencyObserver(finder: MemberFinder(engine: sharedEngine), pause: .milliseconds(50)) {
+                member, name, revision in
+                reading.withLock { $0 += 1 }
+                let hashes = await Task {
+                    _ = try await member.latestRevision()
+                    return try await MemberSnapshot.hashes(of: member, named: name, at: revision, scratch: "/var/tmp")
+                }.result
+                let isLast = reading.withLock { count in
+                    count -= 1
+                    return count == 0
+                }
+                if isLast {
+                    try await client.compact(at: try await client.put("key", name).header.revision, isPhysical: true)
+                }
+                return try hashes.get()
+            }
+            var budget = ComparisonBudget()
+            let seen = await observer.observe(comparer.target, named: "test", timeout: .seconds(60), budget: &budget)
+            let judgement = ConsistencyInspector(thresholds: InspectionThresholds()).inspect(seen)
+            #expect(judgement.verdict == .consistent, "\(judgement)")
         }
     }
 

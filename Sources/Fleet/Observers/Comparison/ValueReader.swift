@@ -7,7 +7,7 @@ import Transport
 /// Reads a snapshot of a member, whose name follows the client, and hashes it at a revision.
 public typealias SnapshotHasher = @Sendable (EtcdClient, String, Int64) async throws -> SnapshotHashes
 
-/// Hashes all values of the members at one revision, one member after the other and the leader last.
+/// Hashes all values of the members at one revision, usually one member after the other and the leader last.
 struct ValueReader: Sendable {
     let probe: Probe
     let learners: Probe
@@ -27,8 +27,7 @@ struct ValueReader: Sendable {
         var result: TimedRound =
             rounds.source == .hashes
             ? await hashes(at: revision, isNewest: rounds.isNewest, observation)
-            : await snapshots(
-                at: revision, as: isAwaited ? .awaited : rounds.isRoutine ? .scheduled : .needed, observation, probe)
+            : await snapshots(at: revision, of: rounds, observation, probe)
         result.round.learnerKeys = learnerKeys
         return .values(result)
     }
@@ -61,7 +60,7 @@ struct ValueReader: Sendable {
     }
 
     private func snapshots(
-        at revision: Int64, as purpose: SnapshotRegister.Purpose, _ observation: ConsistencyObservation, _ probe: Probe
+        at revision: Int64, of rounds: ValueRounds, _ observation: ConsistencyObservation, _ probe: Probe
     ) async
         -> TimedRound
     {
@@ -72,25 +71,26 @@ struct ValueReader: Sendable {
         }
         let order: [Int] = serving.filter { !observation.members[$0].isLearner }
         var liveHashes: [Int: UInt32] = [:]
-        for (position, index) in order.enumerated() {
-            let turn: SnapshotRegister.Turn? = probe.members[index].client.flatMap {
+        let purpose: SnapshotRegister.Purpose = isAwaited ? .awaited : rounds.isRoutine ? .scheduled : .needed
+        var rest: ArraySlice<Int> = order[...]
+        while let first = rest.first {
+            let group: [Int] = rounds.isSimultaneous ? Array(rest) : [first]
+            rest.removeFirst(group.count)
+            let turn: SnapshotRegister.Turn? = probe.members[first].client.flatMap {
                 SnapshotAccess.turn(at: $0.reading(as: purpose))
             }
             defer { turn?.end() }
             do { try await turn?.wait() } catch { break }
-            let start: ContinuousClock.Instant = .now
-            let limit: Duration =
-                timeout + SnapshotHashes.longestTransfer(of: observation.status(of: index)?.dbSize ?? 0)
-            let read: Evidence<SnapshotHashes> = await probe.extended(by: limit).one(index, limit: limit) {
-                var client: EtcdClient = $0
-                client.snapshots?.turn = turn
-                return await snapshot(of: observation.members[index].name, client, at: revision, within: $1)
+            let reads: [(Evidence<SnapshotHashes>, Duration)] = await group.atOnce {
+                await timedSnapshot(of: $0, at: revision, in: $0 == first ? turn : nil, observation)
             }
-            result.round.keys[index] = read.map(\.keys)
-            result.round.hashes[index] = read.map { HashAnswer(hash: $0.hash, compactRevision: $0.compactRevision) }
-            liveHashes[index] = read.answer?.liveHash
-            result.note(index, took: .now - start)
-            if Self.ends(&result.round, after: index, order[(position + 1)...], observation) { break }
+            for (index, (read, duration)) in zip(group, reads) {
+                result.round.keys[index] = read.map(\.keys)
+                result.round.hashes[index] = read.map { HashAnswer(hash: $0.hash, compactRevision: $0.compactRevision) }
+                liveHashes[index] = read.answer?.liveHash
+                result.note(index, took: duration)
+            }
+            if Self.ends(&result.round, after: first, rest, observation) { break }
         }
         // The live keys do not depend on when each member has compacted.
         if Set(result.round.hashes.compactMap { $0.answer?.compactRevision }).count > 1 {
@@ -99,6 +99,20 @@ struct ValueReader: Sendable {
             }
         }
         return result
+    }
+
+    /// Without a turn, only a defragmentation delays it.
+    private func timedSnapshot(
+        of index: Int, at revision: Int64, in turn: SnapshotRegister.Turn?, _ observation: ConsistencyObservation
+    ) async -> (Evidence<SnapshotHashes>, Duration) {
+        let start: ContinuousClock.Instant = .now
+        let limit: Duration = timeout + SnapshotHashes.longestTransfer(of: observation.status(of: index)?.dbSize ?? 0)
+        let read: Evidence<SnapshotHashes> = await probe.extended(by: limit).one(index, limit: limit) {
+            var client: EtcdClient = $0
+            client.snapshots?.turn = turn
+            return await snapshot(of: observation.members[index].name, client, at: revision, within: $1)
+        }
+        return (read, .now - start)
     }
 
     /// Ends a round after a voter that is gone or may still be busy: the others now carry the quorum.
