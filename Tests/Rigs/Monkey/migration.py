@@ -25,6 +25,8 @@ class Contender:
             self.cluster, self.access = self.life.current, None
         if self.cluster == self.life.current:
             self.agreed = time.time()
+        if turn % 10 == 9 and self.cluster == self.life.current:  # A change of TLS waits for clients in the old way.
+            self.access = self.life.access(self.cluster, *self.options) or self.access
         self.access = self.access or self.life.access(self.cluster, *self.options)
         if not self.access:
             raise ConnectionError('no endpoints')

@@ -8,10 +8,20 @@ import Synchronization
 
 /// Makes the calls of a ``LeaseLedger``, from the move until the migration is deleted.
 ///
-/// It finds the members again after an error. ``JobRenewals`` would replace it when the destination begins to serve,
+/// It finds the members again after an error or a change of TLS.
+/// ``JobRenewals`` would replace it when the destination begins to serve,
 /// and its login would then wait behind those of all clients.
 struct LeaseBridgeJob: MigrationJob {
     let work: MigrationWork
+
+    /// Whether a member has turned TLS on or off since it was reached at one of these URLs.
+    ///
+    /// It still answers there, but the change does not end while such a client is connected.
+    static func usesOldWay(_ urls: [String], to cluster: EtcdCluster) -> Bool {
+        cluster.status.members.contains { member in
+            urls.contains { $0 != member.endpoint && $0.drop { $0 != ":" } == member.endpoint.drop { $0 != ":" } }
+        }
+    }
 
     func run() async throws -> MigrationResult {
         let (source, destination): (LeaseWay, LeaseWay) = (
@@ -45,15 +55,24 @@ private final class LeaseWay: Sendable {
 
     func keepOpen() async throws {
         let copy: CopyState? = !isSource && work.migration.spec.method == .copy ? CopyState(work.copyName) : nil
-        var failures: Int = 0
-        while true {
-            if state.withLock({ $0.hasFailed }) {
+        var (failures, urls): (Int, [String]) = (0, [])
+        for round in 1... {
+            let isOutdated: Bool = round.isMultiple(of: 20) ? await usesOldWay(urls) : false
+            if isOutdated || state.withLock({ $0.hasFailed }) {
                 let end: MigrationEnd? = try? await (isSource ? work.source() : work.destination())
                 if let end { state.withLock { $0 = (ClusterLeases(end.endpoints, copy: copy), false) } }
+                urls = end?.members.map(\.client.endpoint.url) ?? urls
                 failures = end == nil ? failures + 1 : 0
             }
             try await work.clock.sleep(for: failures < 120 ? .milliseconds(500) : .seconds(3))
         }
+    }
+
+    private func usesOldWay(_ urls: [String]) async -> Bool {
+        let record: EtcdCluster? =
+            try? await
+            (isSource ? work.ends.sourceRecord(of: work.migration) : work.ends.destinationRecord(of: work.migration))
+        return record.map { LeaseBridgeJob.usesOldWay(urls, to: $0) } ?? false
     }
 
     /// Returns nil without an answer; the status then shows the leases as unknown.
