@@ -157,6 +157,8 @@ struct MapPlan {
         if let copy { parts += [copy.lastBackup, "\(copy.kept ?? 0)"] + copy.damaged.keys.sorted() }
         parts += [version.map { "\($0.major).\($0.minor)" } ?? "", "\(log == nil)", "\(cluster.spec.paused)"]
         if let retention = cluster.spec.backup?.log?.retention { parts.append(retention.goText) }
+        // After a crash, the log can have more than the map shows, and without a quorum no recorder starts and says so.
+        if log != nil, [.quorumLost, .unknown].contains(cluster.status.phase) { parts.append("stopped") }
         parts += donors.map(\.location) + [failedDrill?.completionTime?.description ?? ""]
         return String(UInt64(StableHash.share(of: parts.joined(separator: "\n")) * 0x1p53), radix: 36)
     }

@@ -63,6 +63,24 @@ struct QuietLogTests {
         #expect(faults?.map(\.afterRevision) == (listed == 20 ? [] : [15]))
     }
 
+    @Test("The storage is checked when the quorum is lost, because no recorder shows the end of the log then")
+    mutating func lostQuorum() throws {
+        func order(of cluster: EtcdCluster) -> CheckOrder? {
+            var pass = ClusterPass(over: cluster, at: Self.later)
+            let facts = RestoreMapFacts(
+                [backup], of: cluster, defaultDirectory: "/", recording: .absent, at: Self.later)
+            for case .check(let order) in RestoreMapStage.step(cluster, facts, in: &pass).effects { return order }
+            return nil
+        }
+        cluster.status.backup?.maps[0].nextTime = Self.later + .seconds(600)
+        for phase in [ClusterPhase.running, .quorumLost] {
+            cluster.status.phase = phase
+            let state = try #require(order(of: cluster)).state
+            cluster.status.backup?.maps[0].checks.state = state
+            #expect(order(of: cluster) == nil)
+        }
+    }
+
     @Test("All other progress waits for a pass")
     func news() {
         let obstacles: [String: (inout Self) -> Void] = [
