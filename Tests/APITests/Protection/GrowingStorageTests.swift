@@ -28,6 +28,11 @@ struct GrowingStorageTests {
         }
         let found = GrowingStorage(cluster: cluster, backups: backups, now: now).findings
         #expect(found.map { $0.message.contains("backup b\(hours) keeps") } == (isNamed ? [true] : []))
+        var withdrawn = backups
+        withdrawn[0].status.conditions = [
+            Condition(.consistent, .false, reason: EtcdBackup.withdrawnReason, message: "")
+        ]
+        #expect(GrowingStorage(cluster: cluster, backups: withdrawn, now: now).findings.isEmpty)
         cluster.spec.backup?.log?.retention = .seconds(3600)
         #expect(GrowingStorage(cluster: cluster, backups: backups, now: now).findings.isEmpty)
     }

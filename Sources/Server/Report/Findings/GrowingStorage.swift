@@ -19,7 +19,7 @@ struct GrowingStorage {
         guard let policy = cluster.spec.backup, let log = policy.log, log.retention == nil, let map = cluster.restoreMap
         else { return nil }
         let good: [EtcdBackup] = backups.filter {
-            $0.status.phase == .succeeded && $0.status.incarnation == map.incarnation
+            $0.status.phase == .succeeded && !$0.isWithdrawn && $0.status.incarnation == map.incarnation
                 && $0.status.storage?.isSamePlace(as: map.storage) ?? false
         }
         guard let oldest = good.min(by: { $0.isOlder(than: $1) }) else { return nil }
