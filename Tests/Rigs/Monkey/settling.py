@@ -68,11 +68,16 @@ def follow_remedy(life, text):
     commands = re.findall(r'[`"]lodestone (?!edit|logs|describe|events|report|get)([^`"]*)[`"]', text)
     needs_gateway = 'set spec.cutover.freeze to Gateway' in text
     note = f'a person had to act: {text[:420]}'
-    if not (commands or needs_gateway) or life.notes.count(note) >= 2:
+    # This advice is right only after the owner has replaced every member that the record names.
+    needs_endpoints = ('correct spec.endpoints' in text and life.imported
+                       and not set(life.field('spec.endpoints', [])) & set(life.imported.access()[0]))
+    if not (commands or needs_gateway or needs_endpoints) or life.notes.count(note) >= 2:
         return False
     life.note(note)
     if needs_gateway:
         life.migration.apply()
+    elif needs_endpoints:
+        life.edit('endpoints', re.findall(r'https?://[\d.:]+', text), remember=False)
     else:
         for command in commands if ', then `' in text else commands[:1]:
             life.lab.run(*shlex.split(command))

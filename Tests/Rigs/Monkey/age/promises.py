@@ -1,10 +1,11 @@
 """The oracle `kept`: a time once promised stays promised, until retention or harm takes it."""
+import calendar
 import random
 import threading
 import time
 
 from life import Life
-from records import dig, seconds_of, time_text
+from records import condition, dig, seconds_of, time_text
 from restores import check_point
 from storages import location
 from system import within
@@ -21,23 +22,16 @@ def place(found: dict, cluster: str) -> tuple[str, str] | None:
         return location(found['storage'], cluster)[0], found.get('incarnation')
 
 
-def retained_since(found: dict, record: dict, backups: list[dict]) -> int:
-    """The first second after the oldest backup that retention has left in the storage of a map."""
-    name = dig(record, 'metadata.name')
-    if found['role'] == 'Copy':
-        statuses, field = dig(record, 'status.backup.copies', []), 'recoverableFrom'
-    else:
-        statuses = [backup['status'] for backup in backups if dig(backup, 'status.phase') == 'Succeeded'
-                    and not dig(backup, 'metadata.deletionTimestamp')]
-        field = 'completionTime'
-    return min((seconds_of(status[field]) + 1 for status in statuses
-                if field in status and place(status, name) == place(found, name)), default=0)
+def start_of(stored_name: str) -> int:
+    return calendar.timegm(time.strptime(stored_name[:14], '%Y%m%d%H%M%S'))
 
 
 class Promises:
     def __init__(self, life: Life) -> None:
         self.life, self.lock = life, threading.Lock()
         self.shown: dict[tuple, dict[int, float]] = {}  # By place: each promised second, and when it was last in order.
+        self.starts: dict[tuple, int] = {}  # By place and second: when its part of the log began.
+        self.made: dict[str, dict] = {}  # The last record of each complete backup, by its name.
         self.due: list[int] = []  # The seconds that the first storage must restore.
         self.doubted_at, self.is_over = 0.0, False
 
@@ -53,6 +47,26 @@ class Promises:
             return all([self.judge(found, record, backups['items']) for found in dig(record, 'status.backup.maps', [])
                         if found['role'] != 'Other' and 'checkedTime' in found])
 
+    def retained(self, found: dict, record: dict, backups: list[dict]) -> list[int]:
+        """The first second after each usable backup that retention has left in the storage of a map."""
+        name = dig(record, 'metadata.name')
+        own = place(found, name)
+        complete = [backup for backup in backups if dig(backup, 'status.phase') == 'Succeeded']
+        self.made.update({dig(backup, 'metadata.name'): backup for backup in complete})
+        if found['role'] == 'Copy':
+            times = [copy['recoverableFrom'] for copy in dig(record, 'status.backup.copies', [])
+                     if 'recoverableFrom' in copy and place(copy, name) == own]
+            listed = ' '.join(path for storage in self.life.storages if location(storage.spec, name)[0] == own[0]
+                              for path in storage.objects(name) if path.endswith('manifest.json'))
+            left = [backup for title, backup in self.made.items()
+                    if f'-{title}-' in listed and times and dig(backup, 'status.completionTime') > times[0]]
+        else:
+            times, left = [], [backup for backup in complete if place(backup['status'], name) == own
+                               and not dig(backup, 'metadata.deletionTimestamp')]
+        times += [dig(backup, 'status.completionTime') for backup in left
+                  if condition(backup, 'Consistent').get('reason') != 'Withdrawn']
+        return [seconds_of(text) + 1 for text in times]
+
     def judge(self, found: dict, record: dict, backups: list[dict]) -> bool:
         life, now, own = self.life, time.time(), place(found, dig(record, 'metadata.name'))
         shown = self.shown.setdefault(own, {})
@@ -60,11 +74,16 @@ class Promises:
             shown.clear()  # Only the next check shows what the harm has left.
             return True
         for span in found.get('spans', []):
-            shown.update(dict.fromkeys(range(seconds_of(span['from']), seconds_of(span['to']) + 1), now))
+            start = start_of(span['backup'])
+            for second in range(seconds_of(span['from']), seconds_of(span['to']) + 1):
+                shown[second], self.starts[own, second] = now, start
         if found.get('failures') or any(fault['cause'] in PASSING_CAUSES for fault in found.get('faults', [])):
             shown.update(dict.fromkeys(shown, now))
-        oldest = max(retained_since(found, record, backups), life.log_released_until)
-        for second in [second for second in shown if second < oldest]:
+        # A backup before a gap stays in the storage, but restores none of the later times.
+        ends = self.retained(found, record, backups)
+        oldest = {start: max(min((end for end in ends if end > start), default=0), life.log_released_until)
+                  for start in set(self.starts.values())}
+        for second in [second for second in shown if second < oldest[self.starts[own, second]]]:
             del shown[second]
         if found['role'] == 'First':
             self.due = sorted(shown)
