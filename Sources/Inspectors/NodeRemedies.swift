@@ -43,8 +43,8 @@ struct NodeRemedies {
     }
 
     /// For members that do not start while a majority serves.
-    func repair(_ names: [String]) -> Remedy {
-        " If etcd does not start, \(recover(on: Self.machines(names))).\(erased)"
+    func repair(_ names: [String], if sign: String = "etcd does not start") -> Remedy {
+        " If \(sign), \(recover(on: Self.machines(names))).\(erased)"
     }
 
     /// For a cluster without a majority.

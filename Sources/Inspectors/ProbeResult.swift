@@ -134,7 +134,7 @@ struct ProbeResult {
             return Finding(
                 .memberSilent, severity, members: [name],
                 "\(Self.subject(member)) accepts connections but does not answer: \(failure)",
-                remedy: remedies.wake([name]))
+                remedy: severity == .critical ? remedies.wake([name]) : remedies.wakeOrRepair([name]))
         case .readFailed(let failure):
             return Finding(
                 .memberReadFails, severity, members: [name], "\(name) cannot read its own database: \(failure)",

@@ -171,6 +171,12 @@ struct Remedies {
         return "Check the log, the disk and the CPU load of \(names.listed), and that the process is not suspended."
     }
 
+    /// The same while the others have a quorum; an erased member that they reject opens its port, and then waits for ever.
+    func wakeOrRepair(_ names: [String]) -> Remedy {
+        guard let nodes, nodes.pods == nil else { return wake(names) }
+        return wake(names) + nodes.repair(names, if: "etcd cannot join the others")
+    }
+
     /// For member lists that differ.
     var compareMemberLists: Remedy {
         if isLocal, let describe = onCluster("describe") { return "Run \(describe) to see the members." }

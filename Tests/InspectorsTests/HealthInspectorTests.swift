@@ -176,6 +176,7 @@ struct HealthInspectorTests {
         let silent = try #require(
             Self.judge([.serving, .serving, .silent]).findings.first { $0.code == "MemberSilent" })
         #expect(silent.message.contains("does not answer") && silent.remedy.contains("disk"))
+        #expect(silent.remedy.contains("If etcd cannot join the others, run `lodestone recover"))
         let hungUp = try #require(Self.judge([.hungUp]).findings.first { $0.code == "MemberSilent" })
         #expect(hungUp.message.contains("requests fail: the server closed the connection"))
         #expect(hungUp.remedy.contains("certificates") && !hungUp.remedy.contains("disk"))
