@@ -74,7 +74,17 @@ struct PeerSurvey: Sendable {
         return distinct.sorted { $0.member.label < $1.member.label }
     }
 
+    /// An etcd that ends at each start seems to reject the certificate if it cuts a handshake, so it is asked again.
     func ask(_ member: EtcdMember) async -> PeerSighting {
+        var seen: PeerSighting = await askOnce(member)
+        for _ in 1...2 where seen.distrust != nil {
+            try? await Task.sleep(for: .milliseconds(300))
+            seen = await askOnce(member)
+        }
+        return seen
+    }
+
+    private func askOnce(_ member: EtcdMember) async -> PeerSighting {
         var seen: PeerSighting = PeerSighting(member: member)
         for url in member.peerURLs where seen.cluster == nil { await askPeerPort(url, &seen) }
         for url in (member.clientURLs + seen.member.clientURLs).distinct where !seen.serves {
