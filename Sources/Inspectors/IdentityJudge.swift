@@ -30,7 +30,10 @@ struct IdentityJudge {
     private var unused: Finding? {
         guard !observation.unusedEndpoints.isEmpty, !observation.areEndpointsOutdated else { return nil }
         // A former member that returns has no quorum, so it answers no client either.
-        if let cluster = remedies.cluster, !cluster.formerClusterIDs.isEmpty {
+        // With a member for each endpoint, none is awaited: the owner has replaced that node.
+        if let cluster = remedies.cluster, !cluster.formerClusterIDs.isEmpty,
+            observation.members.count < cluster.spec.endpoints.count
+        {
             return Finding(
                 .endpointsOutdated, .warning,
                 "the nodes at \(observation.unusedEndpoints.listed) have not joined since the recovery; they are off, or run with the former data",

@@ -182,6 +182,18 @@ struct HealthInspectorTests {
         #expect(hungUp.remedy.contains("certificates") && !hungUp.remedy.contains("disk"))
     }
 
+    @Test("After a recovery, a node is not awaited if another one has taken its place", arguments: [2, 3])
+    func replacedNode(members: Int) {
+        var cluster = EtcdCluster()
+        (cluster.spec.provider, cluster.formerClusterIDs) = (.imported, ["8"])
+        cluster.spec.endpoints = ["http://a:1", "http://b:1", "http://c:1"]
+        var seen = HealthObservation(
+            takenAt: Timestamp(secondsSinceEpoch: 0), members: (1...members).map { Self.member($0, .serving) })
+        seen.unusedEndpoints = ["http://c:1"]
+        let findings = HealthInspector(thresholds: Self.thresholds, cluster: cluster).inspect(seen).findings
+        #expect(findings.first { $0.code == .endpointsOutdated }?.remedy.contains("recover") == (members == 2))
+    }
+
     @Test("Without evidence the verdict is unknown, never healthy")
     func nothing() {
         #expect(Self.judge([MemberHealth]()).verdict == .unknown)
