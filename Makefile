@@ -93,8 +93,7 @@ bench:
 	@scripts/setup --bench
 	@scripts/fetch-companions
 	@scripts/bench
-	@scripts/bench fleet --etcd 3.5.30 --clusters 10000 --window 300
-	@scripts/bench snapshot restore --etcd 3.5.30 --brief --keys 3600000
+	@scripts/bench realistic --etcd 3.5.30 --clusters 600 --window 600
 	@for clusters in 1000 10000; do scripts/bench fleet --etcd 3.5.30 --clusters $$clusters --window 300 || exit; done
 	@scripts/bench snapshot restore migrate exact --etcd 3.5.30 --brief --keys 360000
 	@scripts/bench snapshot restore migrate --etcd 3.5.30 --brief --keys 3600000 --rounds 1
