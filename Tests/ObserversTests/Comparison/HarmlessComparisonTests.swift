@@ -115,7 +115,8 @@ struct HarmlessComparisonTests {
     func overtaken() async throws {
         try await withRealEtcd(members: 3) { etcd in
             let comparer = try Comparer(etcd)
-            let (client, reading) = (comparer.client, Mutex(0))
+            let client = comparer.client
+            let reading = Mutex(0)
             _ = try await client.put("key", "first")
             let observer = ConsistencyObserver(finder: MemberFinder(engine: sharedEngine), pause: .milliseconds(50)) {
                 member, name, revision in
