@@ -1,3 +1,4 @@
+import Transport
 import ControllerRuntime
 import Etcd
 import Model
