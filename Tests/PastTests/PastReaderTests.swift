@@ -273,7 +273,7 @@ struct PastReaderTests {
                 return 3
             }
             (query.since.revision, query.until) = (2, until)
-            #expect(try await cluster.reader().changes(query, in: place).page.changes.map(\.key.text) == ["b"])
+            #expect(try await cluster.reader().changes(query, in: place).page.changes.map(\.revision) == [3])
         }
     }
 
