@@ -5,6 +5,7 @@ import os
 import re
 import subprocess
 import time
+from pathlib import Path
 
 
 def within(seconds, test, pause=1.0):
@@ -27,6 +28,21 @@ def shell(*words, check=True, text=''):
 def mount_memory(path):
     os.makedirs(path, exist_ok=True)
     shell('mount', '-t', 'tmpfs', '-o', 'size=6g', 'tmpfs', path)
+
+
+def wake_rarely() -> None:
+    """Go's runtime sleeps for microseconds, and these wake-ups are a fifth of what an almost idle member costs.
+
+    All processes of the life inherit both settings.
+    """
+    Path('/proc/self/timerslack_ns').write_text('4000000')
+    os.sched_setscheduler(0, os.SCHED_BATCH, os.sched_param(0))
+
+
+def favour_session(pid: int, nice: int) -> None:
+    """While a command waits for a processor, its life waits too, and the members of that life keep costing time."""
+    with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+        Path(f'/proc/{pid}/autogroup').write_text(str(nice))
 
 
 def etcd_versions():
