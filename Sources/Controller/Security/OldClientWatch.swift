@@ -19,6 +19,19 @@ struct OldClientWatch: Sendable {
         }
     }
 
+    /// Asks a member for its connections; nil without an answer.
+    ///
+    /// The controller first closes its own idle ones in the old way. Work that began before the change may have opened
+    /// one again, and that stays for as long as anything keeps its client, such as the member list of a migration.
+    static func connections(to endpoint: String, of target: ClusterTarget, _ finder: MemberFinder) async
+        -> ConnectionsByTLS?
+    {
+        try? finder.client(for: MemberStatus.otherScheme(of: endpoint), of: target).close()
+        let profile: String? = try? await EtcdPages(finder.client(for: endpoint, of: target)).goroutineProfile(
+            timeout: .seconds(3))
+        return profile.map { ConnectionsByTLS(profile: $0) }
+    }
+
     private struct Count: Job {
         static let name: String = "old clients"
 
@@ -31,10 +44,8 @@ struct OldClientWatch: Sendable {
             let counts = await withTaskGroup(of: (String, Int?).self) { group in
                 for member in cluster.membersWithOldClients {
                     group.addTask {
-                        // A member without an answer is reported as unknown.
-                        let client = try? watch.finder.client(for: member.endpoint, of: target)
-                        let profile = try? await client.map(EtcdPages.init)?.goroutineProfile(timeout: .seconds(3))
-                        let found = profile.map { ConnectionsByTLS(profile: $0) }
+                        let found: ConnectionsByTLS? = await OldClientWatch.connections(
+                            to: member.endpoint, of: target, watch.finder)
                         return (member.name, cluster.spec.tls != nil ? found?.plain : found?.encrypted)
                     }
                 }

@@ -1,3 +1,6 @@
+import Transport
+import TestSupport
+import Observers
 import Model
 import Testing
 
@@ -6,6 +9,23 @@ import Testing
 
 /// How clients that connect in the old way are counted.
 struct OldClientTests {
+    @Test("The controller does not wait for a connection of its own that a former member list keeps")
+    func ownConnection() async throws {
+        try await withRealEtcd { etcd in
+            let engine = HTTPEngine(name: "test")
+            defer { engine.shutdown() }
+            let finder = MemberFinder(engine: engine)
+            _ = await finder.members(
+                of: ClusterTarget(endpoints: etcd.endpoints), named: "migration", timeout: .seconds(20))
+            #expect(engine.statistics.openConnections == 1)
+
+            let moved = MemberStatus.otherScheme(of: etcd.endpoints[0])
+            #expect(await OldClientWatch.connections(to: moved, of: ClusterTarget(endpoints: [moved]), finder) == nil)
+            try await eventually("the old connection is closed") { engine.statistics.openConnections == 0 }
+            #expect(finder.clientCount > 0)
+        }
+    }
+
     /// The reading functions in profiles of etcd with two plain and one encrypted watch, asked for with plain HTTP.
     private static func profile(selfConnected: Bool) -> String {
         let own = """

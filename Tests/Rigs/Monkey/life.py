@@ -12,7 +12,7 @@ from clients import Clients
 from etcd import Etcd
 from lab import KINDS, Lab
 from records import dig, replaced
-from system import processes, within
+from system import processes, shell, within
 
 
 class Life:
@@ -56,6 +56,7 @@ class Life:
             for words in (['report'], ['events'], *(['get', kind, '-o', 'yaml'] for kind in KINDS)):
                 file.write(f'$ {" ".join(words)}\n{self.lab.command(*words, limit=20, quiet=True)[1]}\n\n')
             file.writelines(f'{pid} {" ".join(words)}\n' for pid, words in processes('/members/').items())
+            file.write(shell('ss', '--tcp', '--numeric', '--processes', '--info', '--oneline', check=False).stdout)
             file.writelines(f'{path}\n' for storage in self.storages for path in sorted(storage.objects('*')))
         for path in glob.glob(f'{self.lab.root}/**/etcd.log', recursive=True):
             with contextlib.suppress(OSError):

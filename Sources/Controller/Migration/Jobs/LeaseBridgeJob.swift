@@ -1,4 +1,3 @@
-import Transport
 import ControllerRuntime
 import Etcd
 import Model
@@ -6,6 +5,7 @@ import Plans
 import Replication
 import Store
 import Synchronization
+import Transport
 
 /// Makes the calls of a ``LeaseLedger``, from the move until the migration is deleted.
 ///
@@ -19,9 +19,7 @@ struct LeaseBridgeJob: MigrationJob {
     ///
     /// It still answers there, but the change does not end while such a client is connected.
     static func usesOldWay(_ urls: [String], to cluster: EtcdCluster) -> Bool {
-        cluster.status.members.contains { member in
-            urls.contains { $0 != member.endpoint && $0.drop { $0 != ":" } == member.endpoint.drop { $0 != ":" } }
-        }
+        cluster.status.members.contains { urls.contains(MemberStatus.otherScheme(of: $0.endpoint)) }
     }
 
     func run() async throws -> MigrationResult {
