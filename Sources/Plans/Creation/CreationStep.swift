@@ -131,6 +131,12 @@ package enum CreationStep {
         let message = "\(count(status.members)) of \(former.displayName) with their data"
         status.lastOperation = LastOperation(type: "Undelete", state: "Processing", description: message, at: now)
         step.record.status = status
+        // A member with new settings is still to be judged, and gets its full time to start.
+        if let version = status.members.first(where: { $0.formerSettings != nil })?.settings?.version {
+            step.record.status.rollout = former.status.rollout
+            step.record.status.rollout = ClusterRolloutStatus(of: step.record, to: version, at: now)
+            step.record.status.rollout?.memberTime = now.wholeSeconds
+        }
         step.normal("Undeleted", message)
         step.next = .again(after: .zero, because: "the members are stored before their data is moved")
     }

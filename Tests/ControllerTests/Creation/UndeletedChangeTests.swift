@@ -20,6 +20,25 @@ struct UndeletedChangeTests {
         #expect(status.tls?.trust == "")
     }
 
+    @Test("A member that had just got a new version is still judged, against the reads from before the change")
+    func upgrade() {
+        var (former, member, settings) = (EtcdCluster(), MemberStatus(), MemberSettings())
+        settings.version = "3.4.23"
+        (member.name, member.peerURL, member.settings) = ("a-0", "http://127.0.0.1:2380", settings)
+        (former.status.members, former.metadata.generation, settings.version) = ([member], 7, "3.5.16")
+        RolloutProgress.configure("a-0", settings, .version, &former, at: Timestamp(secondsSinceEpoch: 100))
+        former.status.rollout?.readMicroseconds = 900
+        var facts = CreationFacts()
+        (facts.done, facts.former) = ([.requireReach], former)
+
+        let now = Timestamp(secondsSinceEpoch: 5000)
+        let record = CreationStep.takeOver(EtcdCluster(), facts, now: now).record
+        #expect(record.status.rollout?.next == "3.5.16")
+        #expect(record.status.rollout?.readMicroseconds == 900)
+        #expect(record.status.rollout?.memberTime == now)
+        #expect(record.status.rollout?.generation == record.metadata.generation)
+    }
+
     @Test(
         "Only a restore that has not filled all members begins again",
         arguments: [(RestorePhase.fetching, true), (.restoring, true), (.starting, false), (.succeeded, false)])
