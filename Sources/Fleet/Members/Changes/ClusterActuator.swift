@@ -70,7 +70,12 @@ package struct ClusterActuator: Job {
             if case .member(let effect) = call {
                 let outcome = try await drain.renewing {
                     let outcome = try await executor.outcome(of: effect, for: cluster)
-                    if case .restart(let member, _) = effect { try await confirmBothWays(member, clock) }
+                    if case .restart(let member, _) = effect {
+                        try await BothWaysCheck(cluster: cluster, reader: reader, engine: engine).confirm(member, clock)
+                        {
+                            try await executor.perform(.restart(member), for: cluster)
+                        }
+                    }
                     return outcome
                 }
                 if case .retire = effect, action.type == .retire { result.message = outcome }
@@ -215,58 +220,6 @@ package struct ClusterActuator: Job {
             throw ChangeRefusal(
                 reason: "ForeignCluster",
                 description: "the members belong to cluster \(found), not to \(cluster.status.clusterID)")
-        }
-    }
-
-    // MARK: Encryption
-
-    /// How often a member is restarted until it accepts both ways.
-    private static let attempts: Int = 6
-
-    /// Restarts a member again until it accepts connections with and without TLS.
-    ///
-    /// Only releases of etcd that sometimes reject one kind after a start are checked.
-    private func confirmBothWays(_ member: MemberStatus, _ clock: any JobClock) async throws {
-        guard member.settings?.needsSlowStart ?? false else { return }
-        let target = try await reader.target(cluster)
-        let clients = try [member.endpoint, MemberStatus.otherScheme(of: member.endpoint)].map { url in
-            let endpoint = try Endpoint(url: url, tls: url.hasPrefix("https://") ? target.tls : nil)
-            return EtcdClient(engine: engine, endpoint: endpoint, credentials: target.credentials)
-        }
-        defer { for client in clients { client.close() } }
-        for _ in 0..<Self.attempts {
-            let deadline = clock.instant + .seconds(20)
-            var answers = [false, false]
-            // After the first answer, the other way gets a few attempts of its own.
-            var rest = 4
-            while answers.contains(false), rest > 0, clock.instant < deadline {
-                for (index, client) in clients.enumerated() where !answers[index] {
-                    answers[index] = await Self.answers(client)
-                }
-                if answers.contains(true) { rest -= 1 }
-                try await clock.sleep(for: .milliseconds(200))
-            }
-            guard answers.contains(false) else { return }
-            // A member that does not serve at all has another problem, which the plan handles.
-            guard answers.contains(true) else { return }
-            if let id = member.knownID {
-                try QuorumGuard.checkStop(of: id, among: try await membership().list.voters)
-            }
-            try await executor.perform(.restart(member), for: cluster)
-        }
-        throw ChangeRefusal(
-            reason: "OneWayOnly",
-            description: "\(member.name) accepts only one kind of connection after \(Self.attempts) starts; etcd "
-                + "\(member.settings?.version ?? "") has this error, which 3.4.25 and 3.5.8 correct")
-    }
-
-    private static func answers(_ client: EtcdClient) async -> Bool {
-        do throws(EtcdError) {
-            _ = try await client.status(timeout: .seconds(1))
-            return true
-        } catch {
-            // A member that asks for a user has answered.
-            return [.unauthenticated, .permissionDenied, .wrongPassword].contains(error.code)
         }
     }
 
