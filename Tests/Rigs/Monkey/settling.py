@@ -41,6 +41,7 @@ def difference(life):
     """How the real cluster differs from its record; None if it does not."""
     if move := life.migration:
         status = move.status()
+        move.abandon_rollback(status)
         if status.get('phase') != (move.goal or 'Ready') or is_switching(status):
             return f'the migration is {status.get("phase")}, not {move.goal or "Ready"}: {status.get("message")}'
         move.follow()
