@@ -12,6 +12,8 @@ package struct CopySource: Equatable, Sendable {
     package var dropped: [String] = []
     /// Whether the migration names the etcd version of the copy.
     package var namesVersion: Bool = false
+    /// Whether the copy takes over without the last changes of the source.
+    var isFailedOver: Bool = false
     /// A client URL at which other machines reached the source; nil if the copy needs no such address.
     package var networkEndpoint: String?
     /// The storage in which the backup was found; nil if the data comes from elsewhere.
@@ -41,6 +43,7 @@ package struct CopySource: Equatable, Sendable {
         self.init(name: record.metadata.name, settings: SourceSettings(of: record), record: record)
         dropped = migration.spec.destination?.without ?? []
         namesVersion = migration.spec.destination?.version != nil
+        isFailedOver = migration.spec.goal == .failedOver
         let ends = [migration.spec.sourceRef.name, migration.spec.destinationRef.name]
         let instances = gateways.filter { ends.contains($0.clusterName) }.flatMap(\.status.instances)
         if migration.spec.movesGateways, !instances.isEmpty, instances.allSatisfy({ HostName.isController($0.host) }) {

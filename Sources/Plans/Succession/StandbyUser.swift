@@ -7,12 +7,17 @@ enum StandbyUser {
     /// The annotation with the Secret that a standby has from its source; any other one is a user's choice, and stays.
     static let inheritedKey: String = "lodestone.dev/inherited-auth"
 
+    /// Whether the source has turned its users off too late: after a failover, the data of the copy still requires them.
+    static func keepsUsers(_ cluster: EtcdCluster, from source: CopySource) -> Bool {
+        source.isFailedOver && cluster.spec.auth?.enabled == true && source.settings.spec.auth?.enabled != true
+    }
+
     static func follow(
         _ source: CopySource, _ step: inout SuccessionStep.Round, _ facts: SuccessionFacts
     ) throws(Awaited<SuccessionEffect>) {
         let cluster: EtcdCluster = step.record
         guard let wanted = source.settings.spec.auth, let restore = cluster.spec.restore, restore.inherit == true,
-            !restore.without.contains("auth"), !cluster.spec.paused
+            !restore.without.contains("auth"), !cluster.spec.paused, !keepsUsers(cluster, from: source)
         else { return }
         if let own = cluster.spec.auth?.secretRef.name {
             if own == wanted.secretRef.name { step.record.metadata.annotations[inheritedKey] = own }

@@ -137,7 +137,9 @@ package enum SuccessionStep {
         var copy = stored
         if copy.spec.restore?.inherit ?? false {
             // Users that were removed from the source must not return.
-            if isLate, !dropped.contains("auth"), settings.spec.auth?.secretRef == copy.spec.auth?.secretRef {
+            if isLate, !dropped.contains("auth"), settings.spec.auth?.secretRef == copy.spec.auth?.secretRef,
+                !StandbyUser.keepsUsers(copy, from: source)
+            {
                 copy.spec.auth = nil
             }
             copy.succeed(settings, without: dropped + heritage.untrusted)

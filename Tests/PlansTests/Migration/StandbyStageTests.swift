@@ -164,6 +164,28 @@ struct StandbyStageTests {
     }
 
     @Test(
+        "Users that the source turns off during a failover stay on, as in the data", arguments: [false, true],
+        [false, true])
+    func usersTurnedOff(isFailedOver: Bool, serves: Bool) {
+        var (cluster, settings, auth) = (Self.standby(), SourceSettings(), ClusterAuth())
+        auth.secretRef = LocalReference(name: "root")
+        (cluster.spec.auth, settings.spec.auth, cluster.status.source) = (auth, auth, SourceProtection())
+        cluster.spec.auth?.enabled = true
+        cluster.status.source?.isFollowed = true
+        if serves { cluster.status.restore?.phase = .succeeded }
+        var facts = SuccessionFacts(toleratesFailure: true)
+        facts.source = CopySource(name: "orders", settings: settings)
+        facts.source?.isFailedOver = isFailedOver
+        facts.heritage = Heritage(stored: cluster, settings: settings)
+        var stored = cluster
+        while let effect = SuccessionStep.follow(cluster, facts, now: Self.now).effects.first {
+            if case .store(let copy, _, _) = effect { stored = copy }
+            facts.done.append(effect)
+        }
+        #expect(stored.spec.auth?.enabled == isFailedOver)
+    }
+
+    @Test(
         "A standby gets a newer minor version of its source, or shows that it cannot be refilled",
         arguments: [
             ("3.5.33", false, nil, nil, false), ("3.4.23", false, nil, nil, false),
