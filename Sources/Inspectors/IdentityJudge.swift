@@ -1,4 +1,4 @@
-import Model
+package import Model
 
 /// Judges the cluster IDs that members and endpoints answered with.
 struct IdentityJudge {
@@ -30,9 +30,9 @@ struct IdentityJudge {
     private var unused: Finding? {
         guard !observation.unusedEndpoints.isEmpty, !observation.areEndpointsOutdated else { return nil }
         // A former member that returns has no quorum, so it answers no client either.
-        // With a member for each endpoint, none is awaited: the owner has replaced that node.
+        // With as many members as before, none is awaited: the owner has replaced that node.
         if let cluster = remedies.cluster, !cluster.formerClusterIDs.isEmpty,
-            observation.members.count < cluster.spec.endpoints.count
+            observation.members.count < cluster.formerSize ?? cluster.spec.endpoints.count
         {
             return Finding(
                 .endpointsOutdated, .warning,
@@ -119,6 +119,16 @@ struct IdentityJudge {
             .differentClusters, .critical, members: members.map(\.name),
             "\(found); this record is for cluster \(own)",
             remedy: "\(remedies.correctEndpoints) \(Remedies.emptyStart)\(repair)\(acceptance)")
+    }
+}
+
+extension EtcdCluster {
+    private static let formerSizeKey: String = "lodestone.dev/former-size"
+
+    /// The most members that a cluster had when the record left it; releases before 1.2.0 did not note that.
+    package var formerSize: Int? {
+        get { metadata.annotations[Self.formerSizeKey].flatMap { Int($0) } }
+        set { metadata.annotations[Self.formerSizeKey] = newValue.map { String($0) } }
     }
 }
 

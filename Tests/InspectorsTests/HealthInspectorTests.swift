@@ -182,11 +182,13 @@ struct HealthInspectorTests {
         #expect(hungUp.remedy.contains("certificates") && !hungUp.remedy.contains("disk"))
     }
 
-    @Test("After a recovery, a node is not awaited if another one has taken its place", arguments: [2, 3])
-    func replacedNode(members: Int) {
+    @Test(
+        "After a recovery, a node is not awaited if another one has taken its place", arguments: [2, 3],
+        [("abc", nil), ("abcd", 3), ("ac", 3)] as [(String, Int?)])
+    func replacedNode(members: Int, record: (hosts: String, formerSize: Int?)) {
         var cluster = EtcdCluster()
         (cluster.spec.provider, cluster.formerClusterIDs) = (.imported, ["8"])
-        cluster.spec.endpoints = ["http://a:1", "http://b:1", "http://c:1"]
+        (cluster.spec.endpoints, cluster.formerSize) = (record.hosts.map { "http://\($0):1" }, record.formerSize)
         var seen = HealthObservation(
             takenAt: Timestamp(secondsSinceEpoch: 0), members: (1...members).map { Self.member($0, .serving) })
         seen.unusedEndpoints = ["http://c:1"]

@@ -32,6 +32,7 @@ package struct ClusterIdentity {
     static func leave(_ id: String, _ cluster: inout EtcdCluster) {
         guard !id.isEmpty, id != cluster.wantedClusterID, !cluster.formerClusterIDs.contains(id) else { return }
         cluster.formerClusterIDs.append(id)
+        if cluster.status.members.count > cluster.formerSize ?? 0 { cluster.formerSize = cluster.status.members.count }
     }
 
     /// Stores the highest revision of the cluster, or that the revision went back.

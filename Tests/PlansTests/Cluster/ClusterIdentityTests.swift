@@ -1,3 +1,4 @@
+import Inspectors
 import Model
 import Testing
 
@@ -54,6 +55,17 @@ struct ClusterIdentityTests {
         #expect(!ClusterIdentity.settle(&record, by: seen(0xa, 0xa)) && record.status.incarnation == "b")
         record.metadata.annotations[EtcdCluster.acceptedClusterID] = "a"
         #expect(ClusterIdentity.settle(&record, by: seen(0xa, 0xa)) && record.formerClusterIDs == ["b"])
+    }
+
+    @Test("The size from before a recovery outlasts a second one that comes before the nodes have joined")
+    func formerSize() {
+        var record = cluster(.imported, id: "a", incarnation: "a")
+        for (id, size) in [("a", 3), ("b", 1)] {
+            record.metadata.annotations[EtcdCluster.acceptedClusterID] = "c"
+            record.status.members = Array(repeating: MemberStatus(), count: size)
+            ClusterIdentity.leave(id, &record)
+            #expect(record.formerSize == 3)
+        }
     }
 
     @Test("Members of different clusters do not change the record")
