@@ -169,13 +169,8 @@ package struct RestoreMap: Sendable {
     /// Divides a stretch at the changes whose times are unknown.
     private func divide(_ stretch: RestoreSpan, _ spans: inout [RestoreSpan], _ gaps: inout [RestoreGap]) {
         var rest: RestoreSpan = stretch
-        for var gap in faults.filter({ $0.cause == .timesUnknown }).sorted(by: { $0.afterRevision < $1.afterRevision })
-        where gap.overlaps(after: rest.firstRevision, through: rest.lastRevision) {
-            // A change is later than the start of every backup that lacks it.
-            let starts: [Timestamp] = usable.filter { $0.revision <= gap.afterRevision }.map(\.started)
-            let from: Timestamp = starts.reduce(gap.from ?? Timestamp(secondsSinceEpoch: 0), max)
-            guard let to = gap.to, to - from > Self.tolerance, to > rest.from else { continue }
-            var earlier: RestoreSpan = rest
+        func cut(out part: RestoreGap, from: Timestamp, to: Timestamp) {
+            var (earlier, gap): (RestoreSpan, RestoreGap) = (rest, part)
             earlier.lastRevision = max(rest.firstRevision, gap.afterRevision)
             earlier.to = min(rest.to, from.wholeSeconds)
             (rest.firstRevision, rest.from) = (min(gap.throughRevision, rest.lastRevision), to.nextWholeSecond)
@@ -183,7 +178,35 @@ package struct RestoreMap: Sendable {
             spans.append(earlier)
             gaps.append(gap)
         }
+        for var gap in faults.filter({ $0.cause == .timesUnknown }).sorted(by: { $0.afterRevision < $1.afterRevision })
+        where gap.overlaps(after: rest.firstRevision, through: rest.lastRevision) {
+            // A change is later than the start of every backup that lacks it.
+            let starts: [Timestamp] = usable.filter { $0.revision <= gap.afterRevision }.map(\.started)
+            var from: Timestamp = starts.reduce(gap.from ?? Timestamp(secondsSinceEpoch: 0), max)
+            guard let to = gap.to, to - from > Self.tolerance, to > rest.from else { continue }
+            for (first, last) in standstills(in: gap)
+            where (rest.firstRevision...rest.lastRevision).contains(first.revision) && from < first.finished
+                && first.finished < to
+            {
+                var part: RestoreGap = gap
+                part.throughRevision = first.revision
+                if first.revision > rest.firstRevision { cut(out: part, from: from, to: first.finished) }
+                (gap.afterRevision, from) = (first.revision, min(last.started, to))
+            }
+            if gap.afterRevision < gap.throughRevision { cut(out: gap, from: from, to: to) }
+        }
         spans.append(rest)
+    }
+
+    /// Two backups of one revision show that nothing changed between them, as during a hibernation.
+    private func standstills(in gap: RestoreGap) -> [(first: Backup, last: Backup)] {
+        let inside: [Backup] = usable.filter { gap.afterRevision < $0.revision && $0.revision <= gap.throughRevision }
+        return Dictionary(grouping: inside, by: \.revision).sorted { $0.key < $1.key }.compactMap { _, same in
+            guard let first = same.first, let last = same.last, first.finished.nextWholeSecond <= last.started else {
+                return nil
+            }
+            return (first, last)
+        }
     }
 
     /// The gap between two spans, before the first or after the last; nil if nothing is lost there.

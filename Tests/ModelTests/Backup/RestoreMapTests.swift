@@ -67,6 +67,21 @@ struct RestoreMapTests {
         #expect(RestoreMap(contents).reach(behind: "b10") == 60)
     }
 
+    @Test(
+        "The time between two backups of one revision stays promised when the log catches up over it",
+        arguments: [
+            (30, 28, 32, "11-28, 31-36, 39-60, TimesUnknown 28-30, TimesUnknown 30-32"),
+            (30, 28, 30, "11-28, 31-60, TimesUnknown 28-30"), (10, 8, 12, "11-36, 39-60, TimesUnknown 10-12"),
+        ] as [(Int64, Int64, Int64, String)])
+    func standstill(revision: Int64, after: Int64, through: Int64, expected: String) {
+        var (contents, late) = (Self.contents(), RestoreGap(.timesUnknown, "", after: after, through: through))
+        (late.from, late.to) = (Self.time(after), Self.time(39))
+        contents.faults = [late]
+        contents.backups.append(
+            StorageContents.Backup("awake", revision: revision, started: Self.time(36), finished: Self.time(37)))
+        #expect(Self.text(contents) == expected)
+    }
+
     @Test("After a downgrade, the backups of the newer version promise nothing")
     func downgrade() {
         var contents = Self.contents()
