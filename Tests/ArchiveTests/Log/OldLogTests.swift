@@ -66,6 +66,15 @@ struct OldLogTests {
         #expect(SegmentIndex(names, merged: [whole]).chain(from: 1, through: 8) == [whole, names[2]])
     }
 
+    @Test(
+        "A merged segment beside its parts is read, also behind a hole or before the oldest backup",
+        arguments: [[1, 9], [9], []] as [[Int64]])
+    func mergedOutOfReach(backups: [Int64]) {
+        let names = [(0, 2), (4, 6), (6, 8), (8, 10)].map { LogSegmentName(after: $0, through: $1) }
+        let index = SegmentIndex(names, merged: [LogSegmentName(after: 4, through: 8)])
+        #expect(index.repetitions(behind: backups) == [names[1]: 6, names[2]: 8])
+    }
+
     @Test("A receipt is given once, and only for a segment with its times and its stored size")
     func receipts() async throws {
         let memory = StorageMemory()

@@ -122,17 +122,22 @@ package struct SegmentIndex: Sendable, Equatable, RandomAccessCollection {
     }
 
     /// For each segment that overlaps others, the revision up to which no restore from these backups uses its changes.
+    ///
+    /// A hole can be filled and a backup can return, so a segment does not repeat others only because none leads to it.
     package func repetitions(behind backups: [Int64]) -> [LogSegmentName: Int64] {
         var unused: [LogSegmentName: Int64] = [:]
         var farthest: LogSegmentName?
+        var starts: [Int64] = backups + [entries.first(where: \.isMerged)?.name.after].compactMap(\.self)
+        let oldest: Int64 = starts.min() ?? .max
         for name in names {
+            if name.after > Swift.max(oldest, farthest?.through ?? 0) { starts.append(name.after) }
             if let other = farthest, name.after < other.through {
                 (unused[name], unused[other]) = (name.through, other.through)
             }
             if name.through > farthest?.through ?? 0 { farthest = name }
         }
         guard !unused.isEmpty else { return [:] }
-        let starts: [Int64] = backups.sorted()
+        starts.sort()
         for (start, end) in zip(starts, starts.dropFirst() + [Int64.max]) {
             var reached: Int64 = start
             for name in chain(from: start, towards: end) {
