@@ -145,9 +145,13 @@ struct NodeEvidence {
         let servers: [EtcdMember] = (node.endpoints + [options.join].compactMap(\.self)).map {
             EtcdMember(clientURLs: [$0])
         }
+        // The flags of a member that has founded the cluster do not name those that have joined it.
+        let logged: [EtcdMember] =
+            disk.stored?.members.isEmpty ?? true
+            ? try await BlockingTask.run { LoggedMembers(files: disk.logFiles).members } : []
         let known: [[EtcdMember]] = [
             [facts.own], facts.disk.members, facts.remembered, noted, preparation.savedMembers,
-            preparation.writer == nil ? node.initialMembers : [], servers,
+            preparation.writer == nil ? node.initialMembers : [], logged, servers,
         ]
         facts.sightings = await survey.ask(known.flatMap(\.self))
         if let url = options.join { facts.chosen = await survey.ask(EtcdMember(clientURLs: [url])).member }

@@ -7,6 +7,19 @@ import Testing
 
 @Suite(.timeLimit(.minutes(5)))
 struct LogTailTests {
+    @Test("The log alone shows which members have joined and are still there", arguments: RealEtcd.availableVersions)
+    func members(version: RealEtcd.Version) async throws {
+        try await withRealEtcd(version: version) { etcd in
+            let log = "\(etcd.members[0].dataDirectory)/member/wal/0000000000000000-0000000000000000.wal"
+            try await etcd.etcdctl("member", "add", "b", "--learner", "--peer-urls", "http://127.0.0.1:9")
+            let both = LoggedMembers(files: [log + ".missing", log]).members
+            try #require(both.count == 2)
+            #expect(both[1].peerURLs == ["http://127.0.0.1:9"])
+            try await etcd.etcdctl("member", "remove", both[1].id.text)
+            #expect(LoggedMembers(files: [log]).members == [both[0]])
+        }
+    }
+
     @Test(
         "etcd applies the log after an older database to the same keys, leases and users",
         arguments: RealEtcd.availableVersions)

@@ -63,6 +63,16 @@ struct LogRecord {
         }
     }
 
+    /// The fourth field of the content, in which an entry has its request and a change of members its context.
+    var payload: UnsafeRawBufferPointer? {
+        var reader: ProtobufReader = ProtobufReader(data)
+        while let field = try? reader.next() {
+            if field.number == 4 { return try? reader.bytes(field) }
+            guard (try? reader.skip(field)) != nil else { break }
+        }
+        return nil
+    }
+
     /// The numbers in the first fields of the content, by field; 0 for a missing one.
     func numbers(_ count: Int) -> [UInt64] {
         var numbers = [UInt64](repeating: 0, count: count)

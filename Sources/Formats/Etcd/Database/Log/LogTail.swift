@@ -73,20 +73,14 @@ package struct LogTail: Sendable, Equatable {
         guard index > applied else { return entries.removeAll() }
         guard index - applied <= UInt64(entries.count + 1) else { return }
         entries.removeLast(entries.count + 1 - Int(index - applied))
-        entries.append(numbers[0] == 0 ? Self.request(in: record.data) : [])
+        entries.append(numbers[0] == 0 ? Self.request(in: record) : [])
     }
 
-    private static func request(in entry: UnsafeRawBufferPointer) -> [UInt8] {
-        var reader: ProtobufReader = ProtobufReader(entry)
-        while let field = try? reader.next() {
-            if field.number == 4, let request = try? reader.bytes(field) {
-                // From put to alarm, and the calls for users and roles; 1012 is a login.
-                let kind: Int = kind(of: request)
-                return (4...alarm).contains(kind) || (1000..<1300).contains(kind) && kind != 1012 ? Array(request) : []
-            }
-            guard (try? reader.skip(field)) != nil else { break }
-        }
-        return []
+    private static func request(in entry: LogRecord) -> [UInt8] {
+        guard let request = entry.payload else { return [] }
+        // From put to alarm, and the calls for users and roles; 1012 is a login.
+        let kind: Int = kind(of: request)
+        return (4...alarm).contains(kind) || (1000..<1300).contains(kind) && kind != 1012 ? Array(request) : []
     }
 
     /// The first field of a request besides its ID and its header; that of a request of the v2 API is 2.
