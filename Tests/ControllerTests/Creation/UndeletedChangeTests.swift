@@ -20,6 +20,17 @@ struct UndeletedChangeTests {
         #expect(status.tls?.trust == "")
     }
 
+    @Test("The change log still knows its idle time, unless a new name gives it another place", arguments: ["a", "b"])
+    func idleTime(name: String) {
+        var (former, record, log, facts) = (EtcdCluster(), EtcdCluster(), ChangeLogStatus(), CreationFacts())
+        (log.revision, log.time) = (7, Timestamp(secondsSinceEpoch: 100))
+        (former.metadata.name, record.metadata.name, former.status.backup) = ("a", name, ClusterBackupStatus())
+        former.status.backup?.log = log
+        (facts.done, facts.former) = ([.requireReach], former)
+        let status = CreationStep.takeOver(record, facts, now: Timestamp(secondsSinceEpoch: 5000)).record.status
+        #expect(status.backup?.log == (name == "a" ? log : nil))
+    }
+
     @Test("A member that had just got a new version is still judged, against the reads from before the change")
     func upgrade() {
         var (former, member, settings) = (EtcdCluster(), MemberStatus(), MemberSettings())
