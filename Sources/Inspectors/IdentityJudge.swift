@@ -1,4 +1,4 @@
-package import Model
+import Model
 
 /// Judges the cluster IDs that members and endpoints answered with.
 struct IdentityJudge {
@@ -119,16 +119,6 @@ struct IdentityJudge {
             .differentClusters, .critical, members: members.map(\.name),
             "\(found); this record is for cluster \(own)",
             remedy: "\(remedies.correctEndpoints) \(Remedies.emptyStart)\(repair)\(acceptance)")
-    }
-}
-
-extension EtcdCluster {
-    private static let formerSizeKey: String = "lodestone.dev/former-size"
-
-    /// The most members that a cluster had when the record left it; releases before 1.2.0 did not note that.
-    package var formerSize: Int? {
-        get { metadata.annotations[Self.formerSizeKey].flatMap { Int($0) } }
-        set { metadata.annotations[Self.formerSizeKey] = newValue.map { String($0) } }
     }
 }
 

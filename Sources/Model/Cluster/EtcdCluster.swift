@@ -390,6 +390,7 @@ extension EtcdCluster {
     /// The label of a Secret that an import and the nodes may change; its value is the name of the cluster.
     package static let importLabel: String = "lodestone.dev/imported-for"
     private static let formerIDsKey: String = "lodestone.dev/former-cluster-ids"
+    private static let formerSizeKey: String = "lodestone.dev/former-size"
 
     package var nodes: [ClusterNode] {
         get {
@@ -423,6 +424,12 @@ extension EtcdCluster {
                 .filter { $0 != wantedClusterID }
         }
         set { metadata.annotations[Self.formerIDsKey] = newValue.isEmpty ? nil : newValue.joined(separator: ",") }
+    }
+
+    /// The most members that a cluster had when the record left it; releases before 1.2.0 did not note that.
+    package var formerSize: Int? {
+        get { metadata.annotations[Self.formerSizeKey].flatMap { Int($0) } }
+        set { metadata.annotations[Self.formerSizeKey] = newValue.map { String($0) } }
     }
 
     /// The command that repairs the member of the machine on which it runs.

@@ -1,8 +1,8 @@
-import Transport
-import TestSupport
-import Observers
 import Model
+import Observers
+import TestSupport
 import Testing
+import Transport
 
 @testable import Controller
 @testable import Plans

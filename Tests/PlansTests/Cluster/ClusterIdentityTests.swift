@@ -1,4 +1,3 @@
-import Inspectors
 import Model
 import Testing
 
