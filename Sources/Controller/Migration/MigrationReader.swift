@@ -74,6 +74,15 @@ struct MigrationReader: Sendable {
                 "DestinationInvalid",
                 "the destination cannot inherit \(problem); migrate with the field in spec.destination.without", .again)
         }
+        // Members that are planned with certificates which do not exist can neither start nor change their addresses.
+        if let name = limited.spec.tls?.secretRef?.name, limited.spec.tls == source.cluster.spec.tls,
+            try await ends.store.find(Secret.self, named: name, in: limited.metadata.namespace) == nil
+        {
+            throw MigrationFailure(
+                "DestinationInvalid",
+                "the destination cannot inherit spec.tls, because Secret \"\(name)\" does not exist; create it, or "
+                    + "correct spec.tls of \(source.cluster.metadata.name)", .again)
+        }
         return limited
     }
 }

@@ -73,6 +73,25 @@ struct ProtectedCopyTests {
         }
     }
 
+    @Test("A migration makes no destination while its source names certificates that do not exist")
+    func missingCertificates() async throws {
+        try await ControllerFixture.run { fixture, _ in
+            try await fixture.apply(ControllerFixture.manifest("orders", size: 1))
+            try await fixture.waitForCluster("orders")
+            try await fixture.apply(
+                ControllerFixture.manifest("orders", size: 1, more: "  tls: {secretRef: {name: x}}"))
+            try await fixture.succeed("migrate", "orders", "copy", "--standby", "--wait=false")
+            try await fixture.wait(for: EtcdMigration.self, "orders-to-copy", until: "names the Secret") {
+                $0.status.message.contains("Secret \"x\" does not exist")
+            }
+            #expect(try await fixture.record(EtcdCluster.self, "copy") == nil)
+            try await fixture.apply(ControllerFixture.manifest("orders", size: 1))
+            try await fixture.wait(for: EtcdMigration.self, "orders-to-copy", until: "is ready") {
+                $0.status.phase == .ready
+            }
+        }
+    }
+
     @Test("A manifest that asks for less gets a warning and a finding, until it names the field")
     func weakerManifest() async throws {
         try await ControllerFixture.run { fixture, _ in
