@@ -30,6 +30,10 @@ public enum CheckCatalogue {
 
     /// The findings of all checks that declared work on a cluster can cause.
     public static let causedByWork = Set(all.flatMap(\.causedByWork))
+    /// The findings about a present state that often passes by itself; one round without it shows that it is over.
+    package static let passing: Set<FindingCode> = [
+        .peerLinkBroken, .memberNeverStarted, .votersEven, .metricsUnavailable,
+    ]
 
     /// The name of the check with whose result the client connections of members are shown.
     package static let checkOfConnections: String = SkewCheck().name

@@ -78,6 +78,7 @@ public struct CheckupInspector: Sendable {
             // Missing evidence keeps earlier findings open, but does not delay what one round proves.
             if steady.contains(finding.check), codes.contains(finding.code) { return .atOnce }
             if paused.contains(finding.check) || evidence.cannotClear(finding) { return .kept }
+            if CheckCatalogue.passing.contains(finding.code), !codes.contains(finding.code) { return .atOnce }
             return steady.contains(finding.check) || decisive.contains(finding.check) ? .atOnce : .confirmed
         }
         for index in results.indices where findings.contains(where: { $0.check == results[index].name }) {

@@ -36,11 +36,19 @@ package struct InspectionPace {
         inspection.spec.type == .consistency && (doubt != nil || inspection.status.verdict != .consistent)
     }
 
+    /// Whether a checkup has a recent warning that may have passed already.
+    private var awaitsEnd: Bool {
+        guard let last = inspection.status.lastRunTime, inspection.spec.type == .checkup else { return false }
+        return inspection.status.findings.contains {
+            CheckCatalogue.passing.contains($0.code) && $0.severity > .info && last - ($0.since ?? last) < Self.standard
+        }
+    }
+
     /// Whether runs come sooner than the interval.
     ///
     /// An interval above the default is kept, because the user wants few hashes.
     private var isHastened: Bool {
-        isOpen && interval > Self.soon && interval <= Self.standard
+        (isOpen || awaitsEnd) && interval > Self.soon && interval <= Self.standard
     }
 
     /// The time from the start of one run to the start of the next.

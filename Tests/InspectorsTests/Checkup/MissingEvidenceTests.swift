@@ -42,6 +42,18 @@ struct MissingEvidenceTests {
         #expect(judgement.findings.flatMap(\.members) == members)
     }
 
+    @Test("A broken link needs two rounds to open, and ends with the first round that shows it whole")
+    func link() {
+        var (cluster, memory, findings) = (SimulatedCluster(), CheckupMemory(), [Finding]())
+        for (isBroken, isReported) in [(true, false), (true, true), (false, false)] {
+            cluster.pass()
+            var evidence = cluster.evidence
+            evidence.observation.members[0].lostPeers = isBroken ? [2] : []
+            findings = CheckupInspector(catalogue: [RaftCheck()]).inspect(evidence, &memory, earlier: findings).findings
+            #expect(findings.map(\.code) == (isReported ? [.peerLinkBroken] : []))
+        }
+    }
+
     @Test("A peer port that shows no certificate is unknown")
     func peer() {
         var evidence = Self.evidence([90, 90, 90])

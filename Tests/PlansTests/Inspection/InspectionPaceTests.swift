@@ -37,6 +37,19 @@ struct InspectionPaceTests {
     }
 
     @Test(
+        "A checkup looks every minute whether a recent, passing warning is over",
+        arguments: [("PeerLinkBroken", 0, 60), ("PeerLinkBroken", 600, 300), ("LogDiskSlow", 0, 300)]
+            as [(FindingCode, Int, Int)])
+    func passing(code: FindingCode, age: Int, period: Int) {
+        var (inspection, finding) = (
+            Self.pace(.checkup, interval: 300).inspection, Finding(code, .warning, "", remedy: "")
+        )
+        finding.since = Self.start - .seconds(age)
+        inspection.status.findings = [finding]
+        #expect(InspectionPace(inspection: inspection, doubt: nil).period == .seconds(period))
+    }
+
+    @Test(
         "A run follows within a minute after a doubt, at the same second as the last one, also if it was overdue",
         arguments: [(-500, 60), (1, 60), (60, 60), (61, 120), (395, 420), (590, 600), (5000, 5040)])
     func doubt(after seconds: Int, expected: Int) {
