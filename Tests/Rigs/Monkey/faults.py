@@ -3,7 +3,6 @@ import shutil
 import signal
 import time
 
-from life import Life
 from records import dig
 from system import block, processes, send, unblock, within
 
@@ -16,13 +15,6 @@ def victim(life, chance):
     return member
 
 
-def silence(life: Life, member: dict, seconds: int) -> int:
-    """Notes if a member does not answer for most of the shortest lease; returns the seconds."""
-    if seconds >= 15:
-        life.silent_until[member['name'].rpartition('-')[0]] = time.time() + seconds
-    return seconds
-
-
 def step_kill(life, chance):
     if member := victim(life, chance):
         send(member['pid'], signal.SIGKILL)
@@ -32,8 +24,7 @@ def step_kill(life, chance):
 def step_stop(life, chance):
     if 'stop' not in life.troubles and (member := victim(life, chance)):
         send(member['pid'], signal.SIGSTOP)
-        life.trouble('stop', silence(life, member, chance.choice([3, 10, 25, 55])),
-                     lambda: send(member['pid'], signal.SIGCONT))
+        life.trouble('stop', chance.choice([3, 10, 25, 55]), lambda: send(member['pid'], signal.SIGCONT))
 
 
 def step_block(life, chance):
@@ -41,7 +32,7 @@ def step_block(life, chance):
         sides = chance.choice([['client'], ['peer'], ['client', 'peer']])
         life.log(f'  blocked: {sides}')
         block(member[f'listen-{side}-urls'].split(',')[0].rsplit(':', 1)[1] for side in sides)
-        life.trouble('block', silence(life, member, chance.choice([5, 15, 30, 55])), unblock)
+        life.trouble('block', chance.choice([5, 15, 30, 55]), unblock)
 
 
 def wipe(life, members):

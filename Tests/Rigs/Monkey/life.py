@@ -37,7 +37,6 @@ class Life:
         self.had_users = 'users' in plan.features
         self.reuses_revisions = self.may_hold = False
         self.objects_lost_at = 0
-        self.silent_until: dict[str, float] = {}  # By cluster: when a long silence of one of its members ended.
         self.log_released_until = 0  # A short retention of the log may have taken the earlier times.
         self.tolerated = set()
 

@@ -6,7 +6,7 @@ import threading
 import time
 
 from etcd import Etcd, encode, first
-from records import dig, seconds_of
+from records import dig
 from system import within
 
 LEASE_SECONDS = 30
@@ -146,14 +146,6 @@ class Migration:
             self.apply()  # The source may have got users since.
             self.safe, self.may_lose = status.get('applied', 0), chance.random() < 0.4
             self.ask('failover', 'Completed', '--lose-writes' if self.may_lose else '--yes')
-
-    def abandon_rollback(self, status: dict) -> None:
-        """A lease ends at a source that was silent for long, which breaks the way back. Staying loses no write."""
-        way_back = status.get('wayBack', {})
-        if (self.goal == 'RolledBack' and way_back.get('state') == 'Broken' and 'lease expired' in way_back['message']
-                and self.life.silent_until.get(self.source, 0) > seconds_of(status['completionTime'])):
-            self.life.note(f'the owner stays at {self.destination}: {way_back["message"]}')
-            self.goal = 'Completed'
 
     def follow(self):
         """Moves the client to the cluster that serves, or waits for the thread that is doing so."""

@@ -41,7 +41,6 @@ def difference(life):
     """How the real cluster differs from its record; None if it does not."""
     if move := life.migration:
         status = move.status()
-        move.abandon_rollback(status)
         if status.get('phase') != (move.goal or 'Ready') or is_switching(status):
             return f'the migration is {status.get("phase")}, not {move.goal or "Ready"}: {status.get("message")}'
         move.follow()
@@ -68,15 +67,18 @@ def follow_remedy(life, text):
     """Does what a message asks for, as a person would, but each thing at most twice; returns whether it did."""
     commands = re.findall(r'[`"]lodestone (?!edit|logs|describe|events|report|get)([^`"]*)[`"]', text)
     needs_gateway = 'set spec.cutover.freeze to Gateway' in text
+    needs_tls = f'turn TLS on at {life.current} first' in text and not life.field('spec.tls')
     note = f'a person had to act: {text[:420]}'
     # This advice is right only after the owner has replaced every member that the record names.
     needs_endpoints = ('correct spec.endpoints' in text and life.imported
                        and not set(life.field('spec.endpoints', [])) & set(life.imported.access()[0]))
-    if not (commands or needs_gateway or needs_endpoints) or life.notes.count(note) >= 2:
+    if not (commands or needs_gateway or needs_tls or needs_endpoints) or life.notes.count(note) >= 2:
         return False
     life.note(note)
     if needs_gateway:
         life.migration.apply()
+    elif needs_tls:
+        life.edit('tls', {'automatic': True}, remember=False)
     elif needs_endpoints:
         life.edit('endpoints', re.findall(r'https?://[\d.:]+', text), remember=False)
     else:
