@@ -109,6 +109,11 @@ def check_points_since(life: Life, revision: int) -> None:
                 check_point(life, source, option, point)
 
 
+def is_steady(life: Life) -> bool:
+    """A move that the controller has just decided shows only a moment later."""
+    return not within(3, lambda: difference(life), 1.5)
+
+
 def step_diverge(life: Life, chance: random.Random) -> None:
     """Only in a settled cluster of three or more voters, so that a majority can name the victim."""
     loses, role = chance.random() < 0.65, chance.choice(['leader', 'leader', 'log', 'log', 'follower'])
@@ -117,7 +122,7 @@ def step_diverge(life: Life, chance: random.Random) -> None:
         return
     for timer in life.timers:
         timer.join()
-    if not within(60, lambda: not difference(life), 2) or len(voters := life.voters()) < 3:
+    if not within(60, lambda: is_steady(life), 2) or len(voters := life.voters()) < 3:
         return
     chance.shuffle(voters)
     victim, write = voters[0], chance.choice(life.clients.expected())

@@ -52,7 +52,11 @@ def lose_one(life: Life, chance: random.Random, way: str) -> None:
     if voters := settled_voters(life, chance):
         harm(life, voters[0], way)
         life.imported.machine(voters[0]['name']).start()
-        bring_back(life, chance, voters[0], await_remedy(life), chance.choice([(), NO_CONTROLLER]))
+        # A new leader does not know what the member had, and sends it everything again.
+        if remedy := await_remedy(life, lambda: way == 'erased' and len(life.voters()) == len(voters)):
+            bring_back(life, chance, voters[0], remedy, chance.choice([(), NO_CONTROLLER]))
+        else:
+            life.note(f'etcd has filled {voters[0]["name"]} again by itself')
         check_untouched(life, voters[1:])
 
 

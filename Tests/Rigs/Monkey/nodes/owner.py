@@ -2,6 +2,7 @@
 import re
 import shlex
 import time
+from collections.abc import Callable
 
 from life import Life
 from records import dig
@@ -33,13 +34,15 @@ def recover(life: Life, name: str, text: str, before: tuple[str, ...] = ()) -> b
     return False
 
 
-def await_remedy(life: Life) -> str:
-    """The first remedy of the report that names the command."""
+def await_remedy(life: Life, is_healed: Callable[[], bool] = lambda: False) -> str:
+    """The first remedy of the report that names the command; empty if there is none and none is needed."""
     def found() -> str:
         remedies = (finding.get('remedy', '') for finding in dig(life.lab.report('a'), 'findings', []))
         return next(filter(RECOVER.search, remedies), '')
     began = time.time()
-    remedy = within(150, found, 2) or 'no remedy of the report names `recover`'
+    if not (remedy := within(30, found, 2)) and is_healed():
+        return ''
+    remedy = remedy or within(120, found, 2) or 'no remedy of the report names `recover`'
     life.log(f'  after {time.time() - began:.0f} s: {remedy}')
     return remedy
 
