@@ -32,6 +32,7 @@ class Promises:
         self.shown: dict[tuple, dict[int, float]] = {}  # By place: each promised second, and when it was last in order.
         self.starts: dict[tuple, int] = {}  # By place and second: when its part of the log began.
         self.made: dict[str, dict] = {}  # The last record of each complete backup, by its name.
+        self.harms: dict[tuple, float] = {}  # By place: the last harm, before which no promise counts.
         self.due: list[int] = []  # The seconds that the first storage must restore.
         self.doubted_at, self.is_over = 0.0, False
 
@@ -70,9 +71,12 @@ class Promises:
     def judge(self, found: dict, record: dict, backups: list[dict]) -> bool:
         life, now, own = self.life, time.time(), place(found, dig(record, 'metadata.name'))
         shown = self.shown.setdefault(own, {})
-        if seconds_of(found['checkedTime']) <= max(life.objects_lost_at, self.doubted_at):
-            shown.clear()  # Only the next check shows what the harm has left.
-            return True
+        harm = max(life.objects_lost_at, self.doubted_at)
+        if self.harms.get(own, harm) != harm:
+            shown.clear()
+        self.harms[own] = harm
+        if seconds_of(found['checkedTime']) <= harm:
+            return True  # Only the next check shows what the harm has left.
         for span in found.get('spans', []):
             start = start_of(span['backup'])
             for second in range(seconds_of(span['from']), seconds_of(span['to']) + 1):
