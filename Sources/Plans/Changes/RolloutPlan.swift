@@ -85,15 +85,17 @@ struct RolloutPlan {
 
     /// What is done about new settings while no quorum serves; nil if they cannot be the reason.
     ///
-    /// Without its former settings, the only member of a cluster would never serve again.
+    /// Without its former settings, a member that the quorum needs would never serve again.
     var undoing: Decision? {
         let decision = restart
         guard situation.status.members.count > 1 else {
             // A member that reports a freeze runs, and only its reads are slow.
             return situation.health?.freezes.isEmpty ?? true ? decision : nil
         }
-        guard case .revert(_, reason: "SettingsRefused", _)? = decision else { return nil }
-        return decision
+        guard case .revert(let name, let reason, _)? = decision else { return nil }
+        // Without a quorum no member serves, whatever its settings are, and a single end can be part of the outage.
+        if case .crashing(let times)? = situation.processes[name]?.trouble, times > 1 { return decision }
+        return ["SettingsRefused", "MemoryLimitTooLow"].contains(reason) ? decision : nil
     }
 
     /// Gives the next member the settings of the spec.

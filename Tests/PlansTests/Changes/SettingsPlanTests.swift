@@ -102,6 +102,20 @@ struct SettingsPlanTests {
         #expect(crashed(2) == .revert("m-1", reason: "MemberEnded", "it ended"))
     }
 
+    @Test("Without a quorum, a member that keeps ending gets its former settings; one that only waits does not")
+    func withoutQuorum() {
+        func decision(_ trouble: MemberTrouble?) -> ClusterPlan.Decision {
+            Self.changing { situation in
+                for name in ["m-0", "m-1", "m-2"] { ClusterPlanTests.observe(name, in: &situation, serving: false) }
+                let began = situation.now - .seconds(3600)
+                situation.status.rollout?.memberTime = began
+                situation.processes["m-1"] = ProcessView(newRestarts: 0, message: "it ended", trouble: trouble)
+            }
+        }
+        #expect(decision(.crashing(2)) == .revert("m-1", reason: "MemberEnded", "it ended"))
+        for trouble: MemberTrouble? in [nil, .crashing(1)] { #expect("\(decision(trouble))".contains("NoQuorum")) }
+    }
+
     @Test("Members get new certificates also after a change of their flags was stopped")
     func certificates() {
         /// The decision after a change was stopped; the members have the authority "old".
