@@ -212,7 +212,7 @@ public struct ControllerAssembly: Sendable {
                 RolloutChecker(
                     cluster: $0, before: $1, versions: $2, access: access, consistency: consistency, finder: members,
                     engine: engine, installed: installedEtcd)
-            }, creation: ClusterCreator(store: store, reach: reach, local: local), succession: succession,
+            }, creation: ClusterCreator(store: store, reach: reach, local: local, users: users), succession: succession,
             restorer: restorer, recovery: recovery,
             drills: DrillExecutor(store: store, hosts: local.hosts, turns: drillTurns), backups: backupScheduler,
             maps: RestoreMapKeeper(

@@ -9,14 +9,16 @@ struct ClusterCreator: Sendable {
     let store: RecordStore
     let reach: ReachControl
     let local: LocalProvider
+    let users: UserKeeper
 
     func perform(_ effect: CreationEffect, for cluster: EtcdCluster, noting facts: inout CreationFacts) async throws {
         switch effect {
         case .requireReach: try await reach.require(cluster)
         case .findDeleted(let uid):
             let others = try await store.list(EtcdCluster.self).filter { $0.metadata.uid != cluster.metadata.uid }
-            facts.former = try await local.remains.deletedCluster(uid, besides: others)
-            try await KeptUserBook(store: store, uid: uid).give(to: cluster)
+            let former: EtcdCluster = try await local.remains.deletedCluster(uid, besides: others)
+            try await users.resume(in: cluster, from: former)
+            facts.former = former
         case .findAdoptable(let wish): facts.adoption = try await local.planner.adoption(wish, for: cluster)
         case .plan: (facts.incarnation, facts.members) = try await local.planner.plan(cluster)
         }

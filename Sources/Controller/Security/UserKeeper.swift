@@ -59,6 +59,17 @@ struct UserKeeper: Sendable {
         try await KeptUserBook(store: store, uid: cluster.metadata.uid).keep(from: cluster)
     }
 
+    /// Gives a record the book for the data of a deleted cluster, before a change of its spec can hide the password.
+    func resume(in cluster: EtcdCluster, from former: EtcdCluster) async throws {
+        try await KeptUserBook(store: store, uid: former.metadata.uid).give(to: cluster)
+        // The step for the users reports a Secret that cannot be used.
+        guard let auth = former.spec.auth, auth.enabled,
+            try await OwnedSecrets(store: store, cluster: cluster).find(cluster.usersSecret) == nil,
+            case .complete(let passwords)? = try? await read(auth, of: cluster)
+        else { return }
+        try await UserBook(rootPassword: passwords.root).write(for: cluster, store)
+    }
+
     private func read(_ auth: ClusterAuth, of cluster: EtcdCluster) async throws -> UserPasswords.Reading {
         var secrets: [String: Secret] = [:]
         for reference in [auth.secretRef] + auth.users.compactMap(\.secretRef) {

@@ -36,7 +36,7 @@ struct UserKeeperTests {
     }
 
     @Test(
-        "An undeleted cluster gets the password of root if a change of users was unfinished",
+        "An undeleted cluster gets the password of root at once, and the whole book if a change was unfinished",
         arguments: ["none", "off", "password"])
     func undeletion(change: String) async throws {
         try await ControllerParts.run { parts in
@@ -55,9 +55,10 @@ struct UserKeeperTests {
             back.spec = cluster.spec
             back = try await parts.store.create(back)
             back.status.tls = ClusterTLSStatus()
-            try await KeptUserBook(store: parts.store, uid: cluster.metadata.uid).give(to: back)
+            back.spec.auth = nil
+            try await parts.services.clusterParts.users.resume(in: back, from: cluster)
             let found: UserBook? = try await UserBook.read(of: back, parts.store)
-            let expected: UserBook? = change == "none" ? nil : book
+            let expected: UserBook? = change == "none" ? UserBook(rootPassword: book.rootPassword) : book
             #expect(found == expected)
         }
     }
