@@ -9,7 +9,7 @@ import Threads
 /// After a crash, the changes that are caught up are known to be later, so the idle time can still be restored by time.
 /// Each entry stays true for ever. A file that is old, missing or damaged only leaves more times unknown.
 final class IdleTimes: Component {
-    private struct Entry: Equatable {
+    private struct Entry {
         let revision: Int64
         let time: Timestamp
         /// When this process has got it.
@@ -24,27 +24,32 @@ final class IdleTimes: Component {
     let name: String = "idle times"
     private let path: String
     private let entries: Mutex<[String: Entry]>
+    private let notes: AsyncStream<Void>
+    private let noted: AsyncStream<Void>.Continuation
 
     init(in directory: String) {
         path = directory + "/idle-times"
+        (notes, noted) = AsyncStream.makeStream(bufferingPolicy: .bufferingNewest(1))
         entries = Mutex(Self.entries(in: (try? File.read(path, upTo: 16 << 20)) ?? []))
     }
 
+    /// Writes each note at once, because the status promises its time; a fleet's notes share a write every ten seconds.
     func run() async {
-        var written: [String: Entry] = entries.withLock { $0 }
-        while (try? await Task.sleep(for: .seconds(10))) != nil {
-            let present: [String: Entry] = entries.withLock { entries in
+        for await _ in notes {
+            let count: Int = entries.withLock { entries in
                 entries = entries.filter { .now - $0.value.noted < Self.lifetime }
-                return entries
+                return entries.count
             }
             // The store reports a disk that fails, and the next round tries again.
-            if present != written, (try? await write()) != nil { written = present }
+            if (try? await write()) == nil { noted.yield() }
+            guard (try? await Task.sleep(for: .seconds(min(max(count, 1), 10)))) != nil else { return }
         }
     }
 
     /// Notes that no change had followed a revision at a time.
     func note(_ revision: Int64, at time: Timestamp, in log: String) {
         entries.withLock { $0[log] = Entry(revision: revision, time: time.wholeSeconds) }
+        noted.yield()
     }
 
     /// A time before all changes that follow a revision; nil if none is known, or if the clock was set back.

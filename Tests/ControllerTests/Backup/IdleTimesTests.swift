@@ -6,6 +6,20 @@ import Testing
 @testable import Controller
 
 struct IdleTimesTests {
+    @Test("A promised time is written without waiting for others, so that a crash does not take it back")
+    func prompt() async throws {
+        let directory = try TemporaryDirectory("idle")
+        let (times, time) = (IdleTimes(in: directory.path), Timestamp.now.wholeSeconds)
+        let running = Task { await times.run() }
+        defer { running.cancel() }
+        for log in ["a", "b"] {
+            times.note(7, at: time, in: log)
+            try await eventually("the time of \(log) is written", timeout: .seconds(9)) {
+                IdleTimes(in: directory.path).time(beforeChangesAfter: 7, in: log) == time
+            }
+        }
+    }
+
     @Test("The next process knows the time for this revision and later ones, unless the clock was set back")
     func restart() async throws {
         let directory = try TemporaryDirectory("idle")
