@@ -26,6 +26,7 @@ public final class ChangeFeed: Sendable {
         /// The last received revision.
         var received: Int64
         var caughtUpThrough: Int64 = 0
+        var lag: WatchLag = WatchLag()
         /// The head at which the watch was not allowed to continue.
         var tooFar: Head?
         /// The member of the present connection.
@@ -95,6 +96,13 @@ public final class ChangeFeed: Sendable {
 
     /// How often the feed has tried to connect to a member.
     var connections: Int { state.withLock { $0.connections } }
+
+    /// Takes the present revision of a member, nil if none answers, so that changes which arrive late count as caught up.
+    ///
+    /// - Returns: the revision that the cluster has reached at least; nil without an answer.
+    func note(reported revision: Int64?) -> Int64? {
+        state.withLock { $0.position.lag.note(reported: revision, received: $0.position.received, at: .now) }
+    }
 
     /// Waits for a batch that `take` does not get, for a reader that has all changes up to a revision.
     ///
@@ -234,7 +242,8 @@ public final class ChangeFeed: Sendable {
                         if missing > 0 { state.position.caughtUpThrough = batch.header.revision }
                         return state.position.caughtUpThrough
                     }
-                    let changes: ChangeBatch = ChangeBatch(batch, time: .now, caughtUpThrough: caughtUp)
+                    let late: Int64 = state.withLock { $0.position.lag.noteArrival(of: batch.revision, at: .now) }
+                    let changes: ChangeBatch = ChangeBatch(batch, time: .now, caughtUpThrough: max(caughtUp, late))
                     if former < caughtUp, try await !isWhole(after: former) { return }
                     if try !handOver(changes, after: former), await !backlog.add(changes) { return }
                     guard missing > 0 else { continue }
@@ -287,6 +296,7 @@ public final class ChangeFeed: Sendable {
         let received: Int64 = state.withLock { state in
             state.connections += 1
             state.position.member = member
+            state.position.lag.noteConnection()
             state.position.caughtUpThrough = max(state.position.caughtUpThrough, head.header.revision)
             return state.position.received
         }

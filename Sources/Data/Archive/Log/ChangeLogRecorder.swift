@@ -167,7 +167,7 @@ public struct ChangeLogRecorder: Sendable {
             // The revision is read before the segment is taken, so all changes up to it are in this segment or already
             // stored.
             let answer: (member: EtcdClient, position: RaftPosition)? = await positionOfMember()
-            let reached: Int64? = answer?.position.revision
+            let reached: Int64? = feed.note(reported: answer?.position.revision)
             // Full segments can follow each other at once.
             if let answer, leasesDue <= .now {
                 leasesDue = .now + options.interval * 0.9
@@ -267,10 +267,12 @@ public struct ChangeLogRecorder: Sendable {
             "etcd cluster \(id) answers, but the log is of \(clusterID)")
     }
 
-    /// The first member that answers, with its position; nil if no member answers.
+    /// The first member of this cluster that answers, with its position; nil if no member answers.
     private func positionOfMember() async -> (member: EtcdClient, position: RaftPosition)? {
         for client in members.clients {
-            if let status = try? await client.status(timeout: .seconds(3)) { return (client, RaftPosition(status)) }
+            if let status = try? await client.status(timeout: .seconds(3)), status.header.clusterID == clusterID {
+                return (client, RaftPosition(status))
+            }
         }
         return nil
     }

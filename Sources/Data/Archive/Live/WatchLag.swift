@@ -1,0 +1,41 @@
+import Model
+
+/// Decides which changes of a watch arrive too late to have the time of their arrival.
+///
+/// A member that hangs keeps its connections. Afterwards it sends what the others have written as if that were new, and
+/// so does a network that has stalled. Only the revisions that members have reported meanwhile show the delay.
+struct WatchLag {
+    /// How long a watch may need for a revision that a member has reported.
+    private static let limit: Duration = .seconds(2)
+
+    /// The oldest and the newest report that the watch has not reached.
+    private var awaited: [(revision: Int64, since: Timestamp)] = []
+    /// Since when no member has answered, and the connection has brought no change.
+    private var silence: Timestamp?
+    private var lateThrough: Int64 = 0
+
+    /// Takes the revision of a member, nil if none has answered, and the last one that the watch has received.
+    ///
+    /// - Returns: the revision that the cluster has reached at least, which is higher if that member is behind.
+    mutating func note(reported: Int64?, received: Int64, at time: Timestamp) -> Int64? {
+        silence = reported == nil ? silence ?? time : nil
+        guard let reported else { return nil }
+        if reported > awaited.last?.revision ?? received { awaited = awaited.prefix(1) + [(reported, time)] }
+        return awaited.last?.revision ?? reported
+    }
+
+    /// Notes a new connection, which asks its member for what it has missed.
+    mutating func noteConnection() { silence = nil }
+
+    /// Takes the arrival of the changes up to a revision.
+    ///
+    /// - Returns: the revision up to which changes are late; 0 if none has been.
+    mutating func noteArrival(of revision: Int64, at time: Timestamp) -> Int64 {
+        if let since = awaited.first?.since ?? silence, time - since > Self.limit {
+            lateThrough = max(revision, awaited.last?.revision ?? 0)
+        }
+        silence = nil
+        awaited.removeAll { $0.revision <= revision }
+        return lateThrough
+    }
+}

@@ -1,0 +1,85 @@
+import Etcd
+import Model
+import Synchronization
+import TestSupport
+import Testing
+import Transport
+
+@testable import Archive
+
+struct WatchLagTests {
+    private let start = Timestamp(secondsSinceEpoch: 1000)
+
+    @Test(
+        "After revision 10 and reports every 5 seconds, revision 11 is late only if it was awaited for long",
+        arguments: [
+            ([10, 10], 9, 0), ([12], 1, 0), ([12], 3, 12), ([12, 20, 30], 1, 30), ([12, 10], 0, 12),
+            ([nil], 1, 0), ([nil, nil], 1, 11), ([nil, 10], 3, 0), ([12, nil], 0, 12),
+        ] as [([Int64?], Int, Int64)])
+    func lateness(reports: [Int64?], secondsLater: Int, lateThrough: Int64) {
+        var (lag, time) = (WatchLag(), start)
+        for report in reports {
+            time = time + .seconds(5)
+            _ = lag.note(reported: report, received: 10, at: time)
+        }
+        #expect(lag.noteArrival(of: 11, at: time + .seconds(secondsLater)) == lateThrough)
+    }
+
+    @Test("A member that is behind does not make the cluster seem idle, and a watch that has caught up is in time")
+    func behind() {
+        var lag = WatchLag()
+        #expect([12, 10, nil].map { lag.note(reported: $0, received: 10, at: start) } == [12, 12, nil])
+        #expect([11, 12, 13].map { lag.noteArrival(of: $0, at: start + .seconds(9)) } == [12, 12, 12])
+    }
+
+    @Test("The restart of a single member makes no change late")
+    func restart() {
+        var lag = WatchLag()
+        _ = lag.note(reported: nil, received: 10, at: start)
+        lag.noteConnection()
+        #expect(lag.noteArrival(of: 11, at: start + .seconds(9)) == 0)
+    }
+
+    @Test("A time at which the watched member hung is refused, and does not restore an older state")
+    func hangingMember() async throws {
+        let engine = HTTPEngine()
+        defer { engine.shutdown() }
+        try await withRealEtcd(members: 3) { etcd in
+            let clients = try etcd.endpoints.map { EtcdClient(engine: engine, endpoint: try Endpoint(url: $0)) }
+            let header = try await clients[0].put("a", "0").header
+            let snapshot = "\(etcd.scratchDirectory)/base.db"
+            try await etcd.etcdctl("snapshot", "save", snapshot, endpoint: 0)
+            let log = ChangeLog(of: orders, in: try DirectoryStorage(path: "\(etcd.scratchDirectory)/backups"))
+            var options = ChangeLogRecorder.Options()
+            options.interval = .milliseconds(100)
+            let recorder = ChangeLogRecorder(
+                log, of: EtcdEndpoints(clients[0], [clients[1]]), clusterID: header.clusterID, options: options)
+            let stored = Mutex<Int64>(0)
+            try await withThrowingTaskGroup(of: Void.self) { group in
+                defer { group.cancelAll() }
+                group.addTask {
+                    try await recorder.run(after: header.revision) { update in
+                        stored.withLock { $0 = update.revision }
+                    }
+                }
+                try await clients[0].put("a", "1")
+                try await eventually("the watch runs", timeout: .seconds(60)) {
+                    stored.withLock { $0 > header.revision }
+                }
+                etcd.pause(0)
+                let missed: Int64 = try await eventually("the others take a write", timeout: .seconds(60)) {
+                    try? await clients[1].put("a", "2").header.revision
+                }
+                let time = Timestamp.now + .seconds(1)
+                try await Task.sleep(for: .seconds(10))
+                etcd.resume(0)
+                try await eventually("the write is stored", timeout: .seconds(60)) { stored.withLock { $0 >= missed } }
+                let error = await #expect(throws: ArchiveError.self) {
+                    try await log.rebuild(
+                        .time(time), from: DatabaseFile(path: snapshot), to: "\(etcd.scratchDirectory)/past.db")
+                }
+                #expect(error.map { "\($0)" }?.contains("were recorded later") == true)
+            }
+        }
+    }
+}
