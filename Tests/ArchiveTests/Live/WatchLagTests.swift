@@ -32,6 +32,48 @@ struct WatchLagTests {
         #expect([11, 12, 13].map { lag.noteArrival(of: $0, at: start + .seconds(9)) } == [12, 12, 12])
     }
 
+    @Test("A watch is stuck only while it brings nothing of what is awaited")
+    func stuck() {
+        var lag = WatchLag()
+        #expect(!lag.isStuck(at: start + .seconds(99)) && !lag.isFlowing(at: start))
+        _ = lag.note(reported: 20, received: 10, at: start)
+        #expect([35, 45].map { lag.isStuck(at: start + .seconds($0)) } == [false, true])
+        _ = lag.noteArrival(of: 11, at: start + .seconds(30))
+        #expect([45, 75].map { lag.isStuck(at: start + .seconds($0)) } == [false, true])
+        #expect([0, 31, 33].map { lag.isFlowing(at: start + .seconds($0)) } == [false, true, false])
+    }
+
+    @Test("A member that reaches no other one does not confirm that the cluster is idle")
+    func cutOffMember() async throws {
+        let engine = HTTPEngine()
+        defer { engine.shutdown() }
+        try await withRealEtcd(members: 2) { etcd in
+            let client = EtcdClient(engine: engine, endpoint: try Endpoint(url: etcd.endpoints[0]))
+            let header = try await client.put("a", "0").header
+            let log = ChangeLog(of: orders, in: try DirectoryStorage(path: "\(etcd.scratchDirectory)/backups"))
+            var options = ChangeLogRecorder.Options()
+            options.interval = .milliseconds(100)
+            let recorder = ChangeLogRecorder(
+                log, of: EtcdEndpoints(client), clusterID: header.clusterID, options: options)
+            let promised = Mutex(start)
+            try await withThrowingTaskGroup(of: Void.self) { group in
+                defer { group.cancelAll() }
+                group.addTask {
+                    try await recorder.run(after: header.revision) { update in promised.withLock { $0 = update.time } }
+                }
+                try await eventually("idle time is promised", timeout: .seconds(60)) {
+                    promised.withLock { $0 > start }
+                }
+                etcd.pause(1)
+                let cut = Timestamp.now
+                try await Task.sleep(for: .seconds(4))
+                #expect(promised.withLock { $0 } <= cut)
+                etcd.resume(1)
+                try await eventually("it is promised again", timeout: .seconds(60)) { promised.withLock { $0 > cut } }
+            }
+        }
+    }
+
     @Test("The restart of a single member makes no change late")
     func restart() {
         var lag = WatchLag()

@@ -97,6 +97,9 @@ public final class ChangeFeed: Sendable {
     /// How often the feed has tried to connect to a member.
     var connections: Int { state.withLock { $0.connections } }
 
+    /// How the watch compares with the reported revisions.
+    var lag: WatchLag { state.withLock { $0.position.lag } }
+
     /// Takes the present revision of a member, nil if none answers, so that changes which arrive late count as caught up.
     ///
     /// - Returns: the revision that the cluster has reached at least; nil without an answer.

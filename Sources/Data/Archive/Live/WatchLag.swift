@@ -7,12 +7,23 @@ import Model
 struct WatchLag {
     /// How long a watch may need for a revision that a member has reported.
     private static let limit: Duration = .seconds(2)
+    /// Longer than a watch needs to leave a member that does not answer.
+    private static let patience: Duration = .seconds(40)
 
     /// The oldest and the newest report that the watch has not reached.
     private var awaited: [(revision: Int64, since: Timestamp)] = []
     /// Since when no member has answered, and the connection has brought no change.
     private var silence: Timestamp?
     private var lateThrough: Int64 = 0
+    private var lastArrival: Timestamp?
+
+    /// Whether a change has just arrived, so that the watched member is not cut off.
+    func isFlowing(at time: Timestamp) -> Bool { lastArrival.map { $0 <= time && time - $0 <= Self.limit } ?? false }
+
+    /// Whether the watched member answers, but has sent nothing of what the others have had for long.
+    func isStuck(at time: Timestamp) -> Bool {
+        awaited.first.map { time - max($0.since, lastArrival ?? $0.since) > Self.patience } ?? false
+    }
 
     /// Takes the revision of a member, nil if none has answered, and the last one that the watch has received.
     ///
@@ -34,7 +45,7 @@ struct WatchLag {
         if let since = awaited.first?.since ?? silence, time - since > Self.limit {
             lateThrough = max(revision, awaited.last?.revision ?? 0)
         }
-        silence = nil
+        (silence, lastArrival) = (nil, time)
         awaited.removeAll { $0.revision <= revision }
         return lateThrough
     }

@@ -75,7 +75,7 @@ public struct ChangeLogRecorder: Sendable {
     /// Records all changes after a revision until the task is cancelled.
     ///
     /// - Throws: `EtcdError` with the code `compacted` if changes after `revision` are already compacted, so that only
-    ///   a new backup can start the log again; `ArchiveError` with the code `incomplete` if the watch skipped a
+    ///   a new backup can start the log again, or `unavailable` if the watched member stays behind; `ArchiveError` with the code `incomplete` if the watch skipped a
     ///   revision, or if the changes do not continue those in the log; `SnapshotFailure`.
     public func run(after revision: Int64, report: @escaping @Sendable (Progress) -> Void) async throws {
         try await ChangeFeed.with(members, after: revision, care: options.care) {
@@ -166,7 +166,7 @@ public struct ChangeLogRecorder: Sendable {
             let time = Timestamp.now
             // The revision is read before the segment is taken, so all changes up to it are in this segment or already
             // stored.
-            let answer: (member: EtcdClient, position: RaftPosition)? = await positionOfMember()
+            let answer: (member: EtcdClient, position: RaftPosition)? = await positionOfMember(beside: feed)
             let reached: Int64? = feed.note(reported: answer?.position.revision)
             // Full segments can follow each other at once.
             if let answer, leasesDue <= .now {
@@ -186,6 +186,11 @@ public struct ChangeLogRecorder: Sendable {
                     report(idle)
                 } else if feed.isCatchingUp {
                     report(Progress(revision: through, time: pending.knownAt ?? start, problem: lag(through, reached)))
+                } else if reached != nil, feed.lag.isStuck(at: .now) {
+                    throw EtcdError(
+                        .unavailable,
+                        "the watched member sends no change after revision \(through), although others have them",
+                        endpoint: members.clients.map(\.endpoint.url).joined(separator: ", "), isIdempotent: true)
                 }
                 continue
             }
@@ -267,9 +272,14 @@ public struct ChangeLogRecorder: Sendable {
             "etcd cluster \(id) answers, but the log is of \(clusterID)")
     }
 
-    /// The first member of this cluster that answers, with its position; nil if no member answers.
-    private func positionOfMember() async -> (member: EtcdClient, position: RaftPosition)? {
+    /// The first member of this cluster that serves, with its position; nil if there is none.
+    ///
+    /// A member that is cut off answers a Status as if the cluster were idle, and may even name a leader.
+    private func positionOfMember(beside feed: ChangeFeed) async -> (member: EtcdClient, position: RaftPosition)? {
         for client in members.clients {
+            if !feed.lag.isFlowing(at: .now), (try? await client.latestRevision(timeout: .seconds(3))) == nil {
+                continue
+            }
             if let status = try? await client.status(timeout: .seconds(3)), status.header.clusterID == clusterID {
                 return (client, RaftPosition(status))
             }
