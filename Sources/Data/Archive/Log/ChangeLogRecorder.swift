@@ -2,6 +2,7 @@ public import Etcd
 public import Model
 import Synchronization
 import Threads
+import Transport
 
 /// Records the change log of one cluster: watches all keys and stores a segment every few seconds.
 ///
