@@ -169,7 +169,7 @@ struct CopyPlan {
             now.wholeSeconds + (round.failure == nil ? pause : Self.retries.delay(afterFailures: status.failures))
         guard round.isListed else { return }
         let good: [StoredBackup] = round.good
-        (status.checkedTime, status.kept, status.damaged) = (time, good.count, round.damaged)
+        (status.checkedTime, status.kept, status.damaged) = (time, good.count, round.relevantDamage)
         (status.lastBackup, status.lastBackupTime) = (good.first?.name ?? "", good.first?.finishTime)
         (status.recoverableFrom, status.lockedUntil) = (good.last?.finishTime, round.lockedUntil)
         if round.isNewestVerified { status.verifiedTime = time }

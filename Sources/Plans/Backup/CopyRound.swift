@@ -47,6 +47,8 @@ package struct CopyRound: Sendable {
     private var done: Set<Action> = []
     private var held: [StoredBackup] = []
     private var verified: Set<String> = []
+    /// The backups whose damage each listing shows again.
+    private var visiblyDamaged: Set<String> = []
     private var isLogComplete: Bool = true
     /// Whether both storages have answered so far.
     private var canCopy: Bool = true
@@ -75,6 +77,17 @@ package struct CopyRound: Sendable {
 
     /// The backups in the copy that are not known to be damaged, newest first.
     var good: [StoredBackup] { newestFirst(held.filter { damaged[$0.name] == nil }) }
+    /// The damage to report and to remember.
+    ///
+    /// Nobody needs or can delete a backup that good ones have replaced and only its lock keeps.
+    var relevantDamage: [String: String] {
+        guard order.route.target.s3?.lock != nil, !order.route.target.isAppendOnly else { return damaged }
+        let usable: [StoredBackup] = good.filter { !order.unknown.contains($0.name) }
+        return damaged.filter { name, _ in
+            !visiblyDamaged.contains(name) || !beyondRetention(usable + held.filter { $0.name == name }).contains(name)
+        }
+    }
+
     var isNewestVerified: Bool { good.first.map { verified.contains($0.name) } ?? false }
     /// Whether a limit has left work for another round.
     var hasMore: Bool { !isLogComplete || missing != nil }
@@ -111,7 +124,7 @@ package struct CopyRound: Sendable {
         case .failure(let error): fail(action, error)
         case .success(.done): complete(action)
         case .success(.listed(let backups, let faults)):
-            (isListed, held) = (true, backups)
+            (isListed, held, visiblyDamaged) = (true, backups, Set(faults.keys))
             // Records have whole seconds, and retention must give a copy the same place as its original.
             for index in held.indices { held[index].finishTime = held[index].finishTime.wholeSeconds }
             damaged = order.damaged.filter { name, _ in backups.contains { $0.name == name } }.merging(faults) { $1 }

@@ -58,6 +58,22 @@ struct CopyRoundTests {
         return backup
     }
 
+    @Test(
+        "Lost data is no warning if only a lock keeps its backup",
+        arguments: [(true, "1", ""), (false, "1", "1"), (true, "2", "2"), (true, "13", "13"), (true, "9", "9")])
+    func lockedDamage(isLocked: Bool, lost: String, reported: String) {
+        var target = BackupStorageSpec()
+        target.s3 = S3StorageSpec()
+        target.s3?.lock = isLocked ? S3Lock() : nil
+        let route = CopyRoute(name: "far", source: BackupStorageSpec(), target: target, incarnation: "a")
+        var order = CopyOrder(route: route, time: BackupPlanTests.now)
+        order.retention.keepLast = 2
+        var round = CopyRound(order)
+        let faults = Dictionary(uniqueKeysWithValues: lost.map { ("\($0)", "missing") })
+        round.take(.success(.listed([1, 2, 3].map(Self.backup), damaged: faults)), of: .list)
+        #expect(round.relevantDamage.keys.sorted().joined() == reported)
+    }
+
     @Test(arguments: cases)
     func round(_ given: Case) {
         let route = CopyRoute(name: "far", source: BackupStorageSpec(), target: BackupStorageSpec(), incarnation: "a")

@@ -20,7 +20,7 @@ enum CopyFindings {
         add(
             .backupCopyDamaged, .warning,
             "Run \(cluster.command("backup \(cluster.name)")) for a new backup. Then delete the directory of the damaged "
-                + "one from the copy, and check the disks of that storage."
+                + "one from the copy, unless object lock keeps it, and check the disks of that storage."
         ) { copy in
             let count: String = copy.damaged.count == 1 ? "a damaged backup" : "\(copy.damaged.count) damaged backups"
             return copy.damaged.max { $0.key < $1.key }.map { "has \(count): \($0.value)" }
