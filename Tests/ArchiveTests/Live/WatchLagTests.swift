@@ -55,8 +55,8 @@ struct WatchLagTests {
             options.interval = .milliseconds(100)
             let recorder = ChangeLogRecorder(
                 log, of: EtcdEndpoints(client), clusterID: header.clusterID, options: options)
-            let promised = Mutex(start)
             try await withThrowingTaskGroup(of: Void.self) { group in
+                let promised = Mutex(start)
                 defer { group.cancelAll() }
                 group.addTask {
                     try await recorder.run(after: header.revision) { update in promised.withLock { $0 = update.time } }
@@ -96,8 +96,8 @@ struct WatchLagTests {
             options.interval = .milliseconds(100)
             let recorder = ChangeLogRecorder(
                 log, of: EtcdEndpoints(clients[0], [clients[1]]), clusterID: header.clusterID, options: options)
-            let stored = Mutex<Int64>(0)
             try await withThrowingTaskGroup(of: Void.self) { group in
+                let stored = Mutex<Int64>(0)
                 defer { group.cancelAll() }
                 group.addTask {
                     try await recorder.run(after: header.revision) { update in
