@@ -79,7 +79,7 @@ package struct CopyRound: Sendable {
     var good: [StoredBackup] { newestFirst(held.filter { damaged[$0.name] == nil }) }
     /// The damage to report and to remember.
     ///
-    /// Nobody needs or can delete a backup that good ones have replaced and only its lock keeps.
+    /// A backup that good ones have replaced and only its lock keeps is not needed, and cannot be deleted.
     var relevantDamage: [String: String] {
         guard order.route.target.s3?.lock != nil, !order.route.target.isAppendOnly else { return damaged }
         let usable: [StoredBackup] = good.filter { !order.unknown.contains($0.name) }
