@@ -76,8 +76,9 @@ public struct ChangeLogRecorder: Sendable {
     /// Records all changes after a revision until the task is cancelled.
     ///
     /// - Throws: `EtcdError` with the code `compacted` if changes after `revision` are already compacted, so that only
-    ///   a new backup can start the log again, or `unavailable` if the watched member stays behind; `ArchiveError` with the code `incomplete` if the watch skipped a
-    ///   revision, or if the changes do not continue those in the log; `SnapshotFailure`.
+    ///   a new backup can start the log again, or `unavailable` if the watched member stays behind; `ArchiveError` with
+    ///   the code `incomplete` if the watch skipped a revision, or if the changes do not continue those in the log;
+    ///   `SnapshotFailure`.
     public func run(after revision: Int64, report: @escaping @Sendable (Progress) -> Void) async throws {
         try await ChangeFeed.with(members, after: revision, care: options.care) {
             try await run($0, after: revision, report: report)
