@@ -121,7 +121,8 @@ struct SealingTests {
         case swapped = "UPDATE records SET document = (SELECT document FROM records WHERE name = 'b') WHERE name = 'a'"
         case older = "UPDATE records SET document = (SELECT document FROM changes WHERE name = 'a') WHERE name = 'a'"
         case flipped = """
-            UPDATE records SET document = CAST(substr(document, 1, 60) || x'00' || substr(document, 62) AS BLOB)
+            UPDATE records SET document = CAST(
+                substr(document, 1, 60) || iif(substr(document, 61, 1) = x'00', x'01', x'00') || substr(document, 62) AS BLOB)
             WHERE name = 'a'
             """
         case cut = "UPDATE records SET document = substr(document, 1, length(document) - 1) WHERE name = 'a'"
