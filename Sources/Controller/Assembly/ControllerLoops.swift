@@ -142,15 +142,17 @@ public enum ControllerLoops {
             || old[path: "status", "phase"] != new[path: "status", "phase"]
     }
 
-    /// A migration's new phase concerns the cluster that it fills.
+    /// A migration's new phase concerns the cluster that it fills, and with a way back its source too.
     private static let migrations = RelatedRecords(
         EtcdMigration.kind,
         when: ChangeFilter { old, new in
             ["phase", "seeding", "recordedAfter"].contains { old[path: "status", $0] != new[path: "status", $0] }
         }
     ) { record in
-        guard let name = record.document[path: "spec", "destinationRef", "name"]?.string else { return [] }
-        return [RecordID(EtcdCluster.kind, namespace: record.id.namespace, name: name)]
+        let hasWayBack: Bool = record.document[path: "status", "wayBack"] != nil
+        let ends: [String] = hasWayBack ? ["destinationRef", "sourceRef"] : ["destinationRef"]
+        let names: [String] = ends.compactMap { record.document[path: "spec", $0, "name"]?.string }
+        return names.map { RecordID(EtcdCluster.kind, namespace: record.id.namespace, name: $0) }
     }
 
     /// The progress of a cluster that a migration fills concerns the migration.

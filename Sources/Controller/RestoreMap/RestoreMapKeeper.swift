@@ -26,6 +26,7 @@ struct RestoreMapKeeper: Sendable {
             recording: await logs.peek(ChangeLogRecording.name, for: cluster), at: now)
         for job in facts.maps.map(\.job) { facts.jobs[job] = await jobs.peek(job, for: cluster) }
         for job in facts.maps.map(\.mergeJob) { facts.merges[job] = await merges.peek(job, for: cluster) }
+        facts.migrations = try? await store.list(EtcdMigration.self, in: cluster.metadata.namespace)
         return facts
     }
 

@@ -41,6 +41,7 @@ public struct EtcdClusterStatus: Structure {
     public var revision: Int64?
     public var history: ClusterHistoryStatus?
     public var doubtedMembers: [DoubtedMember] = []
+    public var interludes: [Interlude] = []
     public var readyMembers = 0
     public var members: [MemberStatus] = []
     /// The members that stay learners, by name; `members` does not contain them.
@@ -89,6 +90,9 @@ public struct EtcdClusterStatus: Structure {
         Field(
             "doubtedMembers", \.doubtedMembers,
             "The members whose data differs, and is not used for backups, copies or reads."),
+        Field(
+            "interludes", \.interludes,
+            "The periods in which the cluster followed another one on a way back; they restore only by revision."),
         Field("readyMembers", \.readyMembers, "The number of voting members that serve linearizable reads."),
         Field("members", \.members, "The members, by name."),
         Field("learners", \.learners, "The members of spec.learners, by name. Clients must not use their endpoints."),

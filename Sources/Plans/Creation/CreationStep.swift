@@ -115,6 +115,7 @@ package enum CreationStep {
         if let recovery = former.status.recovery, recovery.phase != .succeeded, !recovery.isBegun {
             (status.history, status.doubtedMembers) = (former.history, former.status.doubtedMembers)
         }
+        status.interludes = former.status.interludes
         // No segment says for how long the cluster was idle. A doubted member can only have seemed so.
         if let log = former.status.backup?.log, log.gapTime == nil, former.status.doubtedMembers.isEmpty,
             former.displayName == step.record.displayName

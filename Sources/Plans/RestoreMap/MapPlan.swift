@@ -113,8 +113,14 @@ struct MapPlan {
         map.checks.recordedTime = time
     }
 
-    /// Extends the last span with what the recorder has stored.
+    /// Adds what has happened since the last check.
     private mutating func follow() {
+        extend()
+        for interlude in cluster.status.interludes { Interludes.remove(interlude, from: &map) }
+    }
+
+    /// Extends the last span with what the recorder has stored.
+    private mutating func extend() {
         guard isFollowing, map.openGap == nil, let revision = log?.revision, let time = log?.time,
             var last = map.spans.last, revision >= last.lastRevision
         else { return }

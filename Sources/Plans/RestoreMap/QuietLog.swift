@@ -24,7 +24,7 @@ package struct QuietLog: Sendable {
         }
         return cluster.status.conditions[.logged]?.status == .true && log.message.isEmpty
             && cluster.restoreMap.map { $0.checks.recordings == $0.checks.checkedRecordings } ?? false
-            && now - time <= policy.interval + leeway
+            && now - time <= policy.interval + leeway && !Interludes.limit(cluster.restoreMap, of: cluster)
     }
 
     /// The cluster with this progress; it is unchanged if only a pass may judge the progress.
@@ -46,6 +46,7 @@ package struct QuietLog: Sendable {
             guard let followed = MapPlan.following(progress, map, of: shown, at: now) else { return cluster }
             backup.maps[index] = followed
             if backup.recoverableTo == map.spans.last?.to { backup.recoverableTo = followed.spans.last?.to }
+            if Interludes.limit(followed, of: cluster) { backup.recoverableTo = time }
         }
         for index in backup.copies.indices where backup.copies[index].incarnation == incarnation {
             follow(&backup.copies[index], newest: cluster.status.backup?.lastBackup, at: now)

@@ -12,6 +12,8 @@ package struct RestoreMapFacts: Sendable {
     package var jobs: [String: JobState<Never, StorageCheck>] = [:]
     /// The merges, by `RestoreMapStatus.mergeJob`.
     package var merges: [String: JobState<Never, Void>] = [:]
+    /// The migrations of the namespace; nil if one cannot be read, which must not stop the backups.
+    package var migrations: [EtcdMigration]?
     /// Whether the recorder runs, and stores changes as they come.
     var isRecording: Bool = false
     /// The end of its last segment that has changes without their times; 0 if there is none.
@@ -74,11 +76,15 @@ package enum RestoreMapStage: ClusterStage {
     /// The facts; nil if the cluster has no status of backups.
     package typealias Facts = RestoreMapFacts?
 
-    package static func step(_ cluster: EtcdCluster, _ facts: Facts, in pass: inout ClusterPass) -> Step<
+    package static func step(_ record: EtcdCluster, _ facts: Facts, in pass: inout ClusterPass) -> Step<
         EtcdCluster, RestoreMapEffect
     > {
-        var step: Step<EtcdCluster, RestoreMapEffect> = Step(cluster)
-        guard let facts, let known = cluster.status.backup?.maps else { return step }
+        var step: Step<EtcdCluster, RestoreMapEffect> = Step(record)
+        guard let facts, let known = record.status.backup?.maps else { return step }
+        if let migrations = facts.migrations {
+            step.record.status.interludes = Interludes.updated(of: record, among: migrations, at: pass.now)
+        }
+        let cluster: EtcdCluster = step.record
         var (maps, isFollowing): ([RestoreMapStatus], Bool) = ([], false)
         for map in facts.maps {
             let others: [RestoreMapStatus] = facts.maps.filter { $0.role != .other && $0.job != map.job }
@@ -109,7 +115,7 @@ package enum RestoreMapStage: ClusterStage {
         }
         if map?.openGap != nil || usable.isEmpty {
             status.recoverableTo = [usable.isEmpty ? nil : last?.to, newest].compactMap(\.self).max()
-        } else if isFollowing, let last {
+        } else if isFollowing, let last, !Interludes.limit(map, of: cluster) {
             status.recoverableTo = last.to
         } else if status.recoverableTo == nil {
             // No schedule sets it again in a hibernated cluster.

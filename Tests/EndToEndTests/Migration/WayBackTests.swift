@@ -65,9 +65,33 @@ struct WayBackTests {
         }
     }
 
+    @Test("The old source restores no time at which the destination served, also after the migration is deleted")
+    func interlude() async throws {
+        try await ControllerFixture.run { fixture, _ in
+            let (old, new) = try await migrate(fixture, spec: "  backup: {interval: 1h, log: {interval: 1s}}\n")
+            try await Etcdctl.succeed(new, "put", "after", "1")
+            try await wait(for: .inStep, fixture)
+            let away = Timestamp.now.wholeSeconds - .seconds(1)
+            try await fixture.succeed("migrate", "rollback", "move")
+            try await fixture.succeed("delete", "em", "move", "--timeout", "120s")
+            try await Etcdctl.succeed(old, "put", "back", "1")
+            try await eventually("later times are promised", timeout: .seconds(120)) {
+                try await fixture.record(EtcdCluster.self, "old")?.status.backup?.log?.sinceTime ?? away > away
+            }
+            let spans = try #require(try await fixture.record(EtcdCluster.self, "old")?.restoreMap?.spans)
+            #expect(!spans.contains { $0.from <= away && away <= $0.to })
+            let export = ["snapshot", "export", "ec/old", fixture.file("past.db"), "--at-time"]
+            let refusal = try await fixture.lodestone(all: export + ["\(away)"])
+            #expect(refusal.status == 1 && refusal.errors.contains("new served the clients"), "\(refusal.errors)")
+            let back = try #require(spans.last).from
+            let later = try await fixture.lodestone(all: export + ["\(back)"])
+            #expect(later.status == 0, "\(later.errors)")
+        }
+    }
+
     /// Moves a cluster with a way back; returns the endpoints of source and destination.
-    private func migrate(_ fixture: ControllerFixture) async throws -> (old: String, new: String) {
-        try await fixture.apply(ControllerFixture.manifest("old", size: 1))
+    private func migrate(_ fixture: ControllerFixture, spec: String = "") async throws -> (old: String, new: String) {
+        try await fixture.apply(ControllerFixture.manifest("old", size: 1) + "\n" + spec)
         let old = try await fixture.waitForCluster("old").status.members[0].endpoint
         try await Etcdctl.succeed(old, "put", "before", "1")
         try await fixture.succeed("migrate", "old", "new", "--name", "move", "--automatic", "--way-back")

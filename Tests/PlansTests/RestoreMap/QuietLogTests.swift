@@ -10,6 +10,7 @@ struct QuietLogTests {
 
     private var backup = BackupPlanTests.backup(.succeeded, minutes: 0, revision: 10)
     private var cluster = EtcdCluster()
+    private var migrations: [EtcdMigration] = []
     private var place = BackupStorageSpec()
     private var progress = ChangeLogPlan.Progress(revision: 25, time: Self.later)
 
@@ -32,7 +33,8 @@ struct QuietLogTests {
         var facts = ScheduleFacts([backup], of: cluster, defaultDirectory: "/", at: now)
         facts.recording = recording
         let next = ScheduleStage.step(cluster, facts, in: &pass).record
-        let maps = RestoreMapFacts([backup], of: next, defaultDirectory: "/", recording: recording, at: now)
+        var maps = RestoreMapFacts([backup], of: next, defaultDirectory: "/", recording: recording, at: now)
+        maps.migrations = migrations
         return RestoreMapStage.step(next, maps, in: &pass).record
     }
 
@@ -44,6 +46,29 @@ struct QuietLogTests {
         #expect(shown.status.backup?.recoverableTo == Self.later && shown.restoreMap?.spans.last?.lastRevision == 25)
         #expect(shown.status.isRoutine(since: cluster.status) && !cluster.status.isRoutine(since: shown.status))
         #expect(QuietLog.isSteady(shown, at: Self.later) && !QuietLog.isSteady(cluster, at: Self.later))
+    }
+
+    @Test("The times of a way back are never promised, but its revisions and the latest state are")
+    mutating func wayBack() {
+        var migration = EtcdMigration()
+        (migration.status.phase, migration.status.wayBack) = (.completed, MigrationWayBack())
+        (migration.status.completionTime, migration.status.frozenRevision) = (Self.start, 20)
+        migrations = [migration]
+        cluster = pass(.running(.init(revision: 20, time: Self.start)), at: Self.start)
+        #expect(shown.restoreMap == pass(.running(progress), at: Self.later).restoreMap)
+        #expect(shown.status.backup?.recoverableTo == Self.later)
+        cluster = pass(.running(progress), at: Self.later)
+        let last = Self.start + .seconds(1)
+        #expect(cluster.restoreMap?.spans.map(\.to) == [last] && cluster.restoreMap?.spans.last?.lastRevision == 25)
+        #expect(cluster.status.backup?.recoverableTo == Self.later && cluster.status.backup?.log?.sinceTime == nil)
+
+        migrations = []
+        let (back, end) = (Self.later + .seconds(2), Self.later + .seconds(9))
+        cluster = pass(.running(progress), at: back)
+        cluster = pass(.running(.init(revision: 30, time: end)), at: end)
+        #expect(cluster.restoreMap?.spans.map(\.to) == [last, end] && cluster.status.backup?.log?.sinceTime == back)
+        #expect(cluster.restoreMap?.gaps.map { [$0.from, $0.to] } == [[last, back]])
+        #expect(QuietLog.isSteady(cluster, at: end))
     }
 
     @Test("A check does not miss the segments that came after its listing", arguments: [20, 15] as [Int64])

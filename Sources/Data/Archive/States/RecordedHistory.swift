@@ -14,6 +14,8 @@ package struct RecordedHistory: Sendable {
     var suspects: Set<String> = []
     /// The changes whose times a check has found to be unknown.
     var untimed: [RestoreGap] = []
+    /// The periods whose changes the log has with later times.
+    var interludes: [Interlude] = []
 
     /// The knowledge of a reader without records.
     package init() {}
@@ -40,6 +42,7 @@ package struct RecordedHistory: Sendable {
         suspects = Set(
             faults.filter { [.damaged, .archived].contains($0.cause) }.map(\.backup)
                 + damaged.compactMap { $0.status.location.split(separator: "/").last.map(String.init) })
+        interludes = cluster.status.interludes
         untimed = faults.filter { $0.cause == .timesUnknown }
     }
 }

@@ -56,6 +56,9 @@ package struct TimeSearch {
                 _ = try await read([name], of: stretch, for: time, into: &search, isRequired: known.contains(name))
             }
         }
+        if let interlude = stretch.recorded.interludes.first(where: { $0.contains(time) }) {
+            return .doubt("\(time) can mean revision \(search.last) or a later one: \(interlude.reason)")
+        }
         if let doubt = search.doubt(besides: stretch.backups) { return .doubt(doubt) }
         // Changes after the end of the log are unknown, so an earlier state must not count as a success.
         return Self.isSettled(search, at: time, in: stretch)
