@@ -91,7 +91,7 @@ struct WayBackTests {
 
     /// Moves a cluster with a way back; returns the endpoints of source and destination.
     private func migrate(_ fixture: ControllerFixture, spec: String = "") async throws -> (old: String, new: String) {
-        try await fixture.apply(ControllerFixture.manifest("old", size: 1) + "\n" + spec)
+        try await fixture.apply(ControllerFixture.manifest("old", size: 1, more: spec))
         let old = try await fixture.waitForCluster("old").status.members[0].endpoint
         try await Etcdctl.succeed(old, "put", "before", "1")
         try await fixture.succeed("migrate", "old", "new", "--name", "move", "--automatic", "--way-back")
