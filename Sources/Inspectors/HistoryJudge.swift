@@ -24,8 +24,10 @@ public struct HistoryJudge {
             guard isAccepted(history) else { return history }
             (history.lowerRevision, history.acceptedTime) = (nil, now)
         } else if revision < history.highestRevision {
-            // An observation from before the highest revision proves nothing.
-            if history.seenTime.map({ now - longestProbe > $0 }) ?? true, isBelow(history.highestRevision, samples) {
+            // An observation from before the highest revision proves nothing. A backup can find that revision while
+            // the observation waits for a member.
+            let start: Timestamp = (observation.startedAt ?? observation.takenAt).wholeSeconds
+            if history.seenTime.map({ start > $0 }) ?? true, isBelow(history.highestRevision, samples) {
                 history.lowerRevision = revision
             }
             return history
@@ -61,17 +63,6 @@ public struct HistoryJudge {
     private var samples: [StatusSample] {
         observation.members.filter { !$0.isLearner && $0.isServing }.compactMap { $0.status.answer?.answer }
             .filter { $0.clusterID == cluster.status.knownClusterID }
-    }
-
-    /// How long before the end of the observation the members may have answered, in whole seconds.
-    ///
-    /// An observation waits for a member that hangs. A backup can find a higher revision meanwhile.
-    private var longestProbe: Duration {
-        guard observation.members.allSatisfy(\.isServing) else {
-            return cluster.spec.inspections.health.timeout ?? .seconds(5)
-        }
-        let times = observation.members.flatMap { [$0.status.answer?.duration, $0.linearizableRead.answer] }
-        return .seconds(times.compactMap { $0?.components.seconds }.max() ?? 0)
     }
 
     /// Whether the cluster does not have a revision; a follower alone may only lag.

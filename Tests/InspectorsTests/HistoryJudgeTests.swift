@@ -8,7 +8,7 @@ struct HistoryJudgeTests {
 
     /// An observation of members with these revisions, of which the first one leads; nil is a dead member.
     private static func observation(
-        _ revisions: [Int64?], after seconds: Int = 10, pending: UInt64 = 0, cluster: ClusterID = 7
+        _ revisions: [Int64?], after seconds: Int = 10, took: Int = 0, pending: UInt64 = 0, cluster: ClusterID = 7
     ) -> HealthObservation {
         let members = revisions.enumerated().map { index, revision in
             var member = HealthInspectorTests.member(index + 1, revision == nil ? .dead : .serving, cluster: cluster)
@@ -17,7 +17,9 @@ struct HistoryJudgeTests {
             member.status = .answered(Timed(sample, .milliseconds(1)))
             return member
         }
-        return HealthObservation(takenAt: start + .seconds(seconds), members: members, expectedClusterID: 7)
+        var seen = HealthObservation(takenAt: start + .seconds(seconds), members: members, expectedClusterID: 7)
+        seen.startedAt = seen.takenAt - .milliseconds(took)
+        return seen
     }
 
     private static func cluster(after observations: HealthObservation...) -> EtcdCluster {
@@ -44,7 +46,9 @@ struct HistoryJudgeTests {
             (observation([110, 110, 900]), 110, nil), (observation([95], pending: 5), 100, nil),
             (observation([95], pending: 4), 100, 95), (observation([1], after: 0), 100, nil),
             (observation([1], cluster: 8), 100, nil), (observation([nil]), 100, nil),
-            (observation([95, 95, nil], after: 3), 100, nil), (observation([95, 95, 95], after: 3), 100, 95),
+            (observation([99, 99, 99], after: 1, took: 200), 100, nil),
+            (observation([95, 95, nil], after: 3, took: 3000), 100, nil),
+            (observation([95, 95, 95], after: 3), 100, 95),
         ] as [(HealthObservation, Int64, Int64?)])
     func loss(seen: HealthObservation, highest: Int64, lower: Int64?) {
         let history = Self.cluster(after: seen).history
