@@ -74,6 +74,17 @@ struct BackupCopierTests {
         }
     }
 
+    @Test("A former first storage can be a copy, also if both were claimed in the same second")
+    func formerFirst() async throws {
+        try await withOriginal { setting, target, _ in
+            let first = try DirectoryStorage(path: setting.root + "/first")
+            try await BackupClaim.take("7", of: orders, in: target, writer: "test")
+            try await BackupClaim.take("7", of: orders, in: first, writer: "test")
+            let copier = BackupCopier(of: orders, from: first, to: target, writer: "test")
+            await #expect(throws: Never.self) { try await copier.requireTwoPlaces() }
+        }
+    }
+
     @Test("A storage that hangs is passed over, and all errors are reported")
     func fallback() async throws {
         var (cluster, copy) = (EtcdCluster(), BackupCopy())

@@ -20,7 +20,7 @@ struct BackupClaim: Structure {
         Field("formatVersion", \.formatVersion, "The format of this document.", required: true, .range(1...1)),
         Field("cluster", \.cluster, "The cluster whose backups are stored here.", required: true),
         Field("claimed", \.claimed, "When the first backup was stored here.", required: true),
-        Field("writer", \.writer, "The program that wrote it, with its version."),
+        Field("writer", \.writer, "The program that wrote it, with its version, and the storage."),
     ]
 
     /// Checks that the location of an incarnation does not belong to another cluster.
@@ -63,7 +63,8 @@ struct BackupClaim: Structure {
         claim.cluster.incarnation = cluster.incarnation
         claim.cluster.id = clusterID
         claim.claimed = Timestamp.now.wholeSeconds
-        claim.writer = writer
+        // Two places never have equal claims, even from the same second; `BackupCopier` relies on that.
+        claim.writer = "\(writer), to \(storage.location)"
         do {
             let file = try await storage.stage(try key(of: cluster))
             defer { file.discard() }

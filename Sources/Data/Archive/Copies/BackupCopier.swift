@@ -14,8 +14,7 @@ package struct BackupCopier: Sendable {
     package init(
         of cluster: ClusterIncarnation, from source: any BackupStorage, to target: any BackupStorage, writer: String
     ) {
-        // The claim of a copy always differs from that of its first storage, which `requireTwoPlaces` relies on.
-        (self.cluster, self.writer) = (cluster, "\(writer), as a copy of \(source.location)")
+        (self.cluster, self.writer) = (cluster, writer)
         objects = ObjectCopier(source: source, target: target)
     }
 
