@@ -120,6 +120,7 @@ struct NodeEvidence {
         )
         var facts: NodeFacts = NodeFacts(own: node.member, stored: storage?.stored, storageProblem: storageProblem)
         facts.recorded = controller.flatMap { ClusterID(text: $0.record.wantedClusterID) }
+        facts.left = (controller?.record.formerClusterIDs ?? []).compactMap { ClusterID(text: $0) }
         (facts.gone, facts.replaces) = (options.gone, options.replaces)
         facts.remembered = [storage?.members, controller?.members, link?.members].flatMap { $0 ?? [] }
         facts.history = (storage?.history ?? []).union(

@@ -49,6 +49,8 @@ struct NodeFacts: Sendable {
     var history: Set<ClusterID> = []
     /// The cluster that the record is for.
     var recorded: ClusterID?
+    /// The clusters that the record has left; they link a disk to a cluster that is several recoveries later.
+    var left: [ClusterID] = []
     var successors: [Successor] = []
     /// The members whose data differs from that of a majority.
     var outvoted: [String] = []
@@ -72,7 +74,7 @@ struct NodeFacts: Sendable {
     /// The known clusters from whose data one was restored step by step, oldest first, and then that cluster.
     func lineage(of cluster: ClusterID) -> [ClusterID] {
         let known: Set<ClusterID> = history.union(
-            successors.map(\.cluster) + [disk.identity?.cluster].compactMap(\.self))
+            left + successors.map(\.cluster) + [disk.identity?.cluster].compactMap(\.self))
         var line: [ClusterID] = [cluster]
         while let source = known.subtracting(line).first(where: { RestoredCluster.isRestored(line[0], from: $0) }) {
             line.insert(source, at: 0)

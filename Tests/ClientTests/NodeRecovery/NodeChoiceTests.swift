@@ -119,6 +119,16 @@ struct NodeChoiceTests {
                 == "otherCluster")
     }
 
+    @Test("An erased node that starts with its first flags joins the cluster of a second recovery")
+    func twoRecoveries() {
+        let newest = Self.successor(of: Self.new)
+        let found = choice(Self.seen("b", 2_000_000_000, of: "b", in: newest), Self.seen("a", 1, serves: false)) {
+            ($0.stored, $0.disk.revision) = (nil, 1)
+            ($0.history, $0.recorded, $0.left) = ([newest], newest, [Self.old, Self.new])
+        }
+        #expect(found == "join b -")
+    }
+
     @Test("A member that has started empty serves, but is not the cluster")
     func empty() {
         let empty = Self.seen("a", 1, of: "a")
