@@ -72,13 +72,19 @@ def follow_remedy(life, text):
     # This advice is right only after the owner has replaced every member that the record names.
     needs_endpoints = ('correct spec.endpoints' in text and life.imported
                        and not set(life.field('spec.endpoints', [])) & set(life.imported.access()[0]))
-    if not (commands or needs_gateway or needs_tls or needs_endpoints) or life.notes.count(note) >= 2:
+    needs_args = (text.startswith('FlagsDangerous: --snapshot-count=100:') and 'correct spec.args' in text
+                  and life.field('spec.args.snapshot-count') == '100')
+    if not (commands or needs_gateway or needs_tls or needs_endpoints or needs_args) or life.notes.count(note) >= 2:
         return False
     life.note(note)
     if needs_gateway:
         life.migration.apply()
     elif needs_tls:
         life.edit('tls', {'automatic': True}, remember=False)
+    elif needs_args:
+        life.edit('args.snapshot-count', None, remember=False)
+        if settle(life):
+            life.lab.run('inspect', life.current)  # The next regular checkup can be five minutes away.
     elif needs_endpoints:
         life.edit('endpoints', re.findall(r'https?://[\d.:]+', text), remember=False)
     else:
