@@ -31,7 +31,7 @@ struct MemberDisk: Sendable {
     }
 
     /// The IDs of the member and its cluster; nil without a readable log.
-    var identity: RaftIdentity? { logFiles.reversed().lazy.compactMap(RaftIdentity.init(logFile:)).first }
+    var identity: RaftIdentity? { logFiles.compactMap(RaftIdentity.init(logFile:)).last }
 
     /// The members and the raft index in the database; nil if it cannot be read.
     var stored: StoredMembers? { try? DatabaseFile.storedMembers(ofRunningMemberAt: database) }

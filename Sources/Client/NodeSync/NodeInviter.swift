@@ -60,7 +60,7 @@ struct NodeInviter {
         else { return route.servers }
         let members: [String] = record.status.members.map(\.endpoint).filter(HostName.isOnNetwork).compactMap(
             MemberStatus.host)
-        guard let own = members.lazy.compactMap(OwnAddress.source).first,
+        guard let own = members.compactMap(OwnAddress.source).first,
             let url = route.url(onHostOf: "https://\(own.contains(":") ? "[\(own)]" : own)")
         else { return route.servers }
         if HostName.isLoopback(host) {

@@ -27,11 +27,13 @@ public struct FoundMember: Sendable, Equatable {
             home.clientURL.isEmpty || home.peerURL.isEmpty
             ? nil : MemberAddresses(client: home.clientURL, peer: home.peerURL)
         // A running member changes its file while it is read, so several attempts can be necessary.
-        let stored = (0..<(isRunning ? 5 : 1)).lazy.compactMap { _ in
-            isRunning
+        var stored: StoredMembers?
+        for _ in 0..<(isRunning ? 5 : 1) where stored == nil {
+            stored =
+                isRunning
                 ? try? DatabaseFile.storedMembers(ofRunningMemberAt: directory.databasePath)
                 : try? DatabaseFile(path: directory.databasePath).storedMembers()
-        }.first
+        }
         self.init(
             home: home, identity: directory.logFile.flatMap { RaftIdentity(logFile: $0) },
             addresses: ofProcess ?? directory.addresses, stored: stored)

@@ -136,7 +136,7 @@ struct ReportEndpoint: Sendable {
     }
 
     private func refusal(in namespace: String, to requester: Requester) -> APIStatus? {
-        Self.kinds.lazy.compactMap {
+        Self.kinds.compactMap {
             access.refusal(of: AccessAttributes(.list, $0, namespace: namespace), to: requester)
         }.first
     }
