@@ -26,7 +26,7 @@ struct DataDirectoryRestoreTests {
             tool: try RestoreTool(beside: binary), timeout: .seconds(60))
     }
 
-    private static func withSnapshot(_ body: (TemporaryDirectory, String) async throws -> Void) async throws {
+    static func withSnapshot(_ body: (TemporaryDirectory, String) async throws -> Void) async throws {
         try await withRealEtcd { etcd in
             let directory = try TemporaryDirectory("restore")
             let snapshot = directory.file("snapshot.db")
