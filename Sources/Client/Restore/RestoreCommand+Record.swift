@@ -96,23 +96,10 @@ extension RestoreCommand {
         let wanted = restore.cluster?.incarnation
         let own = all.filter { $0.spec.clusterRef.name == owner.name && $0.status.incarnation == wanted }
         let point = PastPoint(time: time, revision: revision.map { Int64($0) }, backup: storedBackup)
-        guard let base = Self.formerBase(of: point, among: own, logIn: source.status.backup?.log?.storage),
+        guard let base = PastStorage.formerBase(of: point, among: own, logIn: source.status.backup?.log?.storage),
             let place = base.status.storage
         else { return }
         (restore.storage, restore.encryption) = (place, base.status.encryption ?? restore.encryption)
-    }
-
-    /// The backup before a point, if it is in a former storage; `present` is the storage of the change log.
-    static func formerBase(
-        of point: PastPoint, among backups: [EtcdBackup], logIn present: BackupStorageSpec?
-    ) -> EtcdBackup? {
-        // After a return to a storage, its log can continue from a backup on request, as from a scheduled one.
-        let bases = backups.map { backup in
-            var backup = backup
-            if backup.status.storage == present { backup.metadata.labels[EtcdBackup.scheduledLabel] = "true" }
-            return backup
-        }
-        return PastStorage.formerBase(of: point, among: bases)
     }
 
     /// Copies version and settings from the record of the source cluster.

@@ -78,7 +78,9 @@ package struct StateSender: Sendable {
         let named = backups.last { [$0.metadata.name, $0.storedName].contains(point.backup) }
         let policy = cluster.spec.backup.map { archives.resolved($0.storage) }
         let incarnation = point.incarnation ?? cluster.acceptedIncarnation
-        let former = PastStorage.formerBase(of: point, among: backups.filter { $0.status.incarnation == incarnation })
+        let former = PastStorage.formerBase(
+            of: point, among: backups.filter { $0.status.incarnation == incarnation },
+            logIn: cluster.status.backup?.log?.storage)
         let place: BackupStorageSpec
         if let copy {
             try await reach.require(cluster)

@@ -11,9 +11,14 @@ package enum PastStorage {
     }
 
     /// The base of a point, if it is scheduled and is in another storage than the newest scheduled backup.
-    package static func formerBase(of point: PastPoint, among backups: [EtcdBackup]) -> EtcdBackup? {
+    ///
+    /// In the `present` storage of the change log, a backup on request counts as scheduled, because the log continues it.
+    package static func formerBase(of point: PastPoint, among backups: [EtcdBackup], logIn present: BackupStorageSpec?)
+        -> EtcdBackup?
+    {
         let scheduled = backups.filter {
-            $0.status.phase == .succeeded && $0.metadata.labels[EtcdBackup.scheduledLabel] == "true"
+            $0.status.phase == .succeeded
+                && ($0.metadata.labels[EtcdBackup.scheduledLabel] == "true" || $0.status.storage == present)
         }
         // A backup on request can be in a storage of its own, which has no change log.
         guard let base = base(of: point, among: scheduled),

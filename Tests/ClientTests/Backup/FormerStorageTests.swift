@@ -2,15 +2,14 @@ import Model
 import Plans
 import Testing
 
-@testable import Client
-
 /// The storage in which a restore looks for a time.
 struct FormerStorageTests {
     @Test(
         "After a return to the first storage with a backup on request, only the time in between is in the other one",
-        arguments: [(15, nil), (25, "/b"), (35, nil)] as [(Int64, String?)])
-    func returned(seconds: Int64, expected: String?) {
-        let made: [(Int64, String, Bool)] = [(10, "/a", true), (20, "/b", true), (30, "/a", false)]
+        arguments: [(7, nil), (15, nil), (25, "/b"), (35, nil)] as [(Int64, String?)], [true, false])
+    func returned(row: (Int64, String?), isFirstScheduled: Bool) {
+        let (seconds, expected) = row
+        let made: [(Int64, String, Bool)] = [(10, "/a", isFirstScheduled), (20, "/b", true), (30, "/a", false)]
         let backups = made.map { seconds, path, isScheduled in
             var backup = EtcdBackup()
             backup.metadata.labels[EtcdBackup.scheduledLabel] = isScheduled ? "true" : nil
@@ -20,7 +19,7 @@ struct FormerStorageTests {
             return backup
         }
         let point = PastPoint(time: Timestamp(secondsSinceEpoch: seconds))
-        let base = RestoreCommand.formerBase(of: point, among: backups, logIn: backups[0].status.storage)
+        let base = PastStorage.formerBase(of: point, among: backups, logIn: backups[0].status.storage)
         #expect(base?.status.storage?.path == expected)
     }
 }

@@ -164,7 +164,8 @@ public final class PastKeys: Sendable {
             let backups = try await store.list(EtcdBackup.self, in: namespace).filter {
                 $0.spec.clusterRef.name == cluster && $0.status.incarnation == present.cluster.incarnation
             }
-            if let base = PastStorage.formerBase(of: point, among: backups),
+            // The storage of the change log has just been tried.
+            if let base = PastStorage.formerBase(of: point, among: backups, logIn: nil),
                 let former = try await place(of: base, besides: present)
             {
                 return try await read(former)
