@@ -9,12 +9,14 @@ import subprocess
 import threading
 
 from connections import Connections
+from etcd import Etcd
 from records import dig
 from system import Service, etcd_versions, mount_memory, processes, shell, within
 
 GROUP = 'lodestone.dev/v1alpha1'
 KINDS = {'ec': 'etcdclusters', 'em': 'etcdmigrations', 'eg': 'etcdgateways', 'eb': 'etcdbackups'}
 NETWORK = '10.77.0'
+STORE = 'http://127.0.0.1:2379'
 
 
 class SetUpFailed(Exception):
@@ -40,9 +42,8 @@ class Lab:
             shell('ip', 'address', 'add', f'{NETWORK}.{number}/32', 'dev', 'lo')
         options = ['--server-name', f'{NETWORK}.1', '--member-address', f'{NETWORK}.1']
         if place == 'controllers':
-            Service([f'{os.environ["ETCD_DIR"]}/{etcd_versions()[-1]}/etcd', f'--data-dir={self.root}/records'],
-                    f'{self.out}/records.log')
-            options += ['--store', 'etcd', '--store-endpoints', 'http://127.0.0.1:2379']
+            self.start_store()
+            options += ['--store', 'etcd', '--store-endpoints', STORE]
             self.add_controller(*options, '--name', 'first')
             shutil.copytree(f'{self.data}/keys', f'{self.root}/controller1/keys')
             os.mkdir(f'{self.root}/controller1/api', 0o700)
@@ -56,6 +57,16 @@ class Lab:
             self.add_controller(*options)
         for number in range(2, 6):
             self.add_agent(number)
+
+    def start_store(self):
+        """A controller that starts before its store ends with an error, and no systemd restarts it here."""
+        def serves():
+            with contextlib.suppress(OSError), Etcd(STORE) as etcd:
+                return etcd.revision()
+        Service([f'{os.environ["ETCD_DIR"]}/{etcd_versions()[-1]}/etcd', f'--data-dir={self.root}/records'],
+                f'{self.out}/records.log')
+        if not within(90, serves, 0.3):
+            raise SetUpFailed('the store does not start')
 
     def service(self, name, ports, *words):
         return Service([os.environ['LODESTONE'], *words, '--data-dir', f'{self.root}/{name}', '--etcd-dir',
