@@ -1,4 +1,5 @@
 import Glibc
+import TestSupport
 import Testing
 
 @testable import Hosts
@@ -19,5 +20,16 @@ struct SpawnTests {
         let result = try Spawn.run(
             "/bin/sh", ["-c", "echo done; exec >&- 2>&-; sleep 0.1; exit 3"], timeout: .seconds(30))
         #expect(result.status == .code(3) && result.output == "done\n")
+    }
+
+    @Test("A started program can be found by its command line at once")
+    func commandLine() throws {
+        let root = try TemporaryDirectory("spawn")
+        for _ in 0..<100 {
+            let pid = try Spawn.start("/bin/sleep", ["60"], directory: "/", variables: [], log: root.file("log"))
+            #expect(ProcessIdentity(pid: pid, startTicks: 0).commandLine == ["/bin/sleep", "60"])
+            kill(pid, SIGKILL)
+            waitpid(pid, nil, 0)
+        }
     }
 }

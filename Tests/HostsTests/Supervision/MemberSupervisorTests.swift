@@ -38,6 +38,23 @@ struct MemberSupervisorTests {
         }
     }
 
+    @Test("A process that starts while the stop of the former one returns stays supervised")
+    func startDuringStop() async throws {
+        let member = try MemberFixture()
+        try await withSupervisor { supervisor, _ in
+            let (spec, deadline) = (member.spec, ContinuousClock.now + .seconds(60))
+            let first = try #require(await supervisor.ensureRunning(spec).pid)
+            try await member.waitUntilHealthy()
+            async let stop: Void = supervisor.stop(spec.directory, force: true)
+            var next = first
+            while next == first, .now < deadline { next = await supervisor.ensureRunning(spec).pid ?? first }
+            try await stop
+            #expect(await supervisor.members[spec.directory]?.state.pid == next)
+            #expect(member.pids == [next])
+            try await supervisor.stop(spec.directory, grace: .zero, force: true)
+        }
+    }
+
     @Test("A killed member is detected and restarted with its data")
     func restarts() async throws {
         let member = try MemberFixture()

@@ -1,3 +1,4 @@
+import Glibc
 import System
 
 /// Starts programs that inherit no descriptors, environment variables, signal settings or session of this process.
@@ -19,7 +20,9 @@ enum Spawn {
         _ program: String, _ arguments: [String], directory: String, variables: [String], log: String
     ) throws(NodeError) -> Int32 {
         do throws(SystemError) {
-            return try detached(program, arguments, variables, in: directory).start(output: .append(log))
+            let pid: Int32 = try detached(program, arguments, variables, in: directory).start(output: .append(log))
+            waitForCommandLine(of: pid)
+            return pid
         } catch {
             throw NodeError(error)
         }
@@ -42,6 +45,15 @@ enum Spawn {
             return (status, String(decoding: output, as: UTF8.self))
         } catch {
             throw NodeError(error)
+        }
+    }
+
+    /// `posix_spawn` returns before the kernel shows the new command line, by which `ProcessTable` finds the process.
+    private static func waitForCommandLine(of pid: Int32) {
+        let unready: [[String]] = [[], ProcessIdentity.current(getpid())?.commandLine ?? []]
+        let deadline: ContinuousClock.Instant = .now + .seconds(2)
+        while let process = ProcessIdentity.current(pid), unready.contains(process.commandLine), .now < deadline {
+            usleep(200)
         }
     }
 

@@ -150,6 +150,8 @@ public actor MemberSupervisor {
             }
         }
         collectExits()
+        // Another call may have seen the end first, and have started the next process.
+        if let next = members[directory]?.process, next.identity != process.identity { return }
         settleStopped(directory)
     }
 
