@@ -73,8 +73,10 @@ struct EndpointsCommand: Command {
         let directory = certificates.map(session.path)
         var files: [String] = []
         if let directory {
-            let authority = try await authority(of: gateway, connection)
-            files = try await writeCertificates(of: access, trusting: authority, to: directory, connection)
+            let source: ClientFiles = ClientFiles(cluster: record, gateway: gateway)
+            let own: Secret? = try await secret(access.tlsSecret, connection)
+            let kept: Secret? = try await secret(source.keptSecret, connection)
+            files = try write(source.files(from: own, kept: kept), to: directory)
         }
         if output.isDocument {
             try session.console.write(output.text(of: access.encoded))
@@ -93,50 +95,25 @@ struct EndpointsCommand: Command {
         }
         if let name = gateway?.spec.tls?.secretRef?.name {
             try session.console.note("--cacert must verify the gateway's certificate in Secret \"\(name)\"")
+        } else if access.isEncrypted, gateway != nil, access.tlsSecret.isEmpty, directory == nil {
+            try session.console.note("gateway \(access.gateway) has TLS; for its files, add --certificates DIRECTORY")
         }
         return .success
     }
 
-    /// The authority that verifies a gateway, which after a migration can be that of a former cluster; empty if none.
-    private func authority(of gateway: EtcdGateway?, _ connection: Connection) async throws -> String {
-        guard let gateway, gateway.spec.tls?.secretRef == nil, gateway.status.route?.formerClusters.isEmpty == false
-        else { return "" }
-        let query = RecordQuery(Secret.kind, namespace: connection.namespace, name: gateway.certificateSecret)
-        guard let secret = try await connection.client.find(query).map({ try Secret(answer: $0) }) else { return "" }
-        // Without the authority's key, the gateway shows the certificate that members and clients share.
-        let shared = gateway.spec.tls?.clientCASecretRef == nil ? secret.text("clients.crt") : nil
-        return (secret.text("authority.crt") ?? shared).flatMap { $0.contains("-----BEGIN ") ? $0 : nil } ?? ""
+    private func secret(_ name: String?, _ connection: Connection) async throws -> Secret? {
+        guard let name, !name.isEmpty else { return nil }
+        let query: RecordQuery = RecordQuery(Secret.kind, namespace: connection.namespace, name: name)
+        return try await connection.client.find(query).map { try Secret(answer: $0) }
     }
 
-    /// Writes the files of the Secret, with a further authority in ca.crt, and returns their paths.
-    private func writeCertificates(
-        of access: ClientAccess, trusting authority: String, to directory: String, _ connection: Connection
-    ) async throws -> [String] {
-        guard !access.tlsSecret.isEmpty else {
-            throw CommandFailure("etcdcluster/\(cluster) has no TLS; run the command without --certificates")
-        }
-        let query = RecordQuery(Secret.kind, namespace: connection.namespace, name: access.tlsSecret)
-        guard let secret = try await connection.client.find(query).map({ try Secret(answer: $0) }) else {
-            throw CommandFailure("there is no Secret \"\(access.tlsSecret)\" in namespace \(connection.namespace)")
-        }
+    /// Writes the files, and returns their paths.
+    private func write(_ files: [ClientFiles.File], to directory: String) throws -> [String] {
         if mkdir(directory, 0o700) != 0, errno != EEXIST { throw FileError(directory, errno: errno) }
-        var written: [String] = []
-        for variable in ClientAccess.variables {
-            let name = variable.file
-            // A cluster that asks clients for no certificate needs only the first file.
-            guard var text = secret.text(name) else { continue }
-            guard text.contains("-----BEGIN ") else {
-                throw CommandFailure(
-                    "\(name) in Secret \"\(access.tlsSecret)\" is hidden from you; ask an administrator for the right "
-                        + "\"reveal\"")
-            }
-            if name == "ca.crt", !authority.isEmpty, !text.contains(authority) {
-                text += (text.hasSuffix("\n") ? "" : "\n") + authority
-            }
+        return try files.map { name, text in
             try OutputFile.writePrivate("\(directory)/\(name)", Array(text.utf8))
-            written.append("\(directory)/\(name)")
+            return "\(directory)/\(name)"
         }
-        return written
     }
 }
 
@@ -160,11 +137,14 @@ struct ClientAccess: Structure {
         if let gateway {
             (self.gateway, memberEndpoints, endpoints) = (gateway.metadata.name, endpoints, gateway.status.endpoints)
         }
-        let issued = cluster.status.tls?.clientSecret ?? ""
-        let isEncrypted = endpoints.contains { $0.hasPrefix("https://") }
+        // A cluster with users has this Secret also without certificates.
+        let hasCertificates: Bool = cluster.status.tls?.expires != nil || own.contains { $0.hasPrefix("https://") }
+        let issued: String = hasCertificates ? cluster.status.tls?.clientSecret ?? "" : ""
         tlsSecret = isEncrypted && !issued.isEmpty ? issued : cluster.spec.tls?.secretRef?.name ?? ""
         authSecret = cluster.spec.auth?.secretRef.name ?? ""
     }
+
+    var isEncrypted: Bool { endpoints.contains { $0.hasPrefix("https://") } }
 
     static let fields: [Field<ClientAccess>] = [
         Field("endpoints", \.endpoints, "The client URLs of the gateway, or else of the members."),

@@ -20,6 +20,8 @@ struct GatewayBook: Equatable {
     var signer: IssuedCertificate?
     /// The authorities that verify clients; none if clients need no certificate.
     var clientAuthorities: [String] = []
+    /// A certificate without a name for clients, while the gateway keeps its TLS in front of a cluster that has none.
+    var client: IssuedCertificate?
     /// The certificates that were issued for connections to the members, by common name.
     var users: [String: IssuedCertificate] = [:]
 
@@ -28,6 +30,7 @@ struct GatewayBook: Equatable {
     init(_ secret: Secret) {
         (cluster, isKept) = (secret.text("cluster") ?? "", secret.text("kept") == "true")
         (server, signer) = (IssuedCertificate(in: secret), IssuedCertificate(in: secret, named: "authority"))
+        client = IssuedCertificate(in: secret, named: "client")
         hosts = secret.text("hosts")?.split(separator: ",").map(String.init) ?? []
         clientAuthorities = PEM.certificates(secret.text("clients.crt") ?? "")
         for key in secret.data.keys where key.hasPrefix("user-") && key.hasSuffix(".crt") {
@@ -43,7 +46,7 @@ struct GatewayBook: Equatable {
     var texts: [String: String] {
         var texts = ["cluster": cluster, "kept": "\(isKept)"]
         let named = users.sorted { $0.key < $1.key }.enumerated().map { ("user-\($0)", Optional($1.value)) }
-        for (name, pair) in [("tls", server), ("authority", signer)] + named {
+        for (name, pair) in [("tls", server), ("authority", signer), ("client", client)] + named {
             (texts["\(name).crt"], texts["\(name).key"]) = (pair?.certificatePEM, pair?.privateKeyPEM)
         }
         if !clientAuthorities.isEmpty { texts["clients.crt"] = clientAuthorities.joined() }

@@ -107,7 +107,7 @@ struct GatewayConfigurator: Sendable {
     private func issuer(_ gateway: EtcdGateway, _ cluster: EtcdCluster, at now: Timestamp) async throws -> GatewayIssuer
     {
         var credentials = ClusterCredentials()
-        if cluster.gatewayMembers.contains(where: { $0.endpoint.hasPrefix("https://") }) {
+        if cluster.offersTLS {
             if cluster.spec.provider == .local {
                 guard let book = try await CertificateReader(store: store, access: access).book(of: cluster) else {
                     throw AccessProblem(

@@ -28,12 +28,7 @@ struct GatewayIssuer {
         // Supplied certificates may come from the authority of a former cluster.
         let names = Set([""] + (gateway.spec.tls?.users ?? []) + supplied.users.keys)
         for name in names where credentials.held[name] == nil {
-            if let old = former[name], isCurrent(old, signer) {
-                book.users[name] = old
-                continue
-            }
-            book.users[name] = try authority(signer).issueClientCertificate(
-                commonName: name, organizations: [Self.serverName], validity: validity(under: signer))
+            book.users[name] = try certificate(for: name, from: signer, keeping: former[name])
         }
         return credentials.held.merging(book.users) { $1 }
     }
@@ -62,6 +57,7 @@ struct GatewayIssuer {
         } else {
             (book.server, book.signer, book.clientAuthorities) = (nil, nil, [])
         }
+        book.client = try client(book)
         stored = book
     }
 
@@ -128,6 +124,13 @@ struct GatewayIssuer {
             privateKeyPEM: made.privateKeyPEM)
     }
 
+    /// The former cluster may be deleted with its Secrets, and new clients must still be able to connect.
+    private func client(_ book: GatewayBook) throws(CryptoError) -> IssuedCertificate? {
+        guard book.isKept, !cluster.offersTLS, gateway.spec.tls?.clientCASecretRef == nil, let signer = book.signer
+        else { return nil }
+        return try certificate(for: "", from: signer, keeping: book.client)
+    }
+
     private func clientAuthorities(_ book: GatewayBook) throws(AccessProblem) -> [String] {
         if gateway.spec.tls?.clientCASecretRef != nil {
             guard let authorities = supplied.clientAuthorities else {
@@ -149,6 +152,14 @@ struct GatewayIssuer {
 
     private static func missing(_ description: String) -> AccessProblem {
         AccessProblem(reason: "CertificateMissing", description: description)
+    }
+
+    private func certificate(
+        for user: String, from signer: IssuedCertificate, keeping old: IssuedCertificate?
+    ) throws(CryptoError) -> IssuedCertificate {
+        if let old, isCurrent(old, signer) { return old }
+        return try authority(signer).issueClientCertificate(
+            commonName: user, organizations: [Self.serverName], validity: validity(under: signer))
     }
 
     /// Whether a certificate can stay: it is not due, and comes from the signer, or the signer is too new.

@@ -44,3 +44,8 @@ extension EtcdGateway {
         return encrypted == urls.count && (cluster.spec.provider == .imported || cluster.spec.tls != nil)
     }
 }
+
+extension EtcdCluster {
+    /// Whether a gateway reaches at least one member with TLS.
+    package var offersTLS: Bool { gatewayMembers.contains { $0.endpoint.hasPrefix("https://") } }
+}

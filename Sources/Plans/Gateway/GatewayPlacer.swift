@@ -98,7 +98,7 @@ package struct GatewayPlacer {
     /// Whether the instances listen only on loopback, because other hosts would get access that the cluster denies.
     private var isConfined: Bool {
         guard !front.verifiesClients else { return false }
-        let isWeaker = !front.hasTLS && cluster.gatewayMembers.contains { $0.endpoint.hasPrefix("https://") }
+        let isWeaker = !front.hasTLS && cluster.offersTLS
         return hasLoopbackMembers || isWeaker && gateway.status.instances.allSatisfy { HostName.isLoopback($0.address) }
     }
 

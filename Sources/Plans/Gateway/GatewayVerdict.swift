@@ -188,8 +188,20 @@ struct GatewayVerdict {
         let present = gateway.clusterName
         let ends = facts.migrations.filter { $0.spec.destinationRef.name == present }.compactMap(\.status.rollbackUntil)
         let isEarly = (ends + [(gateway.route?.time ?? now) + .seconds(86_400)]).contains { now < $0 }
+        let severity: Severity = isEarly ? .info : .warning
+        if let cluster, !cluster.offersTLS {
+            return Finding(
+                .gatewayDegraded, severity,
+                "gateway \(name) still requires the certificates of a former cluster, but \(present) has no TLS, so a "
+                    + "certificate logs no user in",
+                remedy: """
+                    Turn TLS on at \(present). Or prepare all clients to connect without TLS, then run \
+                    \(gateway.metadata.command("edit eg \(name)")) and set the annotation \
+                    \(EtcdGateway.acceptedAuthority) to "\(present)".
+                    """)
+        }
         return Finding(
-            .gatewayDegraded, isEarly ? .info : .warning,
+            .gatewayDegraded, severity,
             front.verifiesClients
                 ? "gateway \(name) still trusts the certificate authority of a former cluster; its certificates count "
                     + "as users of \(present)"

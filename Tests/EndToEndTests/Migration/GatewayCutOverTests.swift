@@ -45,13 +45,18 @@ struct GatewayCutOverTests {
         }
     }
 
-    @Test("The certificates of the destination verify a gateway that keeps the authority of the source")
-    func authority() async throws {
+    @Test(
+        "A new client gets the files for a gateway that keeps the authority of a deleted source",
+        arguments: ["  tls: {automatic: true}", ""])
+    func authority(ofDestination tls: String) async throws {
         try await ControllerFixture.run { fixture, _ in
-            for name in ["a", "b"] { try await Self.create(name, "  tls: {automatic: true}", fixture) }
+            try await Self.create("a", "  tls: {automatic: true}", fixture)
+            try await Self.create("b", tls, fixture)
             try await fixture.succeed("expose", "a", "--timeout", "4m", timeout: .seconds(300))
             try await fixture.succeed(
                 "migrate", "a", "b", "--method", "Copy", "--pad-revisions", "--automatic", timeout: .seconds(600))
+            try await fixture.succeed("delete", "em", "a-to-b")
+            try await fixture.succeed("delete", "ec", "a", "--unprotect")
             let url = try await fixture.succeed("endpoints", "b", "--certificates", fixture.file("tls")).dropLast()
             #expect(try await fixture.record(EtcdGateway.self, "a")?.status.endpoints == [String(url)])
             let files = ["ca.crt", "tls.crt", "tls.key"].map { readTextFile(fixture.file("tls/" + $0)) ?? "" }

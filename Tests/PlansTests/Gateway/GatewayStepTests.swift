@@ -334,6 +334,16 @@ struct GatewayStepTests {
         }
     }
 
+    @Test("Clients are not sent for a certificate to a cluster that has none", arguments: ["http", "https"])
+    func formerTrustRemedy(scheme: String) throws {
+        var world = GatewayWorld()
+        world.facts.clusters["orders"] = GatewayWorld.cluster("orders", members: ["a": "\(scheme)://10.0.0.1:2379"])
+        world.facts.front?.trustsFormerCluster = true
+        world.settle()
+        let remedy = "\(try #require(world.gateway.status.findings.last).remedy)"
+        #expect(remedy.contains(scheme == "http" ? "Turn TLS on at orders" : "a certificate of orders"))
+    }
+
     @Test("Trust in the former cluster becomes a warning after a day, unless a migration may still roll back")
     func formerTrust() {
         var (world, migration) = (GatewayWorld(), EtcdMigration())
