@@ -135,10 +135,18 @@ struct ProbeResult {
                 .memberSilent, severity, members: [name],
                 "\(Self.subject(member)) accepts connections but does not answer: \(failure)",
                 remedy: severity == .critical ? remedies.wake([name]) : remedies.wakeOrRepair([name]))
+        case .readFailed(let failure) where [.timeout, .noLeader].contains(failure.failureClass):
+            // Load, a defragmentation or a login without a quorum delays a read of a sound database too.
+            return Finding(
+                .memberReadFails, severity, members: [name],
+                "\(name) shows its status, but has not answered a read of its own data: \(failure)",
+                remedy: "\(remedies.readLog(of: [name])) \(remedies.checkDisk(of: [name]))")
         case .readFailed(let failure):
+            // Without a quorum no member can be replaced, and this one may have the newest writes.
+            let log: Remedy = remedies.readLog(of: [name])
             return Finding(
                 .memberReadFails, severity, members: [name], "\(name) cannot read its own database: \(failure)",
-                remedy: "\(remedies.readLog(of: [name])) If the database is damaged: \(remedies.replace([name]))")
+                remedy: severity == .critical ? log : "\(log) If the database is damaged: \(remedies.replace([name]))")
         case .withoutQuorum(let failure):
             return Finding(
                 .memberWithoutQuorum, severity, members: [name],

@@ -22,6 +22,18 @@ struct RemedyTests {
         return inspector.inspect(observation).findings.first { $0.code == code }?.remedy
     }
 
+    @Test(
+        "Only an error of the read calls for a replacement, and only while the other members serve",
+        arguments: [EvidenceFailure.Class.timeout, .noLeader, .other], [HealthInspectorTests.State.serving, .late])
+    func replacement(failure: EvidenceFailure.Class, others: HealthInspectorTests.State) throws {
+        var members = [others, others, .noRead].enumerated().map { HealthInspectorTests.member($0 + 1, $1) }
+        members[2].serializableRead = .failed(EvidenceFailure(failure, "it failed"))
+        let findings = HealthInspector(thresholds: HealthInspectorTests.thresholds, cluster: Self.cluster(.imported))
+            .inspect(HealthObservation(takenAt: .now, members: members)).findings
+        let finding = try #require(findings.first { $0.code == .memberReadFails })
+        #expect(finding.remedy.contains("member remove") == (failure == .other && others == .serving))
+    }
+
     @Test("The controller replaces a damaged member of a Local cluster, unless spec.repair is Manual")
     func local() throws {
         var cluster = Self.cluster(.local)
