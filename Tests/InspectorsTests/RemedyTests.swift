@@ -31,7 +31,7 @@ struct RemedyTests {
         let findings = HealthInspector(thresholds: HealthInspectorTests.thresholds, cluster: Self.cluster(.imported))
             .inspect(HealthObservation(takenAt: .now, members: members)).findings
         let finding = try #require(findings.first { $0.code == .memberReadFails })
-        #expect(finding.remedy.contains("member remove") == (failure == .other && others == .serving))
+        #expect(finding.remedy.contains("If the database is damaged") == (failure == .other && others == .serving))
     }
 
     @Test("The controller replaces a damaged member of a Local cluster, unless spec.repair is Manual")
