@@ -232,8 +232,7 @@ struct ChangeLogRecording: Job {
         if let idle = idleTimes.time(beforeChangesAfter: revision, in: key) {
             options.knownAt = max(idle, options.knownAt ?? idle)
         }
-        // A doubted member can have seemed idle while the others wrote.
-        if !cluster.status.doubtedMembers.isEmpty { options.knownAt = nil }
+        if !cluster.status.trustsLog(at: options.knownAt) { options.knownAt = nil }
         if options.knownAt == nil, known != nil { options.knownAt = try await lastBackupStart(upTo: revision) }
         return options
     }

@@ -116,8 +116,8 @@ package enum CreationStep {
             (status.history, status.doubtedMembers) = (former.history, former.status.doubtedMembers)
         }
         status.interludes = former.status.interludes
-        // No segment says for how long the cluster was idle. A doubted member can only have seemed so.
-        if let log = former.status.backup?.log, log.gapTime == nil, former.status.doubtedMembers.isEmpty,
+        // No segment says for how long the cluster was idle.
+        if let log = former.status.backup?.log, log.gapTime == nil, former.status.trustsLog(at: log.time),
             former.displayName == step.record.displayName
         {
             status.backup = ClusterBackupStatus()

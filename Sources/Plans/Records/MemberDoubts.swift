@@ -1,4 +1,4 @@
-import Model
+package import Model
 
 /// Takes the verdict on the members into the cluster's status, where all work reads it.
 ///
@@ -75,5 +75,17 @@ enum MemberDoubts {
             let member = cluster.status.doubtedMembers.first(where: { $0.name == backup.status.member })
         else { return }
         cluster.status.history?.highestRevision = min(history.highestRevision, member.agreedRevision ?? 0)
+    }
+}
+
+extension EtcdClusterStatus {
+    /// Whether the change log can be believed that it had all changes at a time.
+    ///
+    /// A doubted member can have seemed idle while the others wrote, but not after the doubt has ended.
+    package func trustsLog(at time: Timestamp?) -> Bool {
+        doubtedMembers.allSatisfy { member in
+            guard let time, let end = member.endTime else { return false }
+            return time > end
+        }
     }
 }
