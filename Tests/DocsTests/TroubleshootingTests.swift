@@ -5,6 +5,7 @@ import Testing
 struct TroubleshootingTests {
     /// Codes whose severity is computed beside that of a critical finding, but is at most a warning.
     private static let neverCritical: Set<Substring> = [
+        "GatewayDegraded",
         "DrillOverdue", "HeartbeatUnfit", "LearnerDiffers", "NetworkSlow", "VersionDefective",
     ]
 
