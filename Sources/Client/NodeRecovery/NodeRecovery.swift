@@ -48,10 +48,11 @@ struct NodeRecovery {
         var facts: NodeFacts = try await evidence.look(hasFailedToStart: hasFailedToStart)
         if case .found = NodeChoice(facts), let storage = evidence.storage {
             try session.console.note("no majority answers; checking that the storage gets no new changes")
-            guard try await !storage.keepsGrowing() else {
+            guard try await !storage.keepsGrowing(facts) else {
                 throw CommandFailure(
                     "the cluster still writes: its change log has grown to revision \(storage.plan.revision); nothing was changed\n"
-                        + "if this node is cut off from the serving members, repair the network, or name one of them with --join URL"
+                        + "if this node is cut off from the serving members, repair the network, or name one of them with --join URL\n"
+                        + "if the storage has just returned from an outage, these may be old changes; run the command again in a minute"
                 )
             }
             facts = try await evidence.look(hasFailedToStart: hasFailedToStart)

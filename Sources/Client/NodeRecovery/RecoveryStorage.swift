@@ -23,9 +23,6 @@ final class RecoveryStorage {
     private var fetched: (path: String, summary: DatabaseSummary)?
     private var descriptors: [Int32] = []
 
-    /// Two of the change log's usual intervals, and the time to store a segment.
-    private static let window: Duration = .seconds(12)
-
     init(at text: String, cluster: String?, _ given: StateOptions, _ engine: HTTPEngine, in session: Session)
         async throws
     {
@@ -73,15 +70,15 @@ final class RecoveryStorage {
         if let place { notes = try await RecoveryNote.all(at: place.location, keys: place.keys) }
     }
 
-    /// Whether new changes keep arriving; the last ones of a lost cluster may arrive once.
-    func keepsGrowing() async throws -> Bool {
-        for _ in 0..<2 {
-            let before: Int64 = plan.revision
-            try await Task.sleep(for: Self.window)
+    /// Whether new changes keep arriving.
+    func keepsGrowing(_ facts: NodeFacts) async throws -> Bool {
+        var readings: [Int64] = [plan.revision]
+        while LogGrowth(readings: readings, facts) == .undecided {
+            try await Task.sleep(for: LogGrowth.window)
             try await refresh()
-            if plan.revision == before { return false }
+            readings.append(plan.revision)
         }
-        return true
+        return LogGrowth(readings: readings, facts) == .continues
     }
 
     /// The verified database of the newest state, in a file without a name.
