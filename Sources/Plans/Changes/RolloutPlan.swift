@@ -41,7 +41,10 @@ struct RolloutPlan {
         }
         // A member that may have converted its data gets further starts with the new version, which surely reads it.
         let isUncertain: Bool = upgrade.wayBack(of: changed) == .uncertain
+        let keepsStorage: Bool = changed.settings?.hasStorage(of: changed.formerSettings ?? MemberSettings()) ?? true
         switch process?.trouble {
+        // Only a move of the data or another version can make files disappear, and would do so at the next member too.
+        case .dataLost where keepsStorage && changed.cause != .version: if let repair { return repair }
         case .settingsRefused: return upgrade.undo(changed, reason: "SettingsRefused", process?.message ?? "")
         // A single end can have another cause than the settings; a new version must not have any.
         case .crashing(let times)
@@ -71,16 +74,15 @@ struct RolloutPlan {
         // While a member reads its data, it accepts connections and does not answer.
         let isReading = process?.pid != nil && seen?.connection.answer != nil
         // Its host holds the start while it moves the data.
-        let isMoving =
-            process?.trouble == .environment
-            && changed.settings?.hasStorage(of: changed.formerSettings ?? MemberSettings()) == false
+        let isMoving: Bool = process?.trouble == .environment && !keepsStorage
         let limit = isReading || isMoving ? MemberLimits.start : Self.settingsLimit
         guard situation.now - began > limit else {
             return .wait(reason: "Configuring", "\(changed.name) is starting with its new settings")
         }
+        let loss: String = RepairPlan(situation: situation).loss(of: changed).map { ": \($0)" } ?? ""
         return upgrade.undo(
             changed, reason: "MemberDoesNotServe",
-            "\(changed.name) did not serve within \(limit.goText) with its new settings")
+            "\(changed.name) did not serve within \(limit.goText) with its new settings\(loss)")
     }
 
     /// What is done about new settings while no quorum serves; nil if they cannot be the reason.

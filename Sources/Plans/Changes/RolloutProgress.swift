@@ -130,7 +130,11 @@ enum RolloutProgress {
             member.settings = member.formerSettings ?? member.settings
             member.formerSettings = nil
         }
-        let advice = cause == .version ? step.record.adviceForReturn(of: name) : step.record.adviceForSettings(of: name)
+        let isUnexplained: Bool = ["MemberDoesNotServe", "MemberEnded"].contains(reason)
+        let advice: String =
+            cause == .version
+            ? step.record.adviceForReturn(of: name)
+            : step.record.adviceForSettings(of: name, mayHaveOtherCause: isUnexplained)
         stop(&step, reason, message, advice, at: now)
     }
 

@@ -8,9 +8,11 @@ extension EtcdCluster {
     }
 
     /// After a member got its former flags or quota back.
-    package func adviceForSettings(of member: String) -> String {
-        "\(member) has its former settings again, and no other member was changed. The change continues when you "
-            + "correct the spec: \(metadata.command("edit ec \(metadata.name)"))"
+    package func adviceForSettings(of member: String, mayHaveOtherCause: Bool) -> String {
+        let again: ShellCommand = metadata.command("upgrade \(metadata.name) --retry")
+        return "\(member) has its former settings again, and no further member is changed. The change continues when "
+            + "you correct the spec: \(metadata.command("edit ec \(metadata.name)"))"
+            + (mayHaveOtherCause ? ". If the settings were not the cause, run \(again)" : "")
     }
 
     /// After a member got its former version back.
