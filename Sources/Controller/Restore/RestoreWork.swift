@@ -115,6 +115,7 @@ struct RestoreWork: Job {
         _ run: () async throws -> Void
     ) async throws -> HealthObservation {
         let start: ContinuousClock.Instant = handle.clock.instant
+        let addresses: String = restore.phase == .opening ? "their final addresses" : "private addresses"
         while true {
             do {
                 try await run()
@@ -127,7 +128,7 @@ struct RestoreWork: Job {
             let serving = health.members.filter(serves)
             handle.report(
                 0.8 * Double(serving.count) / Double(max(1, restore.fence.count)),
-                "\(serving.count) of \(restore.fence.count) members serve at private addresses")
+                "\(serving.count) of \(restore.fence.count) members serve at \(addresses)")
             // A failover may interrupt the replacement of a member.
             let count = isFailover ? health.members.count { !$0.isLearner } : restore.fence.count
             let areEnough = Self.areEnough(
@@ -275,21 +276,30 @@ struct RestoreWork: Job {
         handle.report(0, "restarting the members at their final addresses")
         let isFailover = try await isFailover()
         let views = try await local.processes.views(of: cluster)
-        // Until all members serve again, the destination falls behind. What a killed member lacks is replayed.
-        if views.values.contains(where: { $0.pid != nil }) {
-            if isFailover, views.values.contains(where: \.isUnknown) {
-                try await local.executor.perform(.stopReachable, for: cluster)
-            } else {
-                try await local.executor.perform(.stop(grace: .milliseconds(200)), for: cluster)
-            }
+        // A member without a known process is stopped too: its host may run or restart it at the private address.
+        var unstopped: [MemberStatus] = []
+        if isFailover, views.values.contains(where: \.isUnknown) {
+            unstopped = cluster.hostedMembers
+        } else {
+            // Until all members serve again, the destination falls behind. What a killed member lacks is replayed.
+            try await local.executor.perform(.stop(grace: .milliseconds(200)), for: cluster)
         }
         let target = try await sources.access.target(for: cluster)
         let name = "\(cluster.displayName) (opening)"
         defer { finder.forget(name) }
         let health = try await waitUntilServing(target, named: name, isFailover: isFailover, handle) {
+            unstopped = try await stopReachable(unstopped)
             try await local.executor.perform(.run(), for: cluster)
         }
         return RestoreResult(clusterID: health.members.compactMap { $0.status.answer?.answer.clusterID }.first)
+    }
+
+    /// Stops these members, and returns those whose hosts have not confirmed it.
+    private func stopReachable(_ members: [MemberStatus]) async throws -> [MemberStatus] {
+        guard !members.isEmpty else { return [] }
+        for member in members { try await local.executor.perform(.stopMember(member), for: cluster) }
+        let views: [String: ProcessView] = try await local.processes.views(of: cluster)
+        return members.filter { views[$0.name]?.phase != .stopped || views[$0.name]?.pid != nil }
     }
 
     /// Whether the cluster replaces a lost source.
