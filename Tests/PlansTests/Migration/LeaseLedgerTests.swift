@@ -13,6 +13,8 @@ struct LeaseLedgerTests {
         var (atFormer, atServing) = (0..<0, 0..<0)
         /// The seconds in which the controller reaches no cluster, or not the former one.
         var (outage, partition) = (0..<0, 0..<0)
+        /// The seconds in which it does not reach the serving one.
+        var blockade = 0..<0
         var election: Int?
         var hasSuccessor = false
         /// When the lease ends at each cluster, in quarters of a second.
@@ -32,10 +34,12 @@ struct LeaseLedgerTests {
                 _ = renew(&formerEnd, if: tick % 13 == 0 && atFormer.contains(tick / 4))
                 _ = renew(&servingEnd, if: tick % 13 == 0 && atServing.contains(tick / 4))
                 guard !outage.contains(tick / 4) else { continue }
-                let served: Set<Int64> = servingEnd > tick ? [1] : []
-                ledger.takeServing(served, copied: served, at: now)
-                let carried = ledger.dueCarriage(at: now)
-                ledger.takeCarriage(of: carried, renew(&servingEnd, if: carried == [1]), during: now...now)
+                if !blockade.contains(tick / 4) {
+                    let served: Set<Int64> = servingEnd > tick ? [1] : []
+                    ledger.takeServing(served, copied: served, at: now)
+                    let carried = ledger.dueCarriage(at: now)
+                    ledger.takeCarriage(of: carried, renew(&servingEnd, if: carried == [1]), during: now...now)
+                }
                 guard !partition.contains(tick / 4) else { continue }
                 ledger.takeFormer([1], term: term, at: now)
                 let looked = ledger.dueLooks(at: now)
@@ -87,6 +91,21 @@ struct LeaseLedgerTests {
         let report = move.run(seconds: 200)
         #expect(report.ended == ended && report.split == ended && (move.servingEnd > 800) == (ended == 0))
         #expect(LeaseStep.condition(MigrationLeases(), report, at: Self.start).reason == "LeasesSplit" || ended == 0)
+    }
+
+    @Test(
+        "A lease that ends at an unreachable destination is reported, also if its holder has left the source since",
+        arguments: [LeaseOrders.Keeping.served, .all],
+        [
+            (50..<54, 200, "RenewedAtSource"), (50..<61, 200, "LeasesSplit"), (50..<61, 60, "LeasesEnded"),
+            (15..<26, 25, "LeasesEnded"),
+        ] as [(Range<Int>, Int, String)])
+    func unreachableDestination(keeping: LeaseOrders.Keeping, row: (blockade: Range<Int>, held: Int, reason: String)) {
+        var (move, leases) = (Move(), MigrationLeases())
+        (move.orders.keeping, move.atFormer, move.blockade) = (keeping, 0..<row.held, row.blockade)
+        let report = move.run(seconds: 200)
+        (leases.ended, leases.renewedAtSource) = (report.ended, report.renewed)
+        #expect(LeaseStep.condition(leases, report, at: Self.start).reason == row.reason)
     }
 
     @Test(
