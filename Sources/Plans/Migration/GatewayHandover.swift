@@ -268,8 +268,10 @@ extension EtcdMigration {
 
     /// Whether the next step can depend on the gateways.
     package var dependsOnGateways: Bool {
-        spec.movesGateways
-            && (status.phase.isOver ? returnsWithLoss : status.phase == .cutOver || spec.goal == .failedOver)
+        guard spec.movesGateways else { return false }
+        guard !status.phase.isOver else { return returnsWithLoss }
+        let isApproved: Bool = spec.cutover.mode == .automatic || spec.cutover.approved
+        return isApproved || status.phase == .cutOver || spec.goal == .failedOver
     }
 
     private func holdID(attempt: Int64) -> String {

@@ -90,7 +90,8 @@ package struct MigrationFacts: Sendable {
     var sourceSize: Int64 = 0
     /// The addresses of the destination's members.
     var destinationEndpoints: [String] = []
-    /// The gateways in the namespace; they are read only when the migration may end.
+    var comingTLS: ComingTLS?
+    /// The gateways in the namespace; they are read only when the migration may cut over or end.
     package var gateways: [EtcdGateway] = []
 
     /// The answer to ``Question/destination``.
@@ -146,6 +147,7 @@ package struct MigrationFacts: Sendable {
         func state(_ kind: MigrationJobID.Kind) -> MigrationJobState { jobs[name(kind)] ?? .none }
         (self.jobs, doubtedMembers) = (jobs, source?.status.doubtedMembers ?? [])
         isWayBack = migration.spec.reverses != nil
+        comingTLS = ComingTLS(at: source, before: destination)
         hasUsers = source?.spec.auth != nil || destination?.spec.auth != nil
         sourceSize = source?.status.members.compactMap { $0.dbSize?.bytes }.max() ?? 0
         (verification, sourceClusterID) = (state(.verify), source?.status.clusterID ?? "")

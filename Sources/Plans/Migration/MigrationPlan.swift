@@ -257,6 +257,7 @@ package enum MigrationPlan {
         if spec.method == .snapshot, status.cutoverFailures >= 3 {
             return .end(.failed, "3 cut-over attempts failed; the last reason: \(status.reseedReason)")
         }
+        if let delay = facts.comingTLS?.delay(of: migration, among: facts.gateways) { return .wait(delay) }
         if let time = status.nextCutoverTime, time > now {
             let cause: String = status.conditions[.cutOver].map { "; \($0.message)" } ?? ""
             return .wait("the cut-over is retried at \(time)\(cause)")

@@ -67,6 +67,29 @@ struct MigrationPlanTests {
         MigrationPlan.next(migration, facts, at: Self.now)
     }
 
+    @Test(
+        "No cut-over is attempted while the source is getting the TLS that its gateway lacks",
+        arguments: [
+            (true, true, "http", "", true), (true, true, "https", "", false), (true, true, "http", "orders2", false),
+            (true, false, "http", "", false), (false, true, "http", "", false),
+        ])
+    func comingTLS(wantsTLS: Bool, isChanging: Bool, scheme: String, accepted: String, waits: Bool) {
+        var (source, destination, member, gateway) = (EtcdCluster(), EtcdCluster(), MemberStatus(), EtcdGateway())
+        source.spec.tls = wantsTLS ? .init() : nil
+        let change = Condition(.progressing, isChanging ? .true : .false, reason: "Version", message: "m restarts")
+        source.status.conditions.set(change, at: Self.now, generation: 1)
+        member.endpoint = "https://10.0.0.2:2379"
+        (destination.metadata.name, destination.spec.provider) = ("orders2", .imported)
+        destination.status.members = [member]
+        (gateway.spec.clusterRef.name, gateway.status.endpoints) = ("orders", ["\(scheme)://10.0.0.1:2379"])
+        gateway.metadata.annotations[EtcdGateway.acceptedAuthority] = accepted
+        let approved = migration(.ready) { ($0.spec.cutover.approved, $0.status.proof) = (true, proof(.equal)) }
+        let known = facts { ($0.comingTLS, $0.gateways) = (ComingTLS(at: source, before: destination), [gateway]) }
+        let delay = "the cut-over waits until orders and its gateways have TLS: m restarts"
+        #expect(next(approved, known) == (waits ? .wait(delay) : .advance(.opening)))
+        #expect(approved.dependsOnGateways)
+    }
+
     @Test("The progress of the filling has a colon only before a message", arguments: [("", ""), ("x", ": x")])
     func filling(message: String, end: String) {
         let fetching = facts(.fetching) {
