@@ -115,6 +115,8 @@ struct RestoreWork: Job {
         _ run: () async throws -> Void
     ) async throws -> HealthObservation {
         let start: ContinuousClock.Instant = handle.clock.instant
+        // The fence can still name a member that has left just before the opening.
+        let planned: Int = cluster.plannedMembers.count
         let addresses: String = restore.phase == .opening ? "their final addresses" : "private addresses"
         while true {
             do {
@@ -127,10 +129,10 @@ struct RestoreWork: Job {
             try Task.checkCancellation()
             let serving = health.members.filter(serves)
             handle.report(
-                0.8 * Double(serving.count) / Double(max(1, restore.fence.count)),
-                "\(serving.count) of \(restore.fence.count) members serve at \(addresses)")
+                0.8 * Double(serving.count) / Double(max(1, planned)),
+                "\(serving.count) of \(planned) members serve at \(addresses)")
             // A failover may interrupt the replacement of a member.
-            let count = isFailover ? health.members.count { !$0.isLearner } : restore.fence.count
+            let count = isFailover ? health.members.count { !$0.isLearner } : planned
             let areEnough = Self.areEnough(
                 serving.count, of: count, after: handle.clock.instant - start, isFailover: isFailover)
             if areEnough, isFailover ? !serving.isEmpty : health.members.count == count { return health }
@@ -143,7 +145,7 @@ struct RestoreWork: Job {
                     let why = views.compactMap { $0.value.message.isEmpty ? nil : "\($0.key): \($0.value.message)" }
                     throw RestoreFailure(
                         "MembersDoNotServe",
-                        (["\(serving.count) of \(restore.fence.count) restored members serve"] + why)
+                        (["\(serving.count) of \(planned) restored members serve"] + why)
                             .joined(separator: "; "),
                         .again)
                 }
