@@ -25,7 +25,7 @@ struct MigrateFailoverCommand: Command {
         The controller first applies the changes that it has recorded. To raise the revision, it rebuilds the
         destination, which takes as long as a restore. If that fails, the destination serves without a raise (event
         RevisionNotRaised), as soon as the machines of most members answer: then restart all API servers and their
-        clients.
+        clients. The same holds if a machine of the destination does not answer.
 
         With several controllers, only the leader records changes. If a former leader is down, start it first: a
         failover waits only about half a minute for its changes.

@@ -61,14 +61,17 @@ struct MigrationFollower {
         case .ready where finished.spec.cutover.mode == .manual && !finished.spec.cutover.approved:
             try session.console.note("run \(finished.metadata.command("migrate approve \(name)")) to cut over")
         case .completed where goal == .moved && finished.spec.method.restoresDestination:
-            try await awaitDestination(finished.spec.destinationRef.name, connection, session)
+            try await awaitDestination(of: finished, connection, session)
         default: break
         }
         return .success
     }
 
     /// Waits until the destination serves: after a failover, it can restart to raise its revision.
-    private func awaitDestination(_ name: String, _ connection: Connection, _ session: Session) async throws {
+    private func awaitDestination(of migration: EtcdMigration, _ connection: Connection, _ session: Session)
+        async throws
+    {
+        let name: String = migration.spec.destinationRef.name
         let query = RecordQuery(EtcdCluster.kind, namespace: connection.namespace, name: name)
         guard let record = try await connection.client.find(query) else { return }
         let destination: EtcdCluster = try await FollowedRecord<EtcdCluster>(
@@ -83,6 +86,12 @@ struct MigrationFollower {
         }.record
         if let restore = destination.status.restore, restore.phase == .failed {
             throw CommandFailure("etcdcluster/\(name) does not serve: \(restore.message)")
+        }
+        // Only a source that was given up has no frozen revision.
+        if migration.status.frozenRevision == nil, destination.status.restore?.revisionBump == nil {
+            try session.warnOnce(
+                "the revision of \(name) is not raised, so watches can miss writes; restart all clients that watch, "
+                    + "such as kube-apiserver and its controllers")
         }
         for line in CopyNotes(cluster: destination).lines { try session.console.note(line) }
         if let isolation = destination.status.source?.isolation(of: destination) {

@@ -80,6 +80,8 @@ struct RestoreDraft {
         let what =
             if cluster.isRaised(restore) {
                 "failed over"
+            } else if facts.migration?.status.hasFailedOver == true {
+                "failed over without a raised revision, so clients that watch must restart; the first snapshot had"
             } else if let migration = cluster.spec.restore?.migrationRef {
                 "filled by EtcdMigration \(migration.name) and equal to the source; the first snapshot had"
             } else {

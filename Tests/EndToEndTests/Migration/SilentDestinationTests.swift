@@ -27,15 +27,19 @@ struct SilentDestinationTests {
                     $0.status.conditions[.ready]?.status != .true
                 }
                 if isSourceLost { try await source.kill(0) }
-                try await fixture.succeed(
-                    "migrate", "failover", "move", isSourceLost ? "--lose-writes" : "--yes", "--wait=false")
+                async let failover = fixture.lodestone(
+                    "migrate", "failover", "move", isSourceLost ? "--lose-writes" : "--yes")
                 try await fixture.wait(for: EtcdCluster.self, "new", until: "has tried to open") {
                     guard let restore = $0.status.restore, restore.phase == .opening else { return false }
                     return restore.failures > 0 || restore.message.hasPrefix("0 of 1")
                 }
                 agent = try await fixture.startAgent(ports)
-                let new = try await fixture.waitForCluster("new").status.members[0].endpoint
-                #expect(try await Etcdctl.run(new, ["get", "order"]).contains("paid"))
+                let new = try await fixture.waitForCluster("new").status
+                #expect(try await Etcdctl.run(new.members[0].endpoint, ["get", "order"]).contains("paid"))
+                #expect(new.restore?.message.contains("equal to the source") == !isSourceLost)
+                let result = try await failover
+                #expect(result.status == 0, "\(result.errors)")
+                #expect(result.errors.contains("is not raised") == isSourceLost, "\(result.errors)")
             }
         }
     }
