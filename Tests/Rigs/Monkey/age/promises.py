@@ -1,5 +1,6 @@
 """The oracle `kept`: a time once promised stays promised, until retention or harm takes it."""
 import calendar
+import math
 import random
 import threading
 import time
@@ -30,7 +31,7 @@ class Promises:
     def __init__(self, life: Life) -> None:
         self.life, self.lock = life, threading.Lock()
         self.shown: dict[tuple, dict[int, float]] = {}  # By place: each promised second, and when it was last in order.
-        self.starts: dict[tuple, int] = {}  # By place and second: when its part of the log began.
+        self.starts: dict[tuple, str] = {}  # By place and second: the backup with which its part of the log began.
         self.made: dict[str, dict] = {}  # The last record of each complete backup, by its name.
         self.harms: dict[tuple, float] = {}  # By place: the last harm, before which no promise counts.
         self.due: list[int] = []  # The seconds that the first storage must restore.
@@ -68,6 +69,19 @@ class Promises:
                   if condition(backup, 'Consistent').get('reason') != 'Withdrawn']
         return [seconds_of(text) + 1 for text in times]
 
+    def oldest(self, first: str, ends: list[int]) -> int:
+        """The first second that the retained backups restore in the part of the log that began with a backup.
+
+        A backup before a gap restores none of the later times, even if it ended after the next one had begun.
+        """
+        made = {title: backup['status'] for title, backup in self.made.items()}
+        base = next((status['revision'] for title, status in made.items() if f'-{title}-' in first), 0)
+
+        def revision_at(end: int) -> float:
+            return max((status['revision'] for status in made.values()
+                        if seconds_of(status['completionTime']) + 1 == end), default=math.inf)
+        return min((end for end in ends if end > start_of(first) and revision_at(end) >= base), default=0)
+
     def judge(self, found: dict, record: dict, backups: list[dict]) -> bool:
         life, now, own = self.life, time.time(), place(found, dig(record, 'metadata.name'))
         shown = self.shown.setdefault(own, {})
@@ -78,15 +92,12 @@ class Promises:
         if seconds_of(found['checkedTime']) <= harm:
             return True  # Only the next check shows what the harm has left.
         for span in found.get('spans', []):
-            start = start_of(span['backup'])
             for second in range(seconds_of(span['from']), seconds_of(span['to']) + 1):
-                shown[second], self.starts[own, second] = now, start
+                shown[second], self.starts[own, second] = now, span['backup']
         if found.get('failures') or any(fault['cause'] in PASSING_CAUSES for fault in found.get('faults', [])):
             shown.update(dict.fromkeys(shown, now))
-        # A backup before a gap stays in the storage, but restores none of the later times.
         ends = self.retained(found, record, backups)
-        oldest = {start: max(min((end for end in ends if end > start), default=0), life.log_released_until)
-                  for start in set(self.starts.values())}
+        oldest = {first: max(self.oldest(first, ends), life.log_released_until) for first in set(self.starts.values())}
         for second in [second for second in shown if second < oldest[self.starts[own, second]]]:
             del shown[second]
         if found['role'] == 'First':
