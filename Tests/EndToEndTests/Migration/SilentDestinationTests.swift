@@ -35,7 +35,7 @@ struct SilentDestinationTests {
                 }
                 agent = try await fixture.startAgent(ports)
                 let new = try await fixture.waitForCluster("new").status
-                #expect(try await Etcdctl.run(new.members[0].endpoint, ["get", "order"]).contains("paid"))
+                #expect(try await fixture.succeed("value", "new", "order").contains("paid"))
                 #expect(new.restore?.message.contains("equal to the source") == !isSourceLost)
                 let result = try await failover
                 #expect(result.status == 0, "\(result.errors)")
