@@ -108,6 +108,32 @@ struct HarmlessWatchTests {
         }
     }
 
+    @Test("The checklist searches for Kubernetes only within the limit", arguments: RealEtcd.availableReleases)
+    func checklist(release: RealEtcd.Version) async throws {
+        try await withRealEtcd(version: release) { etcd in
+            try await ControllerFixture.run { fixture, _ in
+                func compaction(limit: String) async throws -> Substring {
+                    try await fixture.apply(
+                        """
+                        apiVersion: lodestone.dev/v1alpha1
+                        kind: EtcdCluster
+                        metadata: {name: orders}
+                        spec: {provider: Imported, endpoints: ["\(etcd.endpoints[0])"], holdLimit: \(limit)}
+                        """)
+                    try await fixture.waitForCluster("orders")
+                    let lines = try await fixture.succeed("advise", "orders").split(separator: "\n")
+                    return try #require(lines.first { $0.contains("Compaction") })
+                }
+                // One millisecond allows 2,500 keys.
+                try await SteadyWriter.fill(etcd.endpoints[0], (0..<3000).map { "/registry/events/shop/\($0)" })
+                #expect(try await compaction(limit: "100ms").contains("left to Kubernetes"))
+                #expect(try await compaction(limit: "1ms").contains("off; needed unless"))
+                try await etcd.etcdctl("put", "compact_rev_key", "1")
+                #expect(try await compaction(limit: "1ms").contains("left to Kubernetes"))
+            }
+        }
+    }
+
     @Test(
         "A user that only reads gets a record without backups, and a warning that lists what is missing",
         arguments: RealEtcd.availableReleases)
