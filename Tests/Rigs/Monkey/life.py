@@ -115,9 +115,17 @@ class Life:
 
     def take_back_edits(self):
         """Also in the clusters that have inherited them."""
-        return all([self.edit(top, former, (kind, record['metadata']['name']), remember=False)
+        return all([self.take_back(kind, record, top, former)
                     for kind, path, value, top, former in self.passing
                     for record in self.lab.all(kind) if dig(record['spec'], path) == value])
+
+    def take_back(self, kind: str, record: dict, path: str, former: object) -> bool:
+        """A copy gives up `tls` or `auth` only once spec.restore.without names it, as the refusal advises."""
+        target = (kind, record['metadata']['name'])
+        without = dig(record, 'spec.restore.without', [])
+        if former is None and path in ('tls', 'auth') and dig(record, 'spec.restore.inherit') and path not in without:
+            self.edit('restore.without', without + [path], target, remember=False)
+        return bool(self.edit(path, former, target, remember=False))
 
     def user(self, name):
         return name if self.had_users else None
