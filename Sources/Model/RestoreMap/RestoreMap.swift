@@ -183,7 +183,9 @@ package struct RestoreMap: Sendable {
             // A change is later than the start of every backup that lacks it.
             let starts: [Timestamp] = usable.filter { $0.revision <= gap.afterRevision }.map(\.started)
             var from: Timestamp = starts.reduce(gap.from ?? Timestamp(secondsSinceEpoch: 0), max)
-            guard let to = gap.to, to - from > Self.tolerance, to > rest.from else { continue }
+            guard let received = gap.to, received - from > Self.tolerance else { continue }
+            let to: Timestamp = min(received, max(from, backupTime(after: gap, in: rest) ?? received))
+            guard to > rest.from else { continue }
             for (first, last) in standstills(in: gap)
             where (rest.firstRevision...rest.lastRevision).contains(first.revision) && from < first.finished
                 && first.finished < to
@@ -196,6 +198,16 @@ package struct RestoreMap: Sendable {
             if gap.afterRevision < gap.throughRevision { cut(out: gap, from: from, to: to) }
         }
         spans.append(rest)
+    }
+
+    /// The time from which a restore starts with a backup that has all changes of a gap, and so does not need their times.
+    private func backupTime(after gap: RestoreGap, in span: RestoreSpan) -> Timestamp? {
+        // After a setback, these times have also passed once before the backup.
+        guard gap.message != RestoreGap.setback, let next = usable.first(where: { $0.revision >= gap.throughRevision }),
+            next.revision <= span.lastRevision
+        else { return nil }
+        // A restore does not pass over an older backup that was still running.
+        return contents.backups.filter { $0.revision < next.revision }.map(\.finished).reduce(next.finished, max)
     }
 
     /// Two backups of one revision show that nothing changed between them, as during a hibernation.

@@ -49,6 +49,9 @@ public enum GapCause: String, Choice {
 
 /// What cannot be restored, and why: a gap between two spans, or the stored objects that cause one.
 public struct RestoreGap: Structure {
+    /// The message for times that have passed twice; stored records have these words.
+    package static let setback: String = "the controller's clock was set back"
+
     public var cause: GapCause = .notRecorded
     /// This is no cause of its own, because released commands reject a record with an unknown cause.
     public var missingVersion: String?

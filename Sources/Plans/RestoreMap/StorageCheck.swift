@@ -288,8 +288,7 @@ package struct StorageCheck: Sendable {
         for (earlier, later) in zip(changes, changes.dropFirst()) where earlier.time - later.time > RestoreMap.tolerance
         {
             var setback: RestoreGap = RestoreGap(
-                .timesUnknown, "the controller's clock was set back", after: later.revision - 1, through: later.revision
-            )
+                .timesUnknown, RestoreGap.setback, after: later.revision - 1, through: later.revision)
             (setback.from, setback.to) = (later.time - .seconds(1), earlier.time)
             faults.append(setback)
         }

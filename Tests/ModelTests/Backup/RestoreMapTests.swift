@@ -68,6 +68,50 @@ struct RestoreMapTests {
     }
 
     @Test(
+        "A backup that has all changes without times ends their gap, with or without the log before it",
+        arguments: [
+            (30, "", [], "11-24, 31-60, TimesUnknown 24-30"), (28, "", [], "11-24, 31-60, TimesUnknown 24-28"),
+            (30, "", [10], "11-10, 31-60, NotRecorded 10-30"), (31, "", [], "11-24, 39-60, TimesUnknown 24-31"),
+            (25, RestoreGap.setback, [], "11-24, 39-60, TimesUnknown 24-25"),
+        ] as [(Int64, String, [Int64], String)])
+    func backupInGap(through: Int64, message: String, lost: [Int64], expected: String) {
+        var contents = Self.contents(without: lost)
+        var late = RestoreGap(.timesUnknown, message, after: 24, through: through)
+        (late.from, late.to) = (Self.time(24), Self.time(39))
+        contents.faults = [late]
+        #expect(Self.text(contents) == expected)
+    }
+
+    @Test("A gap in the times lasts while an older backup still runs")
+    func slowBackupInGap() {
+        var (contents, late) = (Self.contents(), RestoreGap(.timesUnknown, "", after: 24, through: 30))
+        (late.from, late.to) = (Self.time(24), Self.time(39))
+        contents.faults = [late]
+        contents.backups.append(
+            StorageContents.Backup("slow", revision: 26, started: Self.time(26), finished: Self.time(35)))
+        #expect(Self.text(contents) == "11-24, 35-60, TimesUnknown 24-30")
+    }
+
+    @Test("A segment that returns takes no promised time away", arguments: [10, 20, 30, 40, 50] as [Int64])
+    func refill(segment: Int64) {
+        func seconds(_ late: RestoreGap, without lost: [Int64]) -> Set<Int64> {
+            var contents = Self.contents(without: lost)
+            contents.faults = [late]
+            let spans = RestoreMap(contents).parts.spans
+            return Set(
+                spans.flatMap { stride(from: $0.from.secondsSinceEpoch, through: $0.to.secondsSinceEpoch, by: 1) })
+        }
+        for after: Int64 in 10..<60 {
+            for through in after + 1...60 {
+                var late = RestoreGap(.timesUnknown, "", after: after, through: through)
+                (late.from, late.to) = (Self.time(after), Self.time(through + 3))
+                #expect(
+                    seconds(late, without: [segment]).isSubset(of: seconds(late, without: [])), "\(after)-\(through)")
+            }
+        }
+    }
+
+    @Test(
         "The time between two backups of one revision stays promised when the log catches up over it",
         arguments: [
             (30, 28, 32, "11-28, 31-36, 39-60, TimesUnknown 28-30, TimesUnknown 30-32"),
