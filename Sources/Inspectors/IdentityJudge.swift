@@ -84,11 +84,12 @@ struct IdentityJudge {
                     "Start the members of cluster \(own), and stop the others. \(nodes.bringBack(observation.members.map(\.name)))"
             )
         }
+        let recovered: Remedy = remedies.nodes?.followRecovery ?? Remedy()
         return Finding(
             .clusterReplaced, .critical,
             "another cluster answers: the members belong to cluster \(other); this record is for cluster \(own)",
             remedy:
-                "\(remedies.correctEndpoints) If the cluster was created again, set the record's annotation "
+                "\(recovered)\(remedies.correctEndpoints) If the cluster was created again, set the record's annotation "
                 + "\(EtcdCluster.acceptedClusterID) to \"\(other)\".")
     }
 

@@ -84,6 +84,13 @@ struct NodeRemedies {
         return "To bring a member back, \(recover(on: Self.machines(places))). Its present data is kept."
     }
 
+    /// Begins the remedy for another cluster at all endpoints, which a recovery without the controller has made.
+    var followRecovery: Remedy? {
+        guard areKnown, pods == nil else { return nil }
+        return "If you have recovered it, \(recover(on: "a node with the controller's kubeconfig")). "
+            + "Otherwise the endpoints may be wrong. "
+    }
+
     /// For the controller's copy of a client certificate; nil unless an import has made that copy.
     var renewCertificate: Remedy? {
         guard let cluster, cluster.spec.tls?.secretRef?.name == "\(cluster.metadata.name)-import" else { return nil }

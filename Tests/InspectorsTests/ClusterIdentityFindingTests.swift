@@ -44,6 +44,22 @@ struct ClusterIdentityFindingTests {
         #expect(unreachable.findings.contains { $0.remedy.contains("accept-cluster-id") })
     }
 
+    @Test("If another cluster answers on known nodes, the remedy begins with a recovery", arguments: [true, false])
+    func recovered(hasNodes: Bool) throws {
+        var (cluster, node) = (EtcdCluster(), ClusterNode())
+        (cluster.metadata.name, cluster.metadata.namespace, cluster.spec.provider) = ("prod", "default", .imported)
+        (node.name, node.member) = ("cp1", "m1")
+        cluster.nodes = hasNodes ? [node] : []
+        let observation = HealthObservation(
+            takenAt: Timestamp(secondsSinceEpoch: 0), members: [Self.member(1, .serving, cluster: 8)],
+            expectedClusterID: 7, strangers: [])
+        let judgement = HealthInspector(thresholds: HealthInspectorTests.thresholds, cluster: cluster).inspect(
+            observation)
+        let remedy = try #require(judgement.findings.first { $0.code == .clusterReplaced }).remedy
+        #expect(remedy.hasPrefix("If you have recovered it, run `lodestone recover prod --here`") == hasNodes)
+        #expect(remedy.contains("correct spec.endpoints"))
+    }
+
     @Test("Alarms of another cluster are ignored")
     func alarms() {
         let alarm = RaisedAlarm(kind: .corrupt, memberID: 3)

@@ -223,6 +223,7 @@ struct NodeRecovery {
             try say(
                 "If the controller does not follow by itself, run `lodestone recover \(evidence.cluster ?? "NAME") --here` on a node with its kubeconfig."
             )
+            try say("If the controller's machine was lost, there are no backups until you restore the controller.")
             return .success
         }
         let isNew: Bool

@@ -105,7 +105,7 @@ struct ControllerRestoreCommand: Command {
         for line in fleet.lines { try session.console.print(line) }
         if !isDryRun, data == KubeconfigPlace.serviceDirectory {
             try session.console.note(
-                "if the controller is a service, write its options into /etc/lodestone/controller.env, and run \"systemctl start lodestone\" instead"
+                "if the controller is a service, write its options except --data-dir and --log-format into /etc/lodestone/controller.env, and run \"systemctl start lodestone\" instead"
             )
         }
         return .success
