@@ -121,6 +121,7 @@ struct RestoreMapTests {
         var (contents, late) = (Self.contents(), RestoreGap(.timesUnknown, "", after: after, through: through))
         (late.from, late.to) = (Self.time(after), Self.time(39))
         contents.faults = [late]
+        contents.backups.removeAll { $0.revision > revision && $0.started < Self.time(36) }
         contents.backups.append(
             StorageContents.Backup("awake", revision: revision, started: Self.time(36), finished: Self.time(37)))
         #expect(Self.text(contents) == expected)
