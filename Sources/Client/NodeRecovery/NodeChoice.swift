@@ -212,7 +212,8 @@ enum NodeChoice: Sendable, Equatable {
         }
         if let peer = newer.max(by: { $0.revision ?? 0 < $1.revision ?? 0 }) { return .refuse(.newerPeer(peer)) }
         if let problem = facts.storageProblem { return .refuse(.unreadStorage(problem)) }
-        guard fromDisk || facts.stored != nil else { return .refuse(.noData) }
+        // A blank disk knows only the members of its flags, so the cluster may serve with others.
+        guard fromDisk && !disk.isBlank || facts.stored != nil else { return .refuse(.noData) }
         if isUsable, id != nil, let stored = facts.stored, !facts.areRelated(id, stored.cluster) {
             return .refuse(.otherStorage)
         }

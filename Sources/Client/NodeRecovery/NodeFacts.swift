@@ -23,6 +23,8 @@ struct NodeFacts: Sendable {
 
         /// The highest revision that the data can have.
         var reach: Int64? { revision.map { $0 + Int64(pending) } }
+        /// Whether no key was ever written, as after a start of etcd on an erased disk.
+        var isBlank: Bool { reach == 1 }
     }
 
     /// The newest state in the storage.

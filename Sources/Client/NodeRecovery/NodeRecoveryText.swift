@@ -93,7 +93,7 @@ struct NodeRecoveryText {
                     : "none"
             ]
         case .found(let fromDisk):
-            let isAlone: Bool = fromDisk && facts.disk.isWhole && facts.disk.members.count == 1
+            let isAlone: Bool = fromDisk && facts.disk.isWhole && facts.disk.members.map(facts.own.hasAddress) == [true]
             var lines: [String] = [
                 isAlone
                     ? "none"
@@ -181,7 +181,8 @@ struct NodeRecoveryText {
         case .silent(let names):
             return
                 "no majority serves, and no answer comes from \(names.listed)\na silent member may serve behind a broken network, or have newer data; "
-                + "if its machine exists, start its etcd, or compare its disk with --dry-run there\nif they are lost, run \(again { $0.gone += names })"
+                + "if its machine exists, start its etcd, or compare its disk with --dry-run there\n"
+                + "if other members have replaced them, name one of those with --join URL\nif they are lost, run \(again { $0.gone += names })"
                 + (facts.stored == nil
                     ? "\nif you have backups, add --from LOCATION --key-file FILE: they may be newer, and show whether the others still write"
                     : "")

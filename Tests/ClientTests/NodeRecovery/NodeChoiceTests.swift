@@ -100,6 +100,16 @@ struct NodeChoiceTests {
         #expect(choice([PeerSighting(member: Self.members("b")[0], distrust: "expired")], gone: "c") == "untrusted")
     }
 
+    @Test("An erased disk on which etcd has started founds no empty cluster")
+    func blankDisk() {
+        func blank(_ facts: inout NodeFacts) { (facts.disk.revision, facts.stored) = (1, nil) }
+        #expect(choice(change: blank) == "noData")
+        #expect(choice(gone: "bc", change: blank) == "noData")
+        #expect(choice(Self.seen("de", of: "ade"), change: blank) == "join de -a")
+        #expect(choice(gone: "bc") { $0.disk.revision = 1 } == "storage")
+        #expect(choice(gone: "bc") { ($0.disk.revision, $0.disk.pending, $0.stored) = (1, 3, nil) } == "disk")
+    }
+
     @Test("A node that returns joins the new cluster, also if the former one has a majority again")
     func returning() {
         let successor = Self.seen("b", 1_000_000_090, of: "b", in: Self.new)

@@ -21,12 +21,21 @@ def run_on(life: Life, name: str, words: list[str], before: tuple[str, ...] = ()
     return code, said
 
 
+def unknown_member(life: Life, name: str, said: str) -> str:
+    """The URL of another member, if all that an erased machine knows from its flags have been replaced."""
+    others = [member for member in life.lab.members('a') if member['name'] != name]
+    is_unknown = others and not any(member['initial-advertise-peer-urls'] in said for member in others)
+    return others[0]['url'] if is_unknown and 'Storage  not asked' in said else ''
+
+
 def recover(life: Life, name: str, text: str, before: tuple[str, ...] = ()) -> bool:
     """Runs the command in a text, and after a refusal the one that this names. No command gets a second try."""
     tried = []
     while len(tried) < 3 and (commands := [found for found in RECOVER.findall(text) if found not in tried]):
         tried.append(commands[0])
         code, text = run_on(life, name, shlex.split(commands[0]), before)
+        if code == 1 and 'or a serving member with --join URL' in text and (url := unknown_member(life, name, text)):
+            code, text = run_on(life, name, [*shlex.split(commands[0]), '--join', url], before)
         if code == 0:
             life.judged['recoveries'] += 1
             return True
