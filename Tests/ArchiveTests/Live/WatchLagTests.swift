@@ -25,6 +25,20 @@ struct WatchLagTests {
         #expect(lag.noteArrival(of: 11, at: time + .seconds(secondsLater)) == lateThrough)
     }
 
+    @Test(
+        "After a pause of the controller, revision 11 is late unless a member has shown that it came afterwards",
+        arguments: [
+            (5, 14, [], 0), (5, 16, [], 11), (5, 16, [12], 12), (5, 16, [nil], 11), (5, 16, [10], 0),
+            (5, 14, [12], 0), (60, 16, [], 0), (nil, 99, [], 0),
+        ] as [(Int?, Int, [Int64?], Int64)])
+    func pause(interval: Int?, seconds: Int, reports: [Int64?], lateThrough: Int64) {
+        var lag = WatchLag()
+        lag.interval = interval.map { .seconds($0) }
+        _ = lag.note(reported: 10, received: 10, at: start)
+        for report in reports { _ = lag.note(reported: report, received: 10, at: start + .seconds(seconds)) }
+        #expect(lag.noteArrival(of: 11, at: start + .seconds(seconds)) == lateThrough)
+    }
+
     @Test("A member that is behind does not make the cluster seem idle, and a watch that has caught up is in time")
     func behind() {
         var lag = WatchLag()
@@ -82,8 +96,12 @@ struct WatchLagTests {
         #expect(lag.noteArrival(of: 11, at: start + .seconds(9)) == 0)
     }
 
-    @Test("A time at which the watched member hung is refused, and does not restore an older state")
-    func hangingMember() async throws {
+    enum Recorder: CaseIterable { case stores, waitsForStorage, isReplaced }
+
+    @Test(
+        "A time at which the watched member hung is refused, and does not restore an older state",
+        arguments: Recorder.allCases)
+    func hangingMember(while state: Recorder) async throws {
         let engine = HTTPEngine()
         defer { engine.shutdown() }
         try await withRealEtcd(members: 3) { etcd in
@@ -94,20 +112,36 @@ struct WatchLagTests {
             let log = ChangeLog(of: orders, in: try DirectoryStorage(path: "\(etcd.scratchDirectory)/backups"))
             var options = ChangeLogRecorder.Options()
             options.interval = .milliseconds(100)
+            let (members, unstored) = (EtcdEndpoints(clients[0], [clients[1]]), UnstoredChanges())
+            let hasBegun = Mutex(false)
+            let hasResumed = Mutex(false)
+            let awaitResumption: @Sendable () async throws -> Void = {
+                try await eventually("the member resumes", timeout: .seconds(120)) { hasResumed.withLock { $0 } }
+            }
             let recorder = ChangeLogRecorder(
-                log, of: EtcdEndpoints(clients[0], [clients[1]]), clusterID: header.clusterID, options: options)
+                log, of: members, clusterID: header.clusterID, options: options, unstored: unstored,
+                willStore: {
+                    guard !hasBegun.withLock({ exchange(&$0, with: true) }) else { return }
+                    if state == .waitsForStorage { try await awaitResumption() }
+                    if state == .isReplaced { throw CancellationError() }
+                })
             try await withThrowingTaskGroup(of: Void.self) { group in
                 let stored = Mutex<Int64>(0)
                 defer { group.cancelAll() }
                 group.addTask {
-                    try await recorder.run(after: header.revision) { update in
-                        stored.withLock { $0 = update.revision }
+                    try await ChangeFeed.with(members, after: header.revision, care: MemberCare()) { feed in
+                        for _ in 1...2 {
+                            try? await recorder.run(feed, after: unstored.through ?? header.revision) { update in
+                                stored.withLock { $0 = update.revision }
+                            }
+                            try Task.checkCancellation()
+                            try await awaitResumption()
+                            try await unstored.store(in: log)
+                        }
                     }
                 }
                 try await clients[0].put("a", "1")
-                try await eventually("the watch runs", timeout: .seconds(60)) {
-                    stored.withLock { $0 > header.revision }
-                }
+                try await eventually("the watch runs", timeout: .seconds(60)) { hasBegun.withLock { $0 } }
                 etcd.pause(0)
                 let missed: Int64 = try await eventually("the others take a write", timeout: .seconds(60)) {
                     try? await clients[1].put("a", "2").header.revision
@@ -115,6 +149,7 @@ struct WatchLagTests {
                 let time = Timestamp.now + .seconds(1)
                 try await Task.sleep(for: .seconds(10))
                 etcd.resume(0)
+                hasResumed.withLock { $0 = true }
                 try await eventually("the write is stored", timeout: .seconds(60)) { stored.withLock { $0 >= missed } }
                 let error = await #expect(throws: ArchiveError.self) {
                     try await log.rebuild(

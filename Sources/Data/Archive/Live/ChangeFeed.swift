@@ -58,6 +58,9 @@ public final class ChangeFeed: Sendable {
     /// The pause after a snapshot before the next one.
     private static let rest: Duration = .seconds(5)
 
+    /// It asks nothing unless a reader needs the times of the changes.
+    let poll: RevisionPoll
+
     private let members: EtcdEndpoints
     private let care: MemberCare
     private let options: WatchStream.Options
@@ -67,6 +70,7 @@ public final class ChangeFeed: Sendable {
 
     private init(_ members: EtcdEndpoints, _ care: MemberCare, _ options: WatchStream.Options) {
         (self.members, self.care, self.options) = (members, care, options)
+        poll = RevisionPoll(of: members)
     }
 
     /// Calls `body` with the changes after a revision; the feed ends when `body` returns.
@@ -83,6 +87,7 @@ public final class ChangeFeed: Sendable {
                     feed.end(with: error)
                 }
             }
+            group.addTask { await feed.poll.run(for: feed) }
             defer { group.cancelAll() }
             return try await body(feed)
         }
@@ -104,7 +109,15 @@ public final class ChangeFeed: Sendable {
     ///
     /// - Returns: the revision that the cluster has reached at least; nil without an answer.
     func note(reported revision: Int64?) -> Int64? {
-        state.withLock { $0.position.lag.note(reported: revision, received: $0.position.received, at: .now) }
+        withLag { lag, received in lag.note(reported: revision, received: received, at: .now) }
+    }
+
+    private func withLag<Result: Sendable>(_ change: (inout WatchLag, _ received: Int64) -> Result) -> Result {
+        let interval: Duration? = poll.interval
+        return state.withLock { state in
+            state.position.lag.interval = interval
+            return change(&state.position.lag, state.position.received)
+        }
     }
 
     /// Waits for a batch that `take` does not get, for a reader that has all changes up to a revision.
@@ -245,7 +258,7 @@ public final class ChangeFeed: Sendable {
                         if missing > 0 { state.position.caughtUpThrough = batch.header.revision }
                         return state.position.caughtUpThrough
                     }
-                    let late: Int64 = state.withLock { $0.position.lag.noteArrival(of: batch.revision, at: .now) }
+                    let late: Int64 = withLag { lag, _ in lag.noteArrival(of: batch.revision, at: .now) }
                     let changes: ChangeBatch = ChangeBatch(batch, time: .now, caughtUpThrough: max(caughtUp, late))
                     if former < caughtUp, try await !isWhole(after: former) { return }
                     if try !handOver(changes, after: former), await !backlog.add(changes) { return }

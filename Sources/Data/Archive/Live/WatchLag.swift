@@ -9,6 +9,8 @@ struct WatchLag {
     private static let limit: Duration = .seconds(2)
     /// Longer than a watch needs to leave a member that does not answer.
     private static let patience: Duration = .seconds(40)
+    /// How much longer than their interval reports can take while the controller runs.
+    private static let longestDelay: Duration = .seconds(10)
 
     /// The oldest and the newest report that the watch has not reached.
     private var awaited: [(revision: Int64, since: Timestamp)] = []
@@ -16,6 +18,10 @@ struct WatchLag {
     private var silence: Timestamp?
     private var lateThrough: Int64 = 0
     private var lastArrival: Timestamp?
+    /// The time of the last report or arrival.
+    private var lastNote: Timestamp?
+    /// How often members are asked for their revision; nil if they are not.
+    var interval: Duration?
 
     /// Whether a change has just arrived, so that the watched member is not cut off.
     func isFlowing(at time: Timestamp) -> Bool { lastArrival.map { $0 <= time && time - $0 <= Self.limit } ?? false }
@@ -29,24 +35,35 @@ struct WatchLag {
     ///
     /// - Returns: the revision that the cluster has reached at least, which is higher if that member is behind.
     mutating func note(reported: Int64?, received: Int64, at time: Timestamp) -> Int64? {
-        silence = reported == nil ? silence ?? time : nil
+        let since: Timestamp = noteActivity(at: time)
+        silence = reported == nil ? silence ?? since : nil
         guard let reported else { return nil }
-        if reported > awaited.last?.revision ?? received { awaited = awaited.prefix(1) + [(reported, time)] }
+        if reported > awaited.last?.revision ?? received { awaited = awaited.prefix(1) + [(reported, since)] }
         return awaited.last?.revision ?? reported
     }
 
     /// Notes a new connection, which asks its member for what it has missed.
-    mutating func noteConnection() { silence = nil }
+    mutating func noteConnection() { (silence, lastNote) = (nil, nil) }
 
     /// Takes the arrival of the changes up to a revision.
     ///
     /// - Returns: the revision up to which changes are late; 0 if none has been.
     mutating func noteArrival(of revision: Int64, at time: Timestamp) -> Int64 {
-        if let since = awaited.first?.since ?? silence, time - since > Self.limit {
+        let since: Timestamp = noteActivity(at: time)
+        if time - (awaited.first?.since ?? silence ?? since) > Self.limit {
             lateThrough = max(revision, awaited.last?.revision ?? 0)
         }
         (silence, lastArrival) = (nil, time)
         awaited.removeAll { $0.revision <= revision }
         return lateThrough
+    }
+
+    /// Returns the present time, or the start of a pause that has just ended.
+    ///
+    /// While the controller or its machine is suspended, changes wait in the connection, and no report shows that.
+    private mutating func noteActivity(at time: Timestamp) -> Timestamp {
+        defer { lastNote = time }
+        guard let lastNote, let interval, time - lastNote > interval + Self.longestDelay else { return time }
+        return lastNote
     }
 }

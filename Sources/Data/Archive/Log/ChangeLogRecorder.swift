@@ -89,6 +89,7 @@ public struct ChangeLogRecorder: Sendable {
     public func run(_ feed: ChangeFeed, after revision: Int64, report: @escaping @Sendable (Progress) -> Void)
         async throws
     {
+        feed.poll.use(RevisionPoll.Settings(clusterID: clusterID, interval: options.interval))
         // A segment that cannot be read shows nothing about the members.
         let end: LogEnd? = try? await BlockingTask.run { try await LogEnd(of: log, at: revision) }
         let (last, knownAt): (KeyValue?, Timestamp?) = (
@@ -168,8 +169,7 @@ public struct ChangeLogRecorder: Sendable {
             let time = Timestamp.now
             // The revision is read before the segment is taken, so all changes up to it are in this segment or already
             // stored.
-            let answer: (member: EtcdClient, position: RaftPosition)? = await positionOfMember(beside: feed)
-            let reached: Int64? = feed.note(reported: answer?.position.revision)
+            let (answer, reached): (RevisionPoll.Answer?, Int64?) = await feed.poll.ask(for: feed)
             // Full segments can follow each other at once.
             if let answer, leasesDue <= .now {
                 leasesDue = .now + options.interval * 0.9
@@ -272,20 +272,5 @@ public struct ChangeLogRecorder: Sendable {
         ArchiveError(
             .contradiction, "the change log of \(log.cluster)",
             "etcd cluster \(id) answers, but the log is of \(clusterID)")
-    }
-
-    /// The first member of this cluster that serves, with its position; nil if there is none.
-    ///
-    /// A member that is cut off answers a Status as if the cluster were idle, and may even name a leader.
-    private func positionOfMember(beside feed: ChangeFeed) async -> (member: EtcdClient, position: RaftPosition)? {
-        for client in members.clients {
-            if !feed.lag.isFlowing(at: .now), (try? await client.latestRevision(timeout: .seconds(3))) == nil {
-                continue
-            }
-            if let status = try? await client.status(timeout: .seconds(3)), status.header.clusterID == clusterID {
-                return (client, RaftPosition(status))
-            }
-        }
-        return nil
     }
 }

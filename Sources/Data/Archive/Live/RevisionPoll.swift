@@ -1,0 +1,84 @@
+import Etcd
+import Model
+import Synchronization
+
+/// Asks the members for their revision, so that a feed knows which of its changes arrive late.
+///
+/// A recorder asks before each segment. While it waits for its storage, or for its replacement, the feed still gives
+/// times to changes, so the poll then asks by itself.
+final class RevisionPoll: Sendable {
+    struct Settings: Sendable, Equatable {
+        let clusterID: ClusterID
+        /// How often the recorder asks.
+        let interval: Duration
+    }
+
+    struct Answer: Sendable {
+        let member: EtcdClient
+        let position: RaftPosition
+    }
+
+    /// How much later than its interval a recorder may ask.
+    private static let grace: Duration = .seconds(1)
+
+    private let members: EtcdEndpoints
+    private let settings: Mutex<Settings?> = Mutex(nil)
+    /// When the last question began or ended.
+    private let asked: Mutex<ContinuousClock.Instant> = Mutex(.now)
+    private let signal: Wakeup = Wakeup()
+
+    init(of members: EtcdEndpoints) { self.members = members }
+
+    /// How often the members are asked; nil before the poll has begun.
+    var interval: Duration? { settings.withLock { $0?.interval } }
+
+    /// Begins the poll, or changes it; it continues after the end of the recorder.
+    func use(_ new: Settings) {
+        settings.withLock { $0 = new }
+        signal.wake()
+    }
+
+    /// Asks now.
+    ///
+    /// - Returns: the answer, and the revision that the cluster has reached at least; both nil if no member serves.
+    func ask(for feed: ChangeFeed) async -> (answer: Answer?, reached: Int64?) {
+        asked.withLock { $0 = .now }
+        defer { asked.withLock { $0 = .now } }
+        let answer: Answer? = await firstAnswer(beside: feed)
+        return (answer, feed.note(reported: answer?.position.revision))
+    }
+
+    /// Asks whenever the recorder is overdue, until the task is cancelled.
+    func run(for feed: ChangeFeed) async {
+        while !Task.isCancelled {
+            guard let used = settings.withLock({ $0 }) else {
+                await signal.wait()
+                continue
+            }
+            let rest: Duration = used.interval + Self.grace - asked.withLock { $0.duration(to: .now) }
+            guard rest > .zero else {
+                _ = await ask(for: feed)
+                continue
+            }
+            let due: ContinuousClock.Instant = SharedTimers.send(signal, after: rest)
+            // The timer of former settings sends its signal too.
+            while .now < due, settings.withLock({ $0 == used }), !Task.isCancelled { await signal.wait() }
+        }
+    }
+
+    /// The position of the first member of this cluster that serves; nil if there is none.
+    ///
+    /// A member that is cut off answers a Status as if the cluster were idle, and may even name a leader.
+    private func firstAnswer(beside feed: ChangeFeed) async -> Answer? {
+        let clusterID: ClusterID? = settings.withLock { $0?.clusterID }
+        for client in members.clients {
+            if !feed.lag.isFlowing(at: .now), (try? await client.latestRevision(timeout: .seconds(3))) == nil {
+                continue
+            }
+            if let status = try? await client.status(timeout: .seconds(3)), status.header.clusterID == clusterID {
+                return Answer(member: client, position: RaftPosition(status))
+            }
+        }
+        return nil
+    }
+}
