@@ -28,6 +28,10 @@ struct BackupScheduler: Sendable {
         if cluster.spec.backup?.log != nil {
             facts.recording = BackupArchives.classify(await logs.peek(ChangeLogRecording.name, for: cluster))
         }
+        if case .running(var progress?) = facts.recording {
+            progress.hasUnstored = liveLogs[cluster.metadata.uid]?.unstored.isEmpty == false
+            facts.recording = .running(progress)
+        }
         return facts
     }
 

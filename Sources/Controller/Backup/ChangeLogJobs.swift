@@ -54,7 +54,7 @@ struct ChangeLogRecording: Job {
 
     /// What a recorder leaves to the one that replaces it.
     private final class Course: Sendable {
-        let unstored: UnstoredChanges = UnstoredChanges()
+        var unstored: UnstoredChanges { live.unstored }
         /// The revision from which the next recorder looks for the end of the log; nil until one begins after a gap.
         let origin: Mutex<Int64?>
         let live: LiveLogs.Log

@@ -1,3 +1,4 @@
+import Archive
 import Model
 import Plans
 import Store
@@ -21,6 +22,7 @@ final class LiveLogs: Sendable {
         }
 
         let cluster: RecordID
+        let unstored: UnstoredChanges = UnstoredChanges()
         private let place: BackupStorageSpec
         private let incarnation: String
         private let state: Mutex<State> = Mutex(State())

@@ -18,6 +18,8 @@ package enum ChangeLogPlan {
         package var segmentEnds: [Int64] = []
         /// The end of the last segment that has changes without their times; 0 if there is none.
         package var untimedThrough: Int64 = 0
+        /// Whether received changes wait for the storage now, which the recorder itself cannot report while it waits.
+        package var hasUnstored: Bool = false
 
         package init(revision: Int64, time: Timestamp, problem: String? = nil) {
             (self.revision, self.time, self.problem) = (revision, time, problem)
@@ -161,11 +163,11 @@ package enum ChangeLogPlan {
 
     /// Whether a recording has stopped, for example because it waits for members that no longer exist.
     ///
-    /// While the storage does not answer, the recording keeps the changes in memory.
+    /// A restart would drop the changes that have waited for the storage, and etcd may have compacted them.
     static func isStuck(
         _ progress: Progress?, _ log: ChangeLogStatus, for limit: Duration, at now: Timestamp
     ) -> Bool {
-        guard progress?.problem == nil,
+        guard progress?.problem == nil, progress?.hasUnstored != true,
             let time = [progress?.time, log.time, log.endTime].compactMap(\.self).max()
         else { return false }
         return now - time > limit

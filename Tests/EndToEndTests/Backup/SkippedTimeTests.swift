@@ -14,6 +14,9 @@ struct SkippedTimeTests {
     @Test("An old log keeps its times when the client certificate is renewed")
     func renewal() async throws { try await Self.check("renewal") }
 
+    @Test("Changes that etcd compacts during a long outage of the storage are stored afterwards, with their times")
+    func outage() async throws { try await Self.check("outage") }
+
     @Test("A forgotten backup keeps the log only until the log has its own retention")
     func logRetention() async throws { try await Self.check("log-retention") }
 

@@ -139,5 +139,8 @@ struct ChangeLogPlanTests {
         #expect(isStuck(ChangeLogPlan.Progress(revision: 9, time: Self.minutesAgo(3))))
         #expect(!isStuck(ChangeLogPlan.Progress(revision: 9, time: Self.minutesAgo(1))))
         #expect(!isStuck(ChangeLogPlan.Progress(revision: 9, time: Self.minutesAgo(90), problem: "no answer")))
+        var waiting = ChangeLogPlan.Progress(revision: 9, time: Self.minutesAgo(90))
+        waiting.hasUnstored = true
+        #expect(!isStuck(waiting), "the storage hangs, or has just taken the first segment after an outage")
     }
 }

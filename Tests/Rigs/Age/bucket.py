@@ -33,6 +33,7 @@ def error(status, code):
 
 class Bucket:
     def __init__(self, now, has_versions=False, has_locks=False):
+        self.is_down = False
         self.now, self.has_versions, self.has_locks = now, has_versions or has_locks, has_locks
         self.versions = {}  # By key, newest first.
         self.all_keys, self.live_keys = [], []  # Sorted.
@@ -74,6 +75,8 @@ class Bucket:
         return True
 
     def answer(self, request):
+        if self.is_down:
+            return error(503, 'ServiceUnavailable')
         digest = base64.b64encode(hashlib.md5(request.body).digest()).decode()
         if request.headers.get('content-md5', digest) != digest:
             return error(400, 'BadDigest')

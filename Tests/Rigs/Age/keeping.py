@@ -33,6 +33,22 @@ def story_renewal(lab):
     check_report(lab)
 
 
+def story_outage(lab):
+    """The bucket is down for ten minutes, and etcd compacts the changes that wait for it."""
+    lab.cluster.compacts = False
+    lab.protect(*FEW_BACKUPS)
+    began, lab.server.bucket.is_down = int(lab.now()), True
+    lab.live(10 * MINUTE, 10)
+    lab.cluster.etcd.call('KV/Compact', (1, lab.cluster.ledger[-5].revision))
+    outage, lab.server.bucket.is_down = range(began + 10, int(lab.now())), False
+    lab.await_log()
+    lab.await_check()
+    check_still_promised(lab, [outage])
+    for second in outage[::2 * MINUTE]:
+        check_time(lab, second)
+    check_report(lab)
+
+
 def notes_about_manual_backup(lab):
     return [finding for finding in lab.report().get('findings', [])
             if finding['severity'] == 'Info' and MANUAL in finding['message'] and 'retention' in str(finding)]

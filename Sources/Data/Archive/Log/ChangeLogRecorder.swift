@@ -204,7 +204,7 @@ public struct ChangeLogRecorder: Sendable {
             try await store(segment, in: &log) { problem in
                 report(Progress(revision: segment.name.after, time: segment.first ?? start, problem: problem))
             }
-            unstored.note(taken: nil)
+            unstored.note(stored: segment)
             last = segment.lastWrite ?? last
             var progress: Progress = Progress(revision: segment.name.through, time: segment.covered ?? start)
             progress.lacksTimes = segment.lacksTimes
