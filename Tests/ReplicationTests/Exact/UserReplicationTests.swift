@@ -9,18 +9,22 @@ import Transport
 struct UserReplicationTests {
     @Test(
         "Users, roles and permissions are copied, and passwords if the destination accepts their hashes",
-        arguments: [RealEtcd.Version.v3_4, .v3_5].filter { $0.directory != nil })
-    func copies(to version: RealEtcd.Version) async throws {
-        try await withExactPair(ExactSetting(destination: version, hasAuthentication: true)) { pair in
+        arguments: [RealEtcd.Version.v3_4, .v3_5].filter { $0.directory != nil }, [0, 1])
+    func copies(to version: RealEtcd.Version, membersMissingAtStart missing: Int) async throws {
+        let setting = ExactSetting(destination: version, members: (1, 1 + missing), hasAuthentication: true)
+        try await withExactPair(setting) { pair in
             let source = pair.from.clients[0]
             let replication = UserReplication(
-                source: .init(pair.from, login: pair.credentials), destination: .init(pair.to, login: pair.credentials)
+                source: .init(pair.from, login: pair.credentials),
+                destination: .init(EtcdEndpoints(pair.to.clients[0]), login: pair.credentials)
             ) { member in
                 let path = "\(pair.source.scratchDirectory)/users.db"
                 let etcd = member.endpoint.url == source.endpoint.url ? pair.source : pair.destination
                 try await etcd.save(path, ["--user", "root:secret"])
                 let logins = try StoredLogin.all(in: try DatabaseFile(path: path))
                 return Dictionary(uniqueKeysWithValues: logins.map { ($0.name, $0.hash) })
+            } findDestination: {
+                pair.to
             }
             func settled() async throws -> [ExactDifference]? {
                 try await replication.settle(until: .now + .seconds(120))

@@ -23,6 +23,8 @@ struct UserFollowing: Sendable {
             let outline: DatabaseOutline = try await MemberSnapshot.outline(
                 of: member, named: member.endpoint.url, scratch: scratch)
             return Dictionary(try outline.logins().map { ($0.name, $0.hash) }) { first, _ in first }
+        } findDestination: {
+            try await work.destination().endpoints
         }
         board.note(replication, of: migration)
         defer { board.note(nil as UserReplication?, of: migration) }

@@ -39,6 +39,9 @@ public final class UserReplication: Sendable {
     /// Reads the hashes of all passwords from a snapshot of a member.
     public typealias Passwords = @Sendable (EtcdClient) async throws -> [String: [UInt8]]
 
+    /// Finds the members that serve now.
+    public typealias Serving = @Sendable () async throws -> EtcdEndpoints
+
     private struct State {
         var finding: Finding?
         var failure: String?
@@ -50,10 +53,12 @@ public final class UserReplication: Sendable {
     private let source: End
     private let destination: End
     private let passwords: Passwords
+    private let findDestination: Serving?
     private let wakeup: Wakeup = Wakeup()
     private let state: Mutex<State> = Mutex(State())
 
-    public init(source: End, destination: End, passwords: @escaping Passwords) {
+    public init(source: End, destination: End, passwords: @escaping Passwords, findDestination: Serving? = nil) {
+        self.findDestination = findDestination
         (self.source, self.destination, self.passwords) = (source, destination, passwords)
     }
 
@@ -156,7 +161,7 @@ public final class UserReplication: Sendable {
         }
         guard !wanted.differences(of: found).isEmpty else { return Finding(mark: mark) }
         try await requireHistory()
-        let takesHashes = wanted.passwords == found.passwords ? true : try await isAllNew(destination)
+        let takesHashes = wanted.passwords == found.passwords ? true : try await destinationTakesHashes()
         let changes = wanted.changes(of: found, login: destination.login?.user, takesHashes: takesHashes)
         if !changes.isEmpty { try await willWrite() }
         for change in changes {
@@ -231,6 +236,16 @@ public final class UserReplication: Sendable {
             return client
         }
         return try await passwords(member)
+    }
+
+    /// Whether all members of the destination take a hash, also one that was down or a learner at the start.
+    private func destinationTakesHashes() async throws -> Bool {
+        do {
+            return try await isAllNew(destination)
+        } catch let error as ReplicationError {
+            guard let findDestination else { throw error }
+            return try await isAllNew(End(try await findDestination(), login: destination.login))
+        }
     }
 
     /// Whether all members run etcd 3.5 or newer.
