@@ -88,7 +88,7 @@ def follow_remedy(life, text):
     elif needs_endpoints:
         life.edit('endpoints', re.findall(r'https?://[\d.:]+', text), remember=False)
     else:
-        for command in commands if ', then `' in text else commands[:1]:
+        for command in commands if re.search(', then `| and test it with `', text) else commands[:1]:
             life.lab.run(*shlex.split(command))
     return True
 
