@@ -142,11 +142,12 @@ public enum ControllerLoops {
             || old[path: "status", "phase"] != new[path: "status", "phase"]
     }
 
-    /// A migration's new phase concerns the cluster that it fills, and with a way back its source too.
+    /// A migration's new phase concerns the cluster that it fills; with a way back, each new state concerns both ends.
     private static let migrations = RelatedRecords(
         EtcdMigration.kind,
         when: ChangeFilter { old, new in
             ["phase", "seeding", "recordedAfter"].contains { old[path: "status", $0] != new[path: "status", $0] }
+                || old[path: "status", "wayBack", "state"] != new[path: "status", "wayBack", "state"]
         }
     ) { record in
         let hasWayBack: Bool = record.document[path: "status", "wayBack"] != nil

@@ -53,6 +53,13 @@ struct UserBook: Equatable, Sendable {
             cluster.usersSecret, ["password": rootPassword, "applied": applied, "state": state.json])
     }
 
+    /// Notes that other work is about to change the users in etcd, so that those of the record are applied again.
+    static func doubt(of cluster: EtcdCluster, _ store: RecordStore) async throws {
+        guard var book = try await read(of: cluster, store), !book.applied.isEmpty else { return }
+        book.applied = unknown
+        try await book.write(for: cluster, store)
+    }
+
     /// Stands for a fingerprint while a change in etcd may have been interrupted.
     static let unknown = "unknown"
     /// Stands for a password that may have been set, and can be set again.

@@ -82,12 +82,15 @@ struct UserKeeper: Sendable {
         var facts = UserFacts()
         facts.applied = try await UserBook.read(of: cluster, store)?.applied
         facts.job = await jobs.peek(UserWork.name, for: cluster)
-        guard let auth = UserStep.wanted(by: cluster, facts) else { return facts }
-        facts.passwords = try await read(auth, of: cluster)
-        guard case .complete(let passwords) = facts.passwords else { return facts }
-        let wanted = WantedUsers(auth, passwords, in: cluster)
-        (facts.fingerprint, facts.summary) = (wanted.fingerprint, wanted.summary)
-        guard facts.applied != facts.fingerprint else { return facts }
+        if let auth = UserStep.wanted(by: cluster, facts) {
+            facts.passwords = try await read(auth, of: cluster)
+            guard case .complete(let passwords) = facts.passwords else { return facts }
+            let wanted = WantedUsers(auth, passwords, in: cluster)
+            (facts.fingerprint, facts.summary) = (wanted.fingerprint, wanted.summary)
+            guard facts.applied != facts.fingerprint else { return facts }
+        } else if facts.applied == nil {
+            return facts
+        }
         facts.migrations = try await store.list(EtcdMigration.self, in: cluster.metadata.namespace)
         return facts
     }

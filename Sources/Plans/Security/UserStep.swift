@@ -80,7 +80,7 @@ package struct UserFacts: Sendable {
     /// The fingerprint of what the record asks for, and the same in words; both need complete passwords.
     package var fingerprint: String = ""
     package var summary: String = ""
-    /// The migrations of the namespace; needed only if the fingerprints differ.
+    /// The migrations of the namespace; needed only if there is something to apply or to disable.
     package var migrations: [EtcdMigration] = []
 
     package init() {}
@@ -157,6 +157,7 @@ package struct UserStep {
         }
         guard Self.mayChange(cluster) else { return }
         switch facts.passwords {
+        case nil where UserTiming.isFollowing(cluster, by: facts.migrations): awaitWayBack()
         case nil: step.effects.append(.disable)
         case .missing(let secrets):
             step.effects += secrets.map { .createPassword($0) }
@@ -193,9 +194,7 @@ package struct UserStep {
                 .false, "Frozen",
                 "a migration has frozen the cluster; users and roles are applied when it accepts writes again")
         } else if UserTiming.isFollowing(step.record, by: facts.migrations) {
-            set(
-                .false, "Frozen",
-                "the cluster follows the destination of its migration; users and roles are applied after the way back")
+            awaitWayBack()
         } else if !versions.isEmpty {
             set(
                 .false, "Upgrading",
@@ -212,6 +211,13 @@ package struct UserStep {
         } else {
             step.effects.append(.apply(passwords))
         }
+    }
+
+    /// The way back would undo each change.
+    private mutating func awaitWayBack() {
+        set(
+            .false, "Frozen",
+            "the cluster follows the destination of its migration; users and roles are applied after the way back")
     }
 
     private mutating func report(_ job: JobState<Never, ChangeResult>) {

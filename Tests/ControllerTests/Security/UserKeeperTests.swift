@@ -87,6 +87,37 @@ struct UserKeeperTests {
     }
 
     @Test(
+        "While the cluster follows on a way back, its users wait; afterwards they are applied or disabled",
+        arguments: [true, false])
+    func wayBack(isEnabled: Bool) async throws {
+        try await ControllerParts.run { parts in
+            var cluster = try await Self.cluster(in: parts)
+            _ = try await parts.take(UserStage.self, &cluster)
+            var book = try #require(try await UserBook.read(of: cluster, parts.store))
+            book.applied = WantedUsers(rootPassword: book.rootPassword).fingerprint
+            try await book.write(for: cluster, parts.store)
+            var migration = EtcdMigration()
+            migration.metadata = ObjectMeta(name: "move", namespace: "default")
+            (migration.spec.sourceRef.name, migration.spec.destinationRef.name) = ("orders", "orders2")
+            migration.applyDefaults()
+            migration = try await parts.store.create(migration)
+            migration.status.wayBack = MigrationWayBack()
+            migration = try await parts.store.updateStatus(migration)
+            try await UserBook.doubt(of: cluster, parts.store)
+            cluster.status.tls = ClusterTLSStatus()
+            cluster.spec.auth?.enabled = isEnabled
+            let users = parts.services.clusterParts.users
+            let waiting = UserStep(cluster, try await users.facts(of: cluster), now: .now).step
+            #expect(waiting.effects.isEmpty)
+            #expect(waiting.record.status.conditions[.usersReady]?.reason == "Frozen")
+            migration.status.wayBack?.state = .returned
+            try await parts.store.updateStatus(migration)
+            let effect: UserEffect = isEnabled ? .apply(UserPasswords(root: book.rootPassword)) : .disable
+            #expect(UserStep(cluster, try await users.facts(of: cluster), now: .now).step.effects == [effect])
+        }
+    }
+
+    @Test(
         "Users wait while members of two lines run, and during any upgrade that continues",
         arguments: [
             (["3.4.23", "3.4.23"], "", "Preparing"), (["3.5.30", "3.4.23"], "", "Upgrading"),

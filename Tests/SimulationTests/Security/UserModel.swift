@@ -62,12 +62,12 @@ final class UserModel {
         var facts = UserFacts()
         facts.applied = book(of: cluster)?.applied
         facts.job = controller.clusters.changes[cluster].peek(Self.job)
+        facts.migrations = controller.store.migrations.all
         guard let auth = UserStep.wanted(by: cluster, facts) else { return facts }
         let name = auth.secretRef.name
         facts.passwords = UserPasswords.read(auth, from: controller.store.secrets[name].map { [name: $0] } ?? [:])
         guard case .complete(let passwords) = facts.passwords else { return facts }
         (facts.fingerprint, facts.summary) = (Self.fingerprint(of: passwords.root, in: cluster), "the users")
-        facts.migrations = controller.store.migrations.all
         return facts
     }
 

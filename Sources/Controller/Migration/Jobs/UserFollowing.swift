@@ -56,8 +56,11 @@ struct UserFollowing: Sendable {
         return passwords
     }
 
-    /// Waits until the record shows that the users of the destination may no longer be those of its snapshot.
+    /// Waits until the store shows that the destination may have other users than its snapshot and its own record.
     @Sendable private func awaitNote() async throws {
+        if let destination = try await work.ends.destinationRecord(of: work.migration) {
+            try await UserBook.doubt(of: destination, work.ends.store)
+        }
         work.board.note(MigrationUsers(), of: work.migration)
         while try await work.storedMigration()?.status.users == nil {
             try await work.clock.sleep(for: .milliseconds(100))
