@@ -89,9 +89,22 @@ struct UserReplicationTests {
             wanted.changes(of: found, login: "root", takesHashes: true) == [
                 .revoke(writing.range, from: "r"), .grant(reading, to: "r"), .deleteUser("app"),
                 .addUser("app", hasPassword: true), .setPassword("app", hash: [2]), .give(role: "r", to: "app"),
-                .deleteUser("former"), .deleteRole("former"), .enable(true),
+                .deleteUser("former"), .deleteRole("former"), .setOwnPassword, .enable(true),
             ])
         #expect(!wanted.changes(of: found, login: nil, takesHashes: true).contains(.enable(true)))
         #expect(wanted.changes(of: wanted, login: nil, takesHashes: true).isEmpty)
+    }
+
+    @Test(
+        "The user of the copy gets its own password before authentication is enabled, unless the hash is the source's",
+        arguments: [
+            (nil, true, false), (nil, false, true), ([1], false, false), ([2], false, true), ([2], true, true),
+        ] as [([UInt8]?, Bool, Bool)])
+    func ownPassword(hash: [UInt8]?, takesHashes: Bool, isSet: Bool) {
+        let wanted = AuthSurvey(isEnabled: true, users: ["root": []], passwords: ["root": [1]])
+        let found = hash.map { AuthSurvey(users: ["root": []], passwords: ["root": $0]) } ?? AuthSurvey()
+        let changes = wanted.changes(of: found, login: "root", takesHashes: takesHashes)
+        #expect(changes.last == .enable(true))
+        #expect(changes.contains(.setOwnPassword) == isSet)
     }
 }

@@ -10,6 +10,8 @@ struct AuthSurvey: Sendable, Equatable {
         case deleteRole(String)
         case addUser(String, hasPassword: Bool)
         case setPassword(String, hash: [UInt8])
+        /// Gives the user of these requests the password with which they log in.
+        case setOwnPassword
         case give(role: String, to: String)
         case take(role: String, from: String)
         case deleteUser(String)
@@ -18,7 +20,7 @@ struct AuthSurvey: Sendable, Equatable {
         /// Whether the request may give a user another password.
         var setsPassword: Bool {
             switch self {
-            case .addUser, .setPassword: true
+            case .addUser, .setPassword, .setOwnPassword: true
             default: false
             }
         }
@@ -90,8 +92,9 @@ struct AuthSurvey: Sendable, Equatable {
         changes += found.users.keys.filter { users[$0] == nil && $0 != login }.sorted().map { .deleteUser($0) }
         changes += found.roles.keys.filter { roles[$0] == nil }.sorted().map { .deleteRole($0) }
         // Without a login that works there, no later request would be accepted.
-        let canLogIn = login.map { users[$0] != nil && (takesHashes || found.users[$0] != nil) } ?? false
-        return changes + (isEnabled && !found.isEnabled && canLogIn ? [.enable(true)] : [])
+        guard isEnabled, !found.isEnabled, let login, users[login] != nil else { return changes }
+        let hasPassword: Bool = found.users[login] == nil ? takesHashes : passwords[login] == found.passwords[login]
+        return changes + (hasPassword ? [] : [.setOwnPassword]) + [.enable(true)]
     }
 
     private func changes(of user: String, in found: AuthSurvey, isKept: Bool, takesHashes: Bool) -> [Change] {

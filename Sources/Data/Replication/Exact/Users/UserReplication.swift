@@ -165,7 +165,7 @@ public final class UserReplication: Sendable {
         let changes = wanted.changes(of: found, login: destination.login?.user, takesHashes: takesHashes)
         if !changes.isEmpty { try await willWrite() }
         for change in changes {
-            try await ask(destination) { (client) throws(EtcdError) in try await Self.apply(change, client) }
+            try await ask(destination) { (client) throws(EtcdError) in try await apply(change, client) }
         }
         let hashes = changes.contains(where: \.setsPassword) ? try await passwords(of: destination) : found.passwords
         found = try await AuthSurvey.read(destination.endpoints)
@@ -211,7 +211,7 @@ public final class UserReplication: Sendable {
     private static let changing: ReplicationError = ReplicationError(
         .unavailable, "the source", "its users or roles changed while they were read", remedy: "they are read again")
 
-    private static func apply(_ change: AuthSurvey.Change, _ client: EtcdClient) async throws(EtcdError) {
+    private func apply(_ change: AuthSurvey.Change, _ client: EtcdClient) async throws(EtcdError) {
         // No one knows this password.
         let unknown = Hex.encode(RandomBytes.make(count: 24))
         switch change {
@@ -221,6 +221,10 @@ public final class UserReplication: Sendable {
         case .deleteRole(let role): try await client.roleDelete(role)
         case .addUser(let user, let hasPassword): try await client.userAdd(user, password: hasPassword ? unknown : nil)
         case .setPassword(let user, let hash): try await client.userChangePassword(user, hash: hash)
+        case .setOwnPassword:
+            if let login = destination.login {
+                try await client.userChangePassword(login.user, password: login.password)
+            }
         case .give(let role, let user): try await client.userGrantRole(user, role: role)
         case .take(let role, let user): try await client.userRevokeRole(user, role: role)
         case .deleteUser(let user): try await client.userDelete(user)
