@@ -131,8 +131,11 @@ final class MigrationBoard: Sendable {
         guard let replication = userReplication(of: migration) else { return nil }
         if let failure = replication.lastingFailure { return "users and roles are not copied: \(failure)" }
         guard !migration.spec.verification.accept.contains("Users") else { return nil }
-        return replication.finding?.differences.first.map {
-            "\($0) The controller cannot copy this; to continue without it, add Users to spec.verification.accept"
+        return replication.finding?.differences.first.map { difference in
+            let cause: String =
+                difference == .authentication(source: true, destination: false)
+                ? "To copy this, \(migration.loginRemedy)" : "The controller cannot copy this"
+            return "\(difference) \(cause); to continue without it, \(migration.acceptance(of: ["Users"]))"
         }
     }
 

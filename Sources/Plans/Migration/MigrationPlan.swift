@@ -401,10 +401,9 @@ package enum MigrationPlan {
         else {
             return proof.message
         }
-        let command = migration.metadata.command("edit em \(migration.metadata.name)")
-        return
-            "\(proof.message); to accept such differences, run \(command) and add \(codes.joined(separator: ", ")) to "
-            + "spec.verification.accept"
+        let lacksLogin: Bool = migration.spec.reverses != nil && codes.contains("Users")
+        let login: String = lacksLogin ? "; if only the source requires users, \(migration.loginRemedy)" : ""
+        return "\(proof.message)\(login); to accept such differences, \(migration.acceptance(of: codes))"
     }
 
     // MARK: Freezes, whether the record mentions them or not

@@ -16,7 +16,11 @@ enum ProofSchedule {
         // The interval is that of a standby. A repaired difference must not block the cut-over for days.
         let isBlocking =
             proof.verdict == .different && !MigrationPlan.allows(proof, spec) && spec.cutover.mode != .never
-        return now - time > (isBlocking ? min(longestBlock, spec.verification.interval) : spec.verification.interval)
+        // The replication of users has auth revisions only while it finds the users equal.
+        let isRepaired: Bool =
+            proof.differences.allSatisfy { $0.code == "Users" } && status.users?.sourceRevision ?? 0 > 0
+        let block: Duration = isRepaired ? .seconds(30) : longestBlock
+        return now - time > (isBlocking ? min(block, spec.verification.interval) : spec.verification.interval)
     }
 
     /// The size of a database from which a comparison takes long enough to save one.

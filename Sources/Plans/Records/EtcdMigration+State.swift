@@ -79,6 +79,15 @@ extension EtcdMigration {
     /// The name of the migration on which the old source follows the destination.
     package var wayBackName: String { "\(metadata.name.prefix(58))-back" }
 
+    /// The step that accepts differences; a way back takes its spec from the first migration.
+    package func acceptance(of codes: [String]) -> String {
+        "run \(metadata.command("edit em \(spec.reverses?.name ?? metadata.name)")) and add "
+            + "\(codes.joined(separator: ", ")) to spec.verification.accept"
+    }
+
+    /// The step that lets the controller turn authentication on at the destination, where it must then log in.
+    package var loginRemedy: String { "give \(spec.destinationRef.name) the same spec.auth as \(spec.sourceRef.name)" }
+
     /// The last revision that source and destination have in common after the cut-over; nil without a cut-over.
     package var commonRevision: Int64? { status.wayBack?.applied ?? status.frozenRevision }
 

@@ -89,12 +89,78 @@ struct WayBackTests {
         }
     }
 
+    @Test("After a rollback, the old source requires the users of its record, although the destination required none")
+    func usersTurnedOff() async throws {
+        try await ControllerFixture.run { fixture, controller in
+            try await createPassword(fixture)
+            let spec = "  auth: {enabled: true, secretRef: {name: root}}\n  args: {bcrypt-cost: \"4\"}\n"
+            let (old, new) = try await migrate(fixture, spec: spec, login: Self.login, options: ["--freeze", "None"])
+            try await wait(for: .inStep, fixture)
+            try await fixture.patch(EtcdCluster.self, "new", ["spec": ["auth": ["enabled": false]]])
+            try await eventually("the old source follows", timeout: .seconds(180)) { try await isOpen(old) }
+            try await fixture.wait(for: EtcdCluster.self, "old", until: "it shows that its users wait") {
+                $0.status.conditions["UsersReady"]?.reason == "Frozen"
+            }
+            try await Etcdctl.succeed(new, "put", "after", "1")
+            try await fixture.killAndStart(&controller)
+            try await fixture.succeed("migrate", "rollback", "move")
+            try await fixture.wait(for: EtcdCluster.self, "old", until: "it has its users") {
+                $0.status.conditions["UsersReady"]?.status == .true
+            }
+            #expect(try await !isOpen(old))
+            #expect(try await Etcdctl.run(old, ["get", "after"] + Self.login).contains("after"))
+        }
+    }
+
+    @Test("Users that are turned on at the destination reach an old source of etcd 3.4 by the printed advice")
+    func usersTurnedOn() async throws {
+        try await ControllerFixture.run { fixture, _ in
+            try await createPassword(fixture)
+            let spec = "  args: {bcrypt-cost: \"4\"}\n"
+            let (old, new) = try await migrate(fixture, spec: spec, options: ["--freeze", "None"])
+            try await wait(for: .inStep, fixture)
+            let users: Value = ["spec": ["auth": ["enabled": true, "secretRef": ["name": "root"]]]]
+            try await fixture.patch(EtcdCluster.self, "new", users)
+            try await fixture.wait(for: EtcdMigration.self, "move", until: "it names the step") {
+                $0.status.wayBack?.state == .notInStep
+                    && $0.status.wayBack?.message.contains("give old the same spec.auth as new") == true
+            }
+            #expect(try await isOpen(old))
+            try await fixture.patch(EtcdCluster.self, "old", users)
+            try await wait(for: .inStep, fixture)
+            _ = try await Etcdctl.run(new, ["put", "after", "1"] + Self.login)
+            try await fixture.succeed("migrate", "rollback", "move")
+            #expect(try await !isOpen(old))
+            #expect(try await Etcdctl.run(old, ["get", "after"] + Self.login).contains("after"))
+        }
+    }
+
+    private static let login = ["--user", "root:word"]
+
+    private func createPassword(_ fixture: ControllerFixture) async throws {
+        try await fixture.succeed(
+            "create", "secret", "root", "--from-literal=username=root", "--from-literal=password=word")
+    }
+
+    /// Whether a member serves a client without a user; any other failure is an error.
+    private func isOpen(_ endpoint: String) async throws -> Bool {
+        let result = try await Etcdctl.attempt(endpoint, ["get", "before"])
+        guard result.status == 0 || result.errors.contains("user name is empty") else {
+            throw TestSupportError(result.errors)
+        }
+        return result.status == 0
+    }
+
     /// Moves a cluster with a way back; returns the endpoints of source and destination.
-    private func migrate(_ fixture: ControllerFixture, spec: String = "") async throws -> (old: String, new: String) {
+    private func migrate(
+        _ fixture: ControllerFixture, spec: String = "", login: [String] = [], options: [String] = []
+    ) async throws -> (old: String, new: String) {
         try await fixture.apply(ControllerFixture.manifest("old", size: 1, more: spec))
         let old = try await fixture.waitForCluster("old").status.members[0].endpoint
-        try await Etcdctl.succeed(old, "put", "before", "1")
-        try await fixture.succeed("migrate", "old", "new", "--name", "move", "--automatic", "--way-back")
+        try await fixture.succeed("wait", "ec/old")
+        _ = try await Etcdctl.run(old, ["put", "before", "1"] + login)
+        try await fixture.succeed(
+            all: ["migrate", "old", "new", "--name", "move", "--automatic", "--way-back"] + options)
         return (old, try await fixture.waitForCluster("new").status.members[0].endpoint)
     }
 

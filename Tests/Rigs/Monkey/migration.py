@@ -112,7 +112,7 @@ class Migration:
         """A source with users cannot be frozen, so its client must use a gateway."""
         if self.life.field('spec.auth.enabled'):
             if not self.lab.all('eg'):
-                self.lab.run('expose', self.source, '--name', 'door', '--timeout', '60s')
+                self.lab.run('expose', self.life.current, '--name', 'door', '--timeout', '60s')
                 within(40, lambda: self.life.clients.way[1][0] == dig(self.lab.get('eg', 'door'), 'status.endpoints'))
             self.spec['cutover']['freeze'] = 'Gateway'
         if self.lab.apply('EtcdMigration', self.name, self.spec):

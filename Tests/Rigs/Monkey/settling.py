@@ -42,7 +42,9 @@ def difference(life):
     if move := life.migration:
         status = move.status()
         if status.get('phase') != (move.goal or 'Ready') or is_switching(status):
-            return f'the migration is {status.get("phase")}, not {move.goal or "Ready"}: {status.get("message")}'
+            # After the cut-over, `migrate rollback` shows the message of the way back.
+            message = dig(status, 'wayBack.message') or status.get('message')
+            return f'the migration is {status.get("phase")}, not {move.goal or "Ready"}: {message}'
         move.follow()
     record = life.lab.get('ec', life.current)
     progress, phase = condition(record, 'Progressing'), dig(record, 'status.phase')
@@ -74,10 +76,14 @@ def follow_remedy(life, text):
                        and not set(life.field('spec.endpoints', [])) & set(life.imported.access()[0]))
     needs_args = (text.startswith('FlagsDangerous: --snapshot-count=100:') and 'correct spec.args' in text
                   and life.field('spec.args.snapshot-count') == '100')
-    if not (commands or needs_gateway or needs_tls or needs_endpoints or needs_args) or life.notes.count(note) >= 2:
+    needs_login = re.search(f'give (\\S+) the same spec.auth as {life.current}\\b', text)
+    is_advice = commands or needs_gateway or needs_tls or needs_endpoints or needs_args or needs_login
+    if not is_advice or life.notes.count(note) >= 2:
         return False
     life.note(note)
-    if needs_gateway:
+    if needs_login:
+        life.edit('auth', life.field('spec.auth'), ('ec', needs_login[1]), remember=False)
+    elif needs_gateway:
         life.migration.apply()
     elif needs_tls:
         life.edit('tls', {'automatic': True}, remember=False)
