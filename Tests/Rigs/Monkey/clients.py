@@ -1,6 +1,7 @@
 """The application of a life: it writes, watches and holds a lease, and knows what etcd has promised it."""
 import collections
 import itertools
+import ssl
 import time
 
 from etcd import Etcd, Refused, below, decode, encode, first, pair
@@ -19,7 +20,7 @@ class Clients:
         self.life = life
         self.way = (None, None)  # The cluster, and its endpoints with their certificates.
         self.acknowledged, self.sent, self.forfeited = [], {}, set()
-        self.paused = self.idle = False
+        self.paused = self.idle = self.is_distrusting = False
         self.last, self.error = time.time(), ''
         self.seen, self.watched, self.position, self.watched_cluster = {}, [], 0, None
         self.lease, self.renewed = 0, 0
@@ -30,11 +31,12 @@ class Clients:
             self.life.repeat(0.4, self.session, work, itertools.count())
 
     def find_endpoints(self):
-        """Reads them again from time to time, and sooner after errors."""
+        """Reads them again from time to time, sooner after errors, and at once if the server has another authority."""
+        self.is_distrusting = False
         name, detour, began = self.life.current, self.life.detour, time.time()
         if fresh := detour or self.life.access(name):
             self.way = (name, fresh)
-        within(20, lambda: (name, detour) != (self.life.current, self.life.detour)
+        within(20, lambda: (name, detour) != (self.life.current, self.life.detour) or self.is_distrusting
                or min(time.time() - began, time.time() - self.last) > 3, 0.3)
 
     def session(self, work, turns):
@@ -52,6 +54,7 @@ class Clients:
                             return
             except OSError as error:
                 self.error = f'{work.__name__} at {url}: {error!r}'
+                self.is_distrusting |= isinstance(error, ssl.SSLCertVerificationError)
 
     def write(self, etcd, cluster):
         while True:
