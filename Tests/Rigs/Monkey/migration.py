@@ -115,6 +115,8 @@ class Migration:
                 self.lab.run('expose', self.life.current, '--name', 'door', '--timeout', '60s')
                 within(40, lambda: self.life.clients.way[1][0] == dig(self.lab.get('eg', 'door'), 'status.endpoints'))
             self.spec['cutover']['freeze'] = 'Gateway'
+        if self.goal == 'RolledBack':  # A manifest without the goal would withdraw the rollback.
+            self.spec['goal'] = self.goal
         if self.lab.apply('EtcdMigration', self.name, self.spec):
             self.life.migration = self
         elif not self.life.migration:
