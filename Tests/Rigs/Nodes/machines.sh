@@ -69,11 +69,14 @@ use_etcd() { # FOLDER
 on() { nsenter --target "${first_process[$1]}" --mount --net --pid --uts --wd env "PATH=/usr/local/bin:$PATH" "${@:2}"; }
 
 # Runs as the first process of a machine. As on a real node, no etcd is on the PATH.
-be_machine() { # NAME SCRATCH
+be_machine() { # NAME SCRATCH PROJECT
     local path
     hostname "$1"
+    cd "$3" || exit
     for path in etc opt srv usr/local/bin var/lib var/log run; do mount --rbind "$2/$1/$path" "/$path"; done
     mount --bind "$2/mnt" /mnt
+    # These mounts hide a checkout in /opt or /srv, and with it the stand-ins and the companions.
+    [ -e "$3/Package.swift" ] || mount --mkdir --no-canonicalize --bind --read-only . "$3"
     for path in /usr/bin/etcd*; do [ ! -e "$path" ] || mount --bind /dev/null "$path"; done
     cd /mnt/archive || exit
     echo >/run/booted
@@ -89,7 +92,7 @@ power_on() {
     ln -s "$scratch"/images/* "$disk/run/images/"
     [[ " ${api_servers[*]} " != *" $1 "* ]] || ln -s "$companions/kubernetes" "$disk/run/images/kube-apiserver:v1.34.0"
     unshare --mount --net --uts --pid --fork --kill-child --mount-proc \
-        bash -ec "$(declare -f be_machine); be_machine cp$1 $scratch" >>"$scratch/machines.log" 2>&1 &
+        bash -ec "$(declare -f be_machine); be_machine cp$1 $scratch ${project@Q}" >>"$scratch/machines.log" 2>&1 &
     parent[$1]=$!
     read -rt 120 <>"$disk/run/booted"
     first_process[$1]=$(pgrep -P "$!")
