@@ -6,7 +6,7 @@ import Testing
 import Transport
 
 /// The etcd version of a running cluster changes while clients use it.
-@Suite(.timeLimit(.minutes(10)))
+@Suite(.timeLimit(.minutes(Soak.isLong ? 60 : 10)))
 struct UpgradeTests {
     @Test(
         "A cluster under load is upgraded from 3.4 to 3.5 without a lost write, and what cannot work is refused before",
