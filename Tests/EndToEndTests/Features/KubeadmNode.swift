@@ -131,7 +131,6 @@ final class KubeadmNode: Sendable {
         apiVersion: kubeadm.k8s.io/v1beta4
         kind: ClusterConfiguration
         kubernetesVersion: v1.34.0
-        encryptionAlgorithm: ECDSA-P256
         controlPlaneEndpoint: 127.0.0.1:\(apiPort)
         apiServer:
           extraArgs:

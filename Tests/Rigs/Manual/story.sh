@@ -67,7 +67,6 @@ nodeRegistration: {name: cp1, criSocket: "unix:///none"}
 apiVersion: kubeadm.k8s.io/v1beta4
 kind: ClusterConfiguration
 kubernetesVersion: v1.34.0
-encryptionAlgorithm: ECDSA-P256
 etcd: {local: {imageTag: 3.5.30-0}}
 END
     "$companions/kubernetes/kubeadm" init phase certs all --config "$scratch/kubeadm.yaml"

@@ -32,7 +32,6 @@ nodeRegistration: {name: cp$1, criSocket: "unix:///none"}
 apiVersion: kubeadm.k8s.io/v1beta4
 kind: ClusterConfiguration
 kubernetesVersion: v1.34.0
-encryptionAlgorithm: ECDSA-P256
 certificateValidityPeriod: ${validity}s
 apiServer: {extraArgs: [{name: encryption-provider-config, value: /etc/kubernetes/enc.yaml}]}
 $("${layout}_settings" "$1")

@@ -69,7 +69,8 @@ struct NodeEndpoint: Sendable {
             return try await archives.respond(request, sha256)
         }
         guard request.method == "POST" else { throw .methodNotAllowed }
-        let body: Value = try RequestBody.question(request)
+        // A sync has all files of the node, which are 70 kB with the RSA keys of kubeadm.
+        let body: Value = try topic == .joining ? RequestBody.question(request) : RequestBody.document(request)
         do {
             if topic == .joining { return .json(try await join(body, by: right, invitation: token), status: 201) }
             return .json(
