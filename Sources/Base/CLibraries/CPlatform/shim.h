@@ -51,6 +51,22 @@ static inline long lodestone_get_attribute(const char *path, const char *name, v
     return syscall(SYS_getxattr, path, name, value, size);
 }
 
+/// Writes the names of a file's extended attributes, each with a final 0, and returns their size; -1 with errno set on
+/// failure.
+static inline long lodestone_list_attributes(const char *path, void *names, size_t size) {
+    return syscall(SYS_listxattr, path, names, size);
+}
+
+/// Sets an extended attribute of an open file; -1 with errno set on failure.
+static inline int lodestone_set_attribute(int descriptor, const char *name, const void *value, size_t size) {
+    return (int)syscall(SYS_fsetxattr, descriptor, name, value, size, 0);
+}
+
+/// Removes an extended attribute of an open file; -1 with errno set on failure.
+static inline int lodestone_remove_attribute(int descriptor, const char *name) {
+    return (int)syscall(SYS_fremovexattr, descriptor, name);
+}
+
 /// Names the calling thread for ps and debuggers; Linux keeps the first 15 bytes.
 static inline void lodestone_set_thread_name(const char *name) { (void)prctl(PR_SET_NAME, name); }
 
