@@ -40,7 +40,7 @@ final class LibYAMLParser {
         ) -> YAMLEvent {
             YAMLEvent(
                 kind: kind, anchor: anchor.map { String(cString: $0) }, tag: tag.map { String(cString: $0) },
-                line: event.start_mark.line + 1, offset: event.end_mark.index)
+                line: event.start_mark.line + 1, start: event.start_mark.index, offset: event.end_mark.index)
         }
         switch event.type {
         case YAML_STREAM_START_EVENT, YAML_NO_EVENT: return make(.streamStart)

@@ -19,6 +19,8 @@ struct YAMLEvent {
     var tag: String?
     /// The line, from 1.
     let line: Int
+    /// The number of characters before the event.
+    let start: Int
     /// The number of characters from the start of the stream.
     let offset: Int
 }
