@@ -78,6 +78,13 @@ struct BackupOrigins: Sendable {
                     ?? ""),
             history: HistoryJudge(health, of: cluster).history)
         origin.description.isWithdrawn = suspicion.avoids(member)
+        // A learner lists no members.
+        let voter: MemberHealth? = member.isLearner ? health.members.first { !$0.isLearner && $0.isServing } : nil
+        let lister: EtcdClient = try voter.map { try finder.client(for: $0.endpoint, of: target) } ?? origin.client
+        origin.description.members = {
+            let list: EtcdMemberList? = try? await lister.memberList(linearizable: false, timeout: .seconds(5))
+            return list.flatMap { $0.header.clusterID == sample.clusterID && !$0.isOfRemovedMember ? $0.members : nil }
+        }
         return origin
     }
 

@@ -32,6 +32,8 @@ public struct BackupPipeline: Sendable {
         public var settings: Value?
         /// The files of the control-plane nodes; nil if the cluster does not ask for them.
         package var nodeFiles: NodeFileSupply?
+        /// Asks the cluster for its members; the result is nil if it does not answer.
+        package var members: (@Sendable () async -> [EtcdMember]?)?
         /// Reads the verified snapshot, and returns how it differs from that of another member; nil if it does not.
         package var witness: (@Sendable (DatabaseOutline, DatabaseSummary) -> String?)?
 
@@ -142,6 +144,8 @@ public struct BackupPipeline: Sendable {
         manifest.stored.compression = form.compression
         manifest.stored.encryption = form.key.map { BackupManifest.Encryption(keyID: $0.id) }
         describe(&manifest, id, origin)
+        // A list from before the transfer could be older than the database.
+        if let members = await origin.members?() { manifest.members = members }
         if let witness = origin.witness, manifest.doubt.isEmpty,
             let difference = witness(outline, summary),
             manifest.replaced == nil

@@ -159,6 +159,7 @@ public struct ChangeLogRecorder: Sendable {
         _ pending: PendingSegment, of feed: ChangeFeed, behind last: KeyValue?, _ report: @Sendable (Progress) -> Void
     ) async throws {
         var leases = LeaseNotes(care: options.care)
+        var memberNotes: MemberNotes = MemberNotes()
         var leasesDue: ContinuousClock.Instant = .now
         var log = log
         var last = last
@@ -174,6 +175,7 @@ public struct ChangeLogRecorder: Sendable {
             if let answer, leasesDue <= .now {
                 leasesDue = .now + options.interval * 0.9
                 pending.add(await leases.changes(at: answer.member, answer.position, wasUsed: pending.takeLeaseUse()))
+                if let note = await memberNotes.change(at: answer.member, answer.position) { pending.add(note) }
             }
             let ready: PendingSegment.Ready? =
                 pending.byteCount < Self.largeSegment

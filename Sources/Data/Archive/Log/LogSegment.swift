@@ -33,6 +33,12 @@ public struct LogSegment: Sendable, Equatable {
         var isCensus: Bool { id == 0 }
     }
 
+    /// The members that the cluster reported at a revision.
+    package struct MemberNote: Sendable, Equatable {
+        package var revision: Int64 = 0
+        package var members: [EtcdMember] = []
+    }
+
     /// A segment as it was recorded.
     struct Part: Sendable, Equatable {
         let name: LogSegmentName
@@ -67,6 +73,8 @@ public struct LogSegment: Sendable, Equatable {
     public private(set) var entries: [Entry] = []
     /// The notes about leases, in the order in which they were made.
     public private(set) var leases: [LeaseNote] = []
+    /// The member lists, in the order in which they were read.
+    package private(set) var memberNotes: [MemberNote] = []
     /// The time up to which no later change had happened.
     public private(set) var time = Timestamp(secondsSinceEpoch: 0)
     /// The parts of a merged segment, in order; any other segment is its only part.
@@ -140,6 +148,7 @@ public struct LogSegment: Sendable, Equatable {
                 entries.append(entry)
                 if isEmpty { hasEmptyRevision = true }
             case 3: leases.append(try Self.lease(try reader.bytes(field)))
+            case 7: memberNotes.append(try Self.memberNote(try reader.bytes(field)))
             case 4, MergedSegment.partFooter:
                 var footer = ProtobufReader(try reader.bytes(field))
                 while let field = try footer.next() {
@@ -201,6 +210,19 @@ public struct LogSegment: Sendable, Equatable {
             }
         }
         return LeaseNote(id: id, revision: revision, timeToLive: hasEnded ? nil : seconds)
+    }
+
+    private static func memberNote(_ bytes: UnsafeRawBufferPointer) throws(ProtobufError) -> MemberNote {
+        var note: MemberNote = MemberNote()
+        var reader: ProtobufReader = ProtobufReader(bytes)
+        while let field = try reader.next() {
+            switch field.number {
+            case 1: note.revision = try reader.int64(field)
+            case 2: note.members.append(try EtcdMember(message: try reader.bytes(field)))
+            default: try reader.skip(field)
+            }
+        }
+        return note
     }
 
     private static func moment(_ milliseconds: Int64) -> Timestamp {

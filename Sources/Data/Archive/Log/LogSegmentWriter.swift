@@ -95,6 +95,14 @@ public struct LogSegmentWriter: Sendable {
         }
     }
 
+    /// Adds a member list.
+    mutating func note(_ list: LogSegment.MemberNote) {
+        writer.message(7) { note in
+            note.int64(1, list.revision)
+            for member in list.members { note.message(2) { member.write(to: &$0) } }
+        }
+    }
+
     /// Ends the segment.
     ///
     /// No other change had happened up to `time`.

@@ -108,6 +108,9 @@ final class PendingSegment: Sendable {
         }
     }
 
+    /// Adds a member list, which is stored with the next change.
+    func add(_ note: LogSegment.MemberNote) { state.withLock { $0.writer.note(note) } }
+
     /// Returns when there is space for more changes.
     func waitForRoom() async throws {
         while !hasRoom {

@@ -12,6 +12,8 @@ package struct StateFile: Sendable {
     package let plan: StatePlan
     /// The figures, read from the file.
     package let summary: DatabaseSummary
+    /// The last member list that the cluster reported up to this state; nil if neither the backup nor the log has one.
+    package let reportedMembers: [EtcdMember]?
 
     /// Writes a new file, which only this user can read; it is not flushed to disk.
     ///
@@ -92,6 +94,7 @@ package struct StateFile: Sendable {
         private var replay: DatabaseReplay?
         private var leases: ReplayedLeases = ReplayedLeases()
         private var trail: LeaseTrail = LeaseTrail(after: 0, through: 0)
+        private var loggedMembers: [EtcdMember]?
         private var hasEnded: Bool = false
 
         init(path: String, isSnapshot: Bool, progress: @escaping (Int, Int) -> Void) throws {
@@ -134,6 +137,10 @@ package struct StateFile: Sendable {
                 }
                 for entry in segment.entries { try replay?.add(entry.change) }
                 for note in trail.notes(in: segment) { leases.take(note, at: plan.revision) }
+                for note in segment.memberNotes
+                where note.revision >= plan.backup.content.revision && note.revision <= plan.revision {
+                    loggedMembers = note.members
+                }
             }
         }
 
@@ -156,7 +163,7 @@ package struct StateFile: Sendable {
                         + "history of the keys",
                     remedy: "restore the backup without later changes, or start from another backup")
             }
-            return StateFile(plan: plan, summary: summary)
+            return StateFile(plan: plan, summary: summary, reportedMembers: loggedMembers ?? plan.backup.members)
         }
 
         func discard() {

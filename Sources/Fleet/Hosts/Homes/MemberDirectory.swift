@@ -53,10 +53,16 @@ public struct MemberDirectory: Sendable, Hashable, CustomStringConvertible {
     }
 
     /// The oldest file of the write-ahead log; nil if there is none.
-    public var logFile: String? {
+    public var logFile: String? { logFiles.first }
+
+    /// The files of the write-ahead log, in order.
+    var logFiles: [String] {
         let logs = (try? LocalFiles.names(in: "\(dataPath)/member/wal")) ?? []  // An unreadable log counts as missing.
-        return logs.first { $0.hasSuffix(".wal") }.map { "\(dataPath)/member/wal/\($0)" }
+        return logs.filter { $0.hasSuffix(".wal") }.sorted().map { "\(dataPath)/member/wal/\($0)" }
     }
+
+    /// The directory with the raft snapshots.
+    var snapshotsPath: String { "\(dataPath)/member/snap" }
 
     /// Whether the member has data, or had data before according to its marker.
     ///

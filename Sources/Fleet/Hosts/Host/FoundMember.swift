@@ -7,7 +7,7 @@ public struct FoundMember: Sendable, Equatable {
     public var identity: RaftIdentity?
     /// The URLs of the member, from its process or its marker; nil if both have none.
     public var addresses: MemberAddresses?
-    /// The members in the database; nil if it cannot be read.
+    /// The members by its files; nil if the database cannot be read.
     public var stored: StoredMembers?
 
     public init(
@@ -34,6 +34,7 @@ public struct FoundMember: Sendable, Equatable {
                 ? try? DatabaseFile.storedMembers(ofRunningMemberAt: directory.databasePath)
                 : try? DatabaseFile(path: directory.databasePath).storedMembers()
         }
+        stored = stored?.completed(snapshots: directory.snapshotsPath, logFiles: directory.logFiles)
         self.init(
             home: home, identity: directory.logFile.flatMap { RaftIdentity(logFile: $0) },
             addresses: ofProcess ?? directory.addresses, stored: stored)

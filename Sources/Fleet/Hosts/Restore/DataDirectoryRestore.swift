@@ -81,6 +81,7 @@ public struct DataDirectoryRestore: Sendable {
         do {
             if try twin.map({ try copy($0, into: draft) }) != true {
                 if try shortcut.map({ try graft(into: draft, $0) }) != true { try runTool(on: snapshot, into: draft) }
+                try forgetFormerMembers(in: "\(draft)/member/snap")
                 try raise("\(draft)/member/snap/db")
                 try await prove("\(draft)/member/snap/db")
             }
@@ -91,6 +92,16 @@ public struct DataDirectoryRestore: Sendable {
             try? LocalFiles.removeTree(draft)
             throw error
         }
+    }
+
+    /// The tool of etcd 3.4 leaves the former members in the database, and later ones leave the former voters.
+    private func forgetFormerMembers(in directory: String) throws(DatabaseError) {
+        // The proof reports a database that cannot be read.
+        guard let members = RaftSnapshot(newestIn: directory)?.members,
+            var content = try? SystemContent(of: DatabaseFile(path: "\(directory)/db"))
+        else { return }
+        content.replaceMembers(with: members)
+        try content.write(into: "\(directory)/db")
     }
 
     private func raise(_ database: String) throws(DatabaseError) {

@@ -29,10 +29,10 @@ public struct DatabaseSummary: Sendable, Equatable {
     public var authEnabled = false
     public var users = 0
     public var roles = 0
-    /// The members, by ID.
-    ///
-    /// etcd 3.5.1 does not store what a member publishes at its start, so its client URLs may be missing.
-    public var members: [EtcdMember] = []
+    /// What the database alone shows about the members.
+    public var membership: StoredMembers = StoredMembers()
+    /// The members of raft, by ID; some releases of etcd do not store their names and client URLs.
+    public var members: [EtcdMember] { membership.members }
     /// The version that all members agreed on, without the patch level (`3.4.0`); nil before the first agreement.
     public var clusterVersion: String?
     /// The version of the storage format, from etcd 3.6 on.

@@ -1,5 +1,3 @@
-import Model
-
 /// The compact revision: the scheduled one and the finished one.
 struct Compaction {
     var scheduled: Int64 = -1
@@ -18,6 +16,7 @@ extension DatabaseFile {
         _ buckets: [String: BucketRoot], _ tree: inout BucketTree, into summary: inout DatabaseSummary
     ) throws(DatabaseError) -> Compaction {
         var compaction = Compaction()
+        var members: MemberBuckets = MemberBuckets()
         for (name, root) in buckets.sorted(by: { $0.key < $1.key }) where name != "key" {
             var result = summary
             let path = path
@@ -25,13 +24,13 @@ extension DatabaseFile {
                 let fault = { (detail: String) in
                     DatabaseError(.damaged, path: path, page: page, "in bucket `\(name)`, \(detail)")
                 }
+                try members.take(entry, of: name, fault)
                 switch name {
                 case "meta": try Self.readMetaEntry(entry, &compaction, &result, fault)
                 case "lease":
                     guard entry.key.count == 8 else { throw fault("the key of a lease does not have 8 bytes") }
                     result.leases += 1
                 case "alarm": result.alarms.append(try Self.alarm(entry, fault))
-                case "members": result.members.append(try Self.member(entry, fault))
                 case "auth":
                     if entry.key.equals("authEnabled") { result.authEnabled = entry.value.first == 1 }
                 case "authUsers": result.users += 1
@@ -45,6 +44,7 @@ extension DatabaseFile {
             }
             summary = result
         }
+        summary.membership = members.stored
         return compaction
     }
 
@@ -87,26 +87,5 @@ extension DatabaseFile {
         } catch {
             throw fault("an alarm is not a valid protobuf message (\(error))")
         }
-    }
-
-    /// The key of an entry is the member ID in hexadecimal.
-    ///
-    /// The value is a JSON document without empty fields.
-    static func member(
-        _ entry: Page.Entry, _ fault: (String) -> DatabaseError
-    ) throws(DatabaseError) -> EtcdMember {
-        guard let id = MemberID(text: String(decoding: entry.key, as: UTF8.self)) else {
-            throw fault("the key of a member is not its ID")
-        }
-        let document: Value
-        do throws(JSONError) {
-            document = try Value(json: Array(entry.value))
-        } catch {
-            throw fault("the description of a member is not valid JSON: \(error)")
-        }
-        func texts(_ name: String) -> [String] { document[name]?.array?.compactMap(\.string) ?? [] }
-        return EtcdMember(
-            id: id, name: document["name"]?.string ?? "", peerURLs: texts("peerURLs"),
-            clientURLs: texts("clientURLs"), isLearner: document["isLearner"]?.bool ?? false)
     }
 }

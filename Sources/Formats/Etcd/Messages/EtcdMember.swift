@@ -26,6 +26,18 @@ public struct EtcdMember: Sendable, Hashable {
 }
 
 extension EtcdMember: DecodableMessage {
+    /// Decodes an `etcdserverpb.Member`.
+    package init(message: UnsafeRawBufferPointer) throws(ProtobufError) { try self.init(decoding: message) }
+
+    /// Writes the fields of an `etcdserverpb.Member`.
+    package func write(to writer: inout ProtobufWriter) {
+        writer.uint64(1, id.rawValue)
+        writer.string(2, name)
+        for url in peerURLs { writer.string(3, url) }
+        for url in clientURLs { writer.string(4, url) }
+        writer.bool(5, isLearner)
+    }
+
     init(decoding bytes: UnsafeRawBufferPointer) throws(ProtobufError) {
         var reader = ProtobufReader(bytes)
         while let field = try reader.next() {

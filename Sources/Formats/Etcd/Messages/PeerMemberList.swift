@@ -10,10 +10,9 @@ package enum PeerMemberList {
         }
         guard let documents = try? Value(json: Array(text.utf8)).array, documents.count == ids.count else { return nil }
         return zip(ids, documents).map { id, document in
-            func texts(_ name: String) -> [String] { document[name]?.array?.compactMap(\.string) ?? [] }
-            return EtcdMember(
-                id: MemberID(id), name: document["name"]?.string ?? "", peerURLs: texts("peerURLs").sorted(),
-                clientURLs: texts("clientURLs"), isLearner: document["isLearner"]?.bool ?? false)
+            var member: EtcdMember = EtcdMember(id: MemberID(id), document: document)
+            member.peerURLs.sort()
+            return member
         }
     }
 }

@@ -37,7 +37,21 @@ extension EtcdMember: WireRecord {
 
 extension StoredMembers: WireRecord {
     static let blank = StoredMembers()
-    static let fields: [WireField<Self>] = [.init("members", \.members), .init("index", \.index)]
+    static let fields: [WireField<Self>] = [
+        .init("members", \.members), .init("index", \.index), .init("leftovers", \.sentLeftovers),
+        .init("isInDoubt", \.sentDoubt),
+    ]
+
+    /// Agents of earlier versions send neither this nor the doubt.
+    private var sentLeftovers: [EtcdMember]? {
+        get { leftovers.isEmpty ? nil : leftovers }
+        set { leftovers = newValue ?? [] }
+    }
+
+    private var sentDoubt: Bool? {
+        get { isInDoubt ? true : nil }
+        set { isInDoubt = newValue ?? false }
+    }
 }
 
 extension FoundMember: WireRecord {

@@ -20,13 +20,11 @@ package struct LogTail: Sendable, Equatable {
     /// Reads the entries after the raft index of a database; the files are given in order.
     package init(files: [String], after applied: UInt64) {
         self.applied = applied
-        // A name has the number of the file and the index of its first entry.
-        let starts: [UInt64] = files.map { UInt64($0.dropLast(".wal".count).suffix(16), radix: 16) ?? .max }
-        guard applied < .max / 2, let first = starts.lastIndex(where: { $0 <= applied + 1 }) else {
+        guard applied < .max / 2, let first = WriteAheadLog.place(ofEntry: applied + 1, among: files) else {
             isDamaged = true
             return
         }
-        index = max(1, starts[first]) - 1
+        index = max(1, WriteAheadLog.firstIndex(of: files[first])) - 1
         for file in files[first...] {
             guard let bytes = try? WriteAheadLog.content(of: file) else {
                 isDamaged = true

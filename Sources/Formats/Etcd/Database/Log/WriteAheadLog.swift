@@ -127,6 +127,16 @@ public struct WriteAheadLog: Sendable, Equatable {
         return (end, file[min(end, file.count)...].prefix(8).allSatisfy { $0 == 0 })
     }
 
+    /// The raft index with which a file begins; its name has the number of the file and that index.
+    static func firstIndex(of file: String) -> UInt64 {
+        UInt64(file.dropLast(".wal".count).suffix(16), radix: 16) ?? .max
+    }
+
+    /// Which of the files of a log has the entry with a raft index; nil if all begin later.
+    static func place(ofEntry index: UInt64, among files: [String]) -> Int? {
+        files.lastIndex { firstIndex(of: $0) <= index }
+    }
+
     static func content(of path: String) throws(DatabaseError) -> [UInt8] {
         let descriptor = open(path, O_RDONLY | O_CLOEXEC)
         guard descriptor >= 0 else { throw .unreadable(path: path, doing: "opening the file", errno: errno) }

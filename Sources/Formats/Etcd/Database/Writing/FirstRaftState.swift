@@ -27,17 +27,11 @@ package struct FirstRaftState {
     package func apply(to content: inout SystemContent) {
         func put(_ key: String, _ value: [UInt8]) { content.buckets["meta"]?[Array(key.utf8)] = value }
         func bytes(_ number: UInt64) -> [UInt8] { withUnsafeBytes(of: number.bigEndian) { Array($0) } }
-        content.buckets["members"] = Dictionary(cluster.members.map { (Array($0.id.text.utf8), json(of: $0)) }) { $1 }
-        content.buckets["members_removed"] = [:]
+        content.replaceMembers(with: cluster.members)
         content.buckets["alarm"] = [:]
         put("consistent_index", bytes(index))
-        // etcd recognizes a database of 3.4 by the absence of these two.
-        guard content.buckets["meta"]?[Array("term".utf8)] != nil else { return }
-        put("term", bytes(1))
-        let voters: Value = [
-            "voters": .array(cluster.members.map { .integer(Int64($0.id.rawValue)) }), "auto_leave": false,
-        ]
-        put("confState", voters.jsonBytes)
+        // A database of etcd 3.4 has no term.
+        if content.buckets["meta"]?[Array("term".utf8)] != nil { put("term", bytes(1)) }
     }
 
     /// Writes the log and the raft snapshot into `wal` and `snap` of a member's directory; nothing is flushed.
@@ -94,7 +88,7 @@ package struct FirstRaftState {
         change.uint64(1, 0, isRequired: true)
         change.uint64(2, 0, isRequired: true)
         change.uint64(3, added.id.rawValue)
-        change.bytes(4, json(of: added))
+        change.bytes(4, added.voterJSON)
         return change.bytes
     }
 
@@ -145,13 +139,5 @@ package struct FirstRaftState {
         }
         let root = node("/", [node("/0", [node("/0/members", members)]), node("/1")])
         return ["Root": root, "CurrentIndex": 0, "CurrentVersion": 2]
-    }
-
-    private func json(of member: EtcdMember) -> [UInt8] {
-        let document: Value = [
-            "id": .integer(Int64(member.id.rawValue)), "peerURLs": .array(member.peerURLs.map(Value.string)),
-            "name": .string(member.name),
-        ]
-        return document.jsonBytes
     }
 }

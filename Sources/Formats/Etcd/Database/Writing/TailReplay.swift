@@ -29,7 +29,7 @@ package enum TailReplay {
     package static func isFinished(in directory: String) -> Bool {
         // A file that etcd changes meanwhile is read again later.
         let stored: StoredMembers? = try? DatabaseFile.storedMembers(ofRunningMemberAt: "\(directory)/snap/db")
-        return stored?.members.contains { $0.id == last.id } ?? false
+        return stored?.known.contains { $0.id == last.id } ?? false
     }
 
     /// Whether these are the members of such a directory.
