@@ -100,6 +100,7 @@ let package = Package(
 
         // Layer 2: one foreign format or system each.
         library("Base/Telemetry", ["Model", "System"]),
+        library("Base/Programs", ["Model", "System", "Threads"], unoptimised),
         library("Formats/Manifests", ["Model", "CYAML"]),
         library("Server/Store", ["Model", "System", "Threads", "Crypto", "CSQLite"]),
         library("Formats/Etcd", ["Model", "System", "Transport", "Crypto", "CPlatform"], bytes),
@@ -135,6 +136,21 @@ let package = Package(
             ["Model", "System", "Threads", "Transport", "Etcd", "Archive", "Kubernetes", "Crypto", "CPlatform"]),
         library("Data/Past", ["Model", "System", "Threads", "Etcd", "Archive"]),
         library("Plans", ["Model", "Inspectors"], plans),
+
+        // The machines of members that another system runs. Only the commands import these modules.
+        library("Nodes/Diagnosis", ["Model", "Inspectors", "Transport", "Etcd", "Archive"], unoptimised),
+        library(
+            "Nodes/NodeReading",
+            [
+                "Model", "System", "Threads", "Programs", "Crypto", "Manifests", "Transport", "Etcd", "Archive",
+                "Inspectors", "Diagnosis",
+            ], unoptimised),
+        library(
+            "Nodes/NodeRepair",
+            [
+                "Model", "System", "Threads", "Programs", "Crypto", "Manifests", "Transport", "Etcd", "Archive",
+                "Inspectors", "Diagnosis", "NodeReading",
+            ], unoptimised),
 
         // Layer 5: reconciling etcd, and the face to the outside.
         library(
@@ -173,7 +189,7 @@ let package = Package(
             [
                 "Model", "System", "Threads", "Crypto", "Manifests", "Transport", "Etcd", "Archive", "Observers",
                 "Inspectors", "Report", "LogAnalysis", "Build", "CPlatform",
-                "Kubernetes", "KeyRestore", "Pods",
+                "Kubernetes", "KeyRestore", "Pods", "Programs", "Diagnosis", "NodeReading", "NodeRepair",
             ], unoptimised),
 
         // Layer 6: the one executable.
@@ -213,8 +229,13 @@ let package = Package(
             [
                 "Model", "Report", "Inspectors", "Manifests", "Transport", "Telemetry", "Crypto", "Store", "Etcd",
                 "Archive", "API", "Build", "Plans", "System", "TestSupport",
-                "Kubernetes", "KeyRestore", "Pods",
+                "Kubernetes", "KeyRestore", "Pods", "Diagnosis", "NodeReading", "NodeRepair",
             ]),
+        tests(of: "Diagnosis", ["Model", "Etcd", "Archive"]),
+        tests(of: "NodeReading", ["Model", "System", "Crypto", "Transport", "Etcd", "Diagnosis", "TestSupport"]),
+        tests(
+            of: "NodeRepair",
+            ["Model", "System", "Crypto", "Transport", "Etcd", "Archive", "Diagnosis", "NodeReading", "TestSupport"]),
         tests(of: "Store", ["Model", "Threads", "TestSupport"]),
         tests(of: "EtcdStore", ["TestSupport", "Transport", "Model", "Store", "Etcd", "Crypto"]),
         tests(of: "Etcd", ["TestSupport", "System", "Transport", "Model", "Crypto"]),
@@ -244,7 +265,10 @@ let package = Package(
             ]),
         .testTarget(
             name: "EndToEndTests",
-            dependencies: ["lodestone", "TestSupport", "Model", "Crypto", "Etcd", "Transport", "Client", "Hosts"],
+            dependencies: [
+                "lodestone", "TestSupport", "Model", "Crypto", "Etcd", "Transport", "Client", "Hosts", "System",
+                "Diagnosis", "NodeReading",
+            ],
             swiftSettings: strict),
         .testTarget(
             name: "SimulationTests", dependencies: ["Model", "Inspectors", "Plans", "Hosts", "TestSupport"],

@@ -1,5 +1,6 @@
 import Manifests
 import Model
+import System
 import Transport
 
 /// `lodestone kubeconfig`: creates a kubeconfig for another user.

@@ -1,3 +1,5 @@
+import Diagnosis
+
 /// The exit code of a command.
 ///
 /// Scripts depend on these numbers, so they never change.
@@ -15,6 +17,17 @@ public enum ExitCode: Int32, Sendable, CaseIterable {
     case timedOut = 5
     /// Ctrl-C or a signal stopped the command.
     case interrupted = 130
+
+    /// The code that an error names; nil if it names none.
+    init?(of error: any Error) {
+        switch error {
+        case let failure as CommandFailure: self = failure.code
+        case let failure as APIError: self = failure.exitCode
+        case let failure as NodeFailure:
+            self = failure.kind == .usage ? .usage : failure.kind == .timedOut ? .timedOut : .failure
+        default: return nil
+        }
+    }
 
     /// The meaning of the code, as the help shows it.
     public var meaning: String {

@@ -1,4 +1,5 @@
 import Build
+import Diagnosis
 import Manifests
 import Model
 
@@ -193,9 +194,7 @@ public struct Program: Sendable {
         switch error {
         case is UsageError: code = .usage
         case is CancellationError: code = .interrupted
-        case let failure as CommandFailure: code = failure.code
-        case let failure as APIError: code = failure.exitCode
-        default: code = Task.isCancelled ? .interrupted : .failure
+        default: code = ExitCode(of: error) ?? (Task.isCancelled ? .interrupted : .failure)
         }
         do {
             if code == .interrupted {

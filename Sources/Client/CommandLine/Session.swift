@@ -1,6 +1,8 @@
 import Glibc
 import Manifests
 public import Model
+import NodeReading
+public import System
 
 /// The environment of a command: console, environment variables, working directory and clock.
 public struct Session: Sendable {

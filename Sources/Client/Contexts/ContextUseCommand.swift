@@ -2,6 +2,7 @@ import Glibc
 import Manifests
 import Model
 import Pods
+import System
 
 /// `lodestone context use`: changes the current context of a kubeconfig.
 struct ContextUseCommand: Command {

@@ -1,6 +1,7 @@
 import Glibc
 import Model
 import Pods
+import Programs
 
 /// A program that prints a token or a certificate for the user: an exec plugin of client-go
 /// (`client.authentication.k8s.io`).

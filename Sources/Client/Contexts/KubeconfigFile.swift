@@ -2,6 +2,7 @@ import Glibc
 import Manifests
 import Model
 import Pods
+import System
 
 /// A kubeconfig file.
 ///

@@ -1,5 +1,6 @@
 import Model
 import Pods
+import System
 
 /// The kubeconfigs of one place.
 struct KubeconfigSet: Sendable {

@@ -1,4 +1,6 @@
 import Model
+import Programs
+import System
 
 /// `lodestone ui`: opens the dashboard in a browser.
 struct DashboardCommand: Command {

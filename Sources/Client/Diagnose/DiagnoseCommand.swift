@@ -1,5 +1,6 @@
 import Glibc
 import Model
+import System
 import Transport
 
 /// `lodestone diagnose`: writes one archive about a cluster, for a ticket.

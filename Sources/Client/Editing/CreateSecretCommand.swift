@@ -1,4 +1,5 @@
 import Model
+import System
 
 /// `lodestone create secret`: creates a Secret from files and texts, with the arguments of kubectl.
 struct CreateSecretCommand: Command {

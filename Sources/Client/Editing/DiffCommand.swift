@@ -1,5 +1,6 @@
 import Manifests
 import Model
+import System
 
 /// `lodestone diff`: shows the changes that `lodestone apply` would make.
 struct DiffCommand: Command {

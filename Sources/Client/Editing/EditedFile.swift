@@ -1,5 +1,7 @@
 import Glibc
 import Model
+import Programs
+import System
 
 /// A temporary file for an editor.
 ///

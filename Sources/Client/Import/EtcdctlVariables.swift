@@ -1,3 +1,5 @@
+import NodeReading
+
 /// The environment variables with which etcdctl finds a cluster, with the meaning that they have for etcdctl.
 ///
 /// Some differences keep command lines valid that have worked without the variables. An option replaces its variable,

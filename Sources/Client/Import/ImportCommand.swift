@@ -1,3 +1,5 @@
+import Diagnosis
+import NodeReading
 import System
 import Archive
 import Inspectors
@@ -280,7 +282,7 @@ struct ImportCommand: Command {
         var target = given
         let found = health?.members.map(\.endpoint) ?? []
         target.endpoints = ImportPlan.endpoints(given: given.endpoints, members: found)
-        target.metricsURLs = ImportPlan.urls(
+        target.metricsURLs = Endpoint.urls(
             members.metricsURLs(of: found.isEmpty ? given.endpoints : found, isOnNode: isOnNode))
         return ImportPlan(
             metadata: ObjectMeta(name: cluster, namespace: namespace), target: target,
@@ -434,7 +436,7 @@ struct ImportCommand: Command {
             try session.console.note(lines[0])
             return error
         }
-        let code: ExitCode = (error as? CommandFailure)?.code ?? (error as? APIError)?.exitCode ?? .failure
+        let code: ExitCode = ExitCode(of: error) ?? .failure
         do {
             if code != .timedOut { lines = try await writer.undo() }
         } catch {

@@ -1,3 +1,4 @@
+import Diagnosis
 import Etcd
 import Inspectors
 import Model
@@ -26,13 +27,10 @@ struct ImportPlan: Sendable {
     /// controller elsewhere needs no loopback address. Another address, such as that of a load balancer or a Service,
     /// may outlast those of the members, so then the given endpoints stay as they are.
     static func endpoints(given: [String], members: [String]) -> [String] {
-        let (given, members) = (given.compactMap { try? Endpoint(url: $0) }, urls(members))
+        let (given, members) = (given.compactMap { try? Endpoint(url: $0) }, Endpoint.urls(members))
         let areMembers = given.allSatisfy { $0.isOnLoopback || members.contains($0.url) }
         return areMembers && !members.isEmpty ? members : given.map(\.url).distinct
     }
-
-    /// URLs in one spelling: with a port and without a final slash.
-    static func urls(_ texts: [String]) -> [String] { texts.compactMap { try? Endpoint(url: $0).url }.distinct }
 
     /// The Secret with certificates and password; nil if the cluster needs neither.
     var secret: Secret? {

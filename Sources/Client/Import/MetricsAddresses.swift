@@ -1,3 +1,5 @@
+import Diagnosis
+import Model
 import Transport
 
 /// Derives the metrics URLs of all members from those of one, because a distribution sets up its nodes alike.
@@ -17,18 +19,5 @@ enum MetricsAddresses {
         return members.compactMap { try? Endpoint(url: $0).host }.map { host in
             "\(open.scheme.rawValue)://\(host.contains(":") ? "[\(host)]" : host):\(open.port)"
         }.distinct
-    }
-}
-
-extension Endpoint {
-    /// Whether the address leads to the machine that connects to it.
-    var isOnLoopback: Bool { host.hasPrefix("127.") || host == "::1" || host == "localhost" }
-}
-
-extension [String] {
-    /// The texts in their order, each once.
-    var distinct: [String] {
-        var seen: Set<String> = []
-        return filter { seen.insert($0).inserted }
     }
 }

@@ -1,5 +1,6 @@
 import Etcd
 import Model
+import NodeReading
 import Observers
 import Transport
 

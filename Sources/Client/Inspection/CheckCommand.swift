@@ -1,7 +1,9 @@
+import Diagnosis
 import Etcd
 import Archive
 import Inspectors
 import Model
+import NodeReading
 import Observers
 import Transport
 

@@ -1,6 +1,7 @@
 import Glibc
 import LogAnalysis
 public import Model
+import System
 import Threads
 
 /// `lodestone logs analyze`: shows slow and large requests, elections, slow disks and crashes from etcd's logs.

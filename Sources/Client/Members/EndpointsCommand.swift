@@ -1,5 +1,6 @@
 import Glibc
 import Model
+import System
 
 /// `lodestone endpoints`: prints the client URLs of a cluster, as etcdctl needs them.
 struct EndpointsCommand: Command {

@@ -1,6 +1,7 @@
 import Crypto
 import Glibc
 import Model
+import System
 
 /// Announces the end of the files for a client: to the user now, and through the record to the report.
 struct ExportedFiles {

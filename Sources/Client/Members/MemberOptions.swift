@@ -2,7 +2,9 @@ import Crypto
 import Etcd
 import Glibc
 import Model
+import NodeReading
 import Observers
+import System
 import Transport
 
 /// The options for direct connections to etcd members, without a controller.
@@ -157,7 +159,7 @@ public struct MemberOptions: Sendable {
             ?? installed?.distribution.map { NodeLayout(distribution: $0, files: session.machine ?? NodeFiles()) }
     }
 
-    private mutating func complete(from etcd: NodeDescription) throws(CommandFailure) {
+    private mutating func complete(from etcd: NodeDescription) throws {
         installed = etcd
         if endpoints.isEmpty { endpoints = etcd.endpoints.map { endpointMap[$0] ?? $0 } }
         authority = authority ?? etcd.authority

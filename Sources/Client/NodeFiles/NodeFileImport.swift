@@ -1,6 +1,8 @@
 import Glibc
 import Archive
 import Model
+import NodeReading
+import NodeRepair
 
 /// The part of `import` that gives the files of this node to the backups.
 struct NodeFileImport {
@@ -92,6 +94,6 @@ struct NodeFileImport {
         guard !unusual.isEmpty else { return }
         try session.console.note(
             "some are outside the directories of \(layout.distribution), so \"restore member\" will need "
-                + "\(NodeFileOptions.allowing(unusual))")
+                + "\(NodeFileWish.allowing(unusual))")
     }
 }

@@ -1,17 +1,14 @@
 import Model
+import NodeReading
+import NodeRepair
 
 /// The options of `restore member` for the node files in a backup.
 struct NodeFileOptions: Sendable {
-    /// Which files are written.
-    enum Mode: String, CaseIterable, OptionValue {
-        case missing
-        case replace
-        case skip = "none"
-    }
-
-    var mode: Mode = .missing
+    var mode: NodeFileWish.Mode = .missing
     var isOnly: Bool = false
     var allowed: [String] = []
+
+    var wish: NodeFileWish { NodeFileWish(mode: mode, allowed: allowed) }
 
     static let options: [CommandOption<NodeFileOptions>] = [
         CommandOption(
@@ -32,13 +29,11 @@ struct NodeFileOptions: Sendable {
         guard isOnly || mode == .replace || !allowed.isEmpty, !distribution.isGiven else { return nil }
         return "node files are written only with \"--kubeadm\", \"--k3s\" or \"--rke2\""
     }
+}
 
-    /// The options that allow these paths.
-    static func allowing(_ paths: [String]) -> ShellCommand {
-        let directories: [String] = paths.map(NodeFiles.directory)
-        let places: [String] = zip(paths, directories).map { path, directory in
-            !directory.isEmpty && directories.count { $0 == directory } > 1 ? directory : path
-        }
-        return ShellCommand(arguments: Set(places).sorted().flatMap { ["--allow-path", $0] })
-    }
+extension NodeFileWish.Mode: OptionValue {}
+
+extension FileOwner: OptionValue {
+    package static let expectation: String = "a user of this machine, USER:GROUP, or numbers such as 1001:1001"
+    package static let placeholder: String = "USER[:GROUP]"
 }

@@ -1,6 +1,8 @@
 import Archive
 import Crypto
 import Model
+import NodeReading
+import NodeRepair
 
 /// What a restore has done with the node files, or would do, as text.
 struct NodeFileReport {

@@ -1,5 +1,8 @@
 import Archive
 import Model
+import NodeReading
+import NodeRepair
+import System
 
 /// The part of `restore member` that finds the node files of a backup, and chooses those for this machine.
 struct NodeFileRestore: Sendable {
@@ -60,7 +63,7 @@ struct NodeFileRestore: Sendable {
     /// The data directory that a member had, as a path on this machine; nil if no node ran a member.
     ///
     /// - Throws: `CommandFailure` if it is in an unusual place, which the user must name.
-    func dataDirectory(of member: String?) throws(CommandFailure) -> String? {
+    func dataDirectory(of member: String?) throws -> String? {
         let own: NodeFileSet? = sets.first { $0.node == member ?? ownName }
         guard let path = own?.dataDirectory ?? sets.compactMap(\.dataDirectory).first else { return nil }
         let place: String = layout.files.path(path)
@@ -83,7 +86,7 @@ struct NodeFileRestore: Sendable {
         let own: NodeFileSet? =
             sets.first { $0.node == member } ?? sets.first { $0.node == NodeFiles.hostName && $0.dataDirectory == nil }
         guard let set = own ?? members.first(where: { needs.lack(of: $0) == nil }) ?? members.first else { return nil }
-        return try NodeFileWriter(set, isOwn: own != nil, layout, options, startsPods: startsPods(of: set))
+        return try NodeFileWriter(set, isOwn: own != nil, layout, options.wish, startsPods: startsPods(of: set))
     }
 
     /// People stop Pods by moving their manifests away, so only an erased node gets them, and etcd never starts empty.

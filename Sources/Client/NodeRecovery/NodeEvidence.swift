@@ -1,8 +1,12 @@
 import Archive
+import Diagnosis
 import Etcd
 import Inspectors
 import Model
+import NodeReading
+import NodeRepair
 import Observers
+import System
 import Threads
 import Transport
 
@@ -59,8 +63,12 @@ struct NodeEvidence {
         }
         (self.storage, self.controller, cluster, storageProblem) = (storage, controller, name, problem)
         do {
+            let sets: [NodeFileSet] = storage?.sets ?? []
             preparation = try NodePreparation(
-                on: machine, sets: storage?.sets ?? [], version: storage?.plan.backup.etcdVersion, options)
+                on: machine, sets: sets,
+                linked: sets.flatMap { NodeLink.all(in: .saved($0, at: "")) }.flatMap(\.members),
+                version: storage?.plan.backup.etcdVersion,
+                NodePreparation.Wish(member: options.member, address: options.address, files: options.files))
         } catch {
             throw problem.map {
                 CommandFailure("this node has no files of etcd, and the backups cannot be read: \($0)")
@@ -135,8 +143,8 @@ struct NodeEvidence {
         }
         // The service that a package has started on a new machine has only a cluster of its own.
         let isOfPackage: Bool =
-            node.member.peerURLs != [NodeDescription.defaultPeerURL]
-            && facts.disk.members.map(\.peerURLs) == [[NodeDescription.defaultPeerURL]]
+            node.member.peerURLs != [EtcdMember.defaultPeerURL]
+            && facts.disk.members.map(\.peerURLs) == [[EtcdMember.defaultPeerURL]]
             && preparation.writer != nil
         if isOfPackage { facts.disk = NodeFacts.Disk(text: "only the data of a new installation") }
 

@@ -1,8 +1,11 @@
+import Diagnosis
 import Inspectors
 import Archive
 import Etcd
 import Glibc
 import Model
+import NodeReading
+import NodeRepair
 import System
 import Transport
 
@@ -27,8 +30,9 @@ struct NodeRecovery {
         let lock: FileLock? = command.isDryRun ? nil : try lock(machine)
         defer { withExtendedLifetime(lock) {} }
         let starter: MemberStarter = MemberStarter(
-            node: evidence.preparation.node, machine: machine, session: session, deadline: .now + command.timeout,
-            time: session.now())
+            node: evidence.preparation.node, machine: machine, environment: session.environment,
+            deadline: .now + command.timeout,
+            time: session.now(), note: { try session.console.note($0) })
         return try await NodeRecovery(command: command, evidence: evidence, starter: starter, session: session).run(
             hasFailedToStart: false)
     }
@@ -82,7 +86,7 @@ struct NodeRecovery {
         let kept: [String]
         do {
             kept = try await perform(choice, facts)
-        } catch let failure as CommandFailure where choice == .start && failure.code != .timedOut {
+        } catch let failure as NodeFailure where choice == .start && failure.kind != .timedOut {
             try session.warnOnce("a plain start has failed (\(failure.description.prefix { $0 != ";" }))")
             return try await run(hasFailedToStart: true)
         }
@@ -163,7 +167,7 @@ struct NodeRecovery {
         }
         let end: ContinuousClock.Instant = .now + .seconds(180)
         try await starter.wait(for: "the member serves", patience: .seconds(choice == .start ? 60 : 240)) {
-            guard choice != .start || .now < end else { throw CommandFailure("the member finds no majority") }
+            guard choice != .start || .now < end else { throw NodeFailure("the member finds no majority") }
             return await evidence.survey.ask(facts.own).serves
         }
         return kept

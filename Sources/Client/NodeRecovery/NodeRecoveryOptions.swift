@@ -1,4 +1,6 @@
 import Model
+import NodeReading
+import NodeRepair
 import Transport
 
 /// The options of `lodestone recover` for the member on this machine.
@@ -9,7 +11,7 @@ struct NodeRecoveryOptions: Sendable {
     var member: String?
     var address: String?
     var replaces: Bool = false
-    var files: NodeFileOptions.Mode = .missing
+    var files: NodeFileWish.Mode = .missing
     var access: MemberOptions = MemberOptions()
     var storage: StateOptions = StateOptions()
 

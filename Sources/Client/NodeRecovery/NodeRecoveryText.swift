@@ -1,7 +1,10 @@
+import Diagnosis
 import Inspectors
 import Archive
 import Etcd
 import Model
+import NodeReading
+import NodeRepair
 
 /// What a recovery on a node has found, plans and refuses, as text.
 struct NodeRecoveryText {

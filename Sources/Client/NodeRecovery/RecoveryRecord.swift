@@ -1,5 +1,7 @@
+import Diagnosis
 import Etcd
 import Model
+import Transport
 
 /// The controller's record of the cluster that a node recovers.
 struct RecoveryRecord {
@@ -25,16 +27,16 @@ struct RecoveryRecord {
     /// Those of lost members stay, so that the controller reports one that returns; a member that has moved takes its own along.
     static func endpoints(_ given: [String], former: [EtcdMember], present: [EtcdMember]) -> [String] {
         let (old, new): ([String], [String]) = (
-            ImportPlan.urls(former.flatMap(\.clientURLs)), ImportPlan.urls(present.flatMap(\.clientURLs))
+            Endpoint.urls(former.flatMap(\.clientURLs)), Endpoint.urls(present.flatMap(\.clientURLs))
         )
-        let moved: [String] = ImportPlan.urls(
+        let moved: [String] = Endpoint.urls(
             former.filter { present.map(\.name).contains($0.name) }.flatMap(\.clientURLs)
         ).filter { !new.contains($0) }
         // A load balancer stays the only way.
-        guard ImportPlan.urls(given).contains(where: (old + new).contains) else { return given }
-        let kept: [String] = given.filter { !moved.contains(ImportPlan.urls([$0]).first ?? "") }
+        guard Endpoint.urls(given).contains(where: (old + new).contains) else { return given }
+        let kept: [String] = given.filter { !moved.contains(Endpoint.urls([$0]).first ?? "") }
         return kept
-            + present.filter { Set(ImportPlan.urls($0.clientURLs)).isDisjoint(with: ImportPlan.urls(kept)) }.compactMap(
+            + present.filter { Set(Endpoint.urls($0.clientURLs)).isDisjoint(with: Endpoint.urls(kept)) }.compactMap(
                 \.clientURLs.first)
     }
 

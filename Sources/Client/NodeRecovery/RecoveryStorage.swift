@@ -1,13 +1,15 @@
 import Archive
 import Crypto
+import Diagnosis
 import Etcd
 import Glibc
 import Model
+import NodeRepair
 import System
 import Transport
 
 /// The backups of a cluster as a recovery reads them: in a storage, or through the controller.
-final class RecoveryStorage {
+final class RecoveryStorage: FoundingStorage {
     /// The newest state.
     private(set) var plan: StatePlan = StatePlan()
     private(set) var sets: [NodeFileSet] = []

@@ -1,6 +1,7 @@
 import Archive
 import Crypto
 import Model
+import NodeReading
 import System
 import Transport
 

@@ -1,6 +1,8 @@
 import Archive
+import Diagnosis
 import Etcd
 import Model
+import NodeReading
 import System
 
 /// What a node stores to keep its part of one Imported cluster current.
@@ -47,20 +49,20 @@ struct NodeLink: Structure {
         ((try? paths(in: files)) ?? []).compactMap { try? read($0, in: files) }
     }
 
-    static func paths(in files: NodeFiles) throws(CommandFailure) -> [String] {
+    static func paths(in files: NodeFiles) throws(NodeFailure) -> [String] {
         let directory: String = files.path(NodeLayout.ownDirectory)
         return try files.names(in: directory).filter { $0.hasSuffix(".json") && !$0.hasPrefix(".") }.map {
             "\(directory)/\($0)"
         }
     }
 
-    static func read(_ path: String, in files: NodeFiles) throws(CommandFailure) -> NodeLink {
+    static func read(_ path: String, in files: NodeFiles) throws(NodeFailure) -> NodeLink {
         var decoding: Decoding = .ignoringUnknownFields
         let bytes: [UInt8] = try files.bytes(path) ?? []
         guard let document = try? Value(json: bytes), var link = decode(document, &decoding), decoding.problems.isEmpty,
             link.formatVersion == 1, ObjectMeta.isSubdomain(link.cluster), ObjectMeta.isSubdomain(link.namespace)
         else {
-            throw CommandFailure(
+            throw NodeFailure(
                 "\(path.inert) is damaged or of a newer version; upgrade lodestone, or join again with \"lodestone node invite\""
             )
         }

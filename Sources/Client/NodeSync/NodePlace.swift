@@ -1,3 +1,5 @@
+import NodeReading
+
 /// The option that names the files of a node.
 struct NodePlace: Sendable {
     var root: String?

@@ -2,6 +2,7 @@ import Archive
 import Crypto
 import Etcd
 import Model
+import NodeReading
 import Observers
 import Transport
 

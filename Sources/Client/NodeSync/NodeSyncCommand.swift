@@ -1,5 +1,6 @@
 import Archive
 import Model
+import NodeReading
 
 /// `lodestone node sync`: keeps the controller's copy of this node current.
 struct NodeSyncCommand: Command {

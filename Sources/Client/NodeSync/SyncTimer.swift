@@ -1,5 +1,7 @@
 import Glibc
 import Model
+import NodeReading
+import Programs
 import Report
 import System
 

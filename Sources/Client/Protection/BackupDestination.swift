@@ -1,6 +1,7 @@
 import Archive
 import Crypto
 import Model
+import System
 
 /// The storage that `--to` names, and the Secrets that the controller needs for it.
 struct BackupDestination: Sendable {

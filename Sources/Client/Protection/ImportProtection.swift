@@ -1,5 +1,6 @@
 import Crypto
 import Model
+import NodeReading
 import Report
 
 /// The steps of an import around its records: storage, key file, etcd for trial restores, and the controller's backup.

@@ -1,5 +1,6 @@
 import Glibc
 import Model
+import NodeReading
 import System
 import Transport
 

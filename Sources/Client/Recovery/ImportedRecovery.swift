@@ -1,4 +1,5 @@
 import Archive
+import Diagnosis
 import Etcd
 import Model
 

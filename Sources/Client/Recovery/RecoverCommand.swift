@@ -1,6 +1,7 @@
 import Etcd
 import Glibc
 import Model
+import NodeReading
 
 /// `lodestone recover`: repairs the member of this node, or creates a cluster again whose majority lost its data.
 struct RecoverCommand: Command {

@@ -1,6 +1,9 @@
 import Archive
+import Diagnosis
 import Etcd
 import Model
+import NodeReading
+import NodeRepair
 
 /// The result of `lodestone restore member` as text, with the next steps.
 struct MemberRestoreReport {

@@ -1,6 +1,9 @@
 import Archive
+import Diagnosis
 import Etcd
 import Model
+import NodeReading
+import NodeRepair
 import Synchronization
 import System
 import Threads

@@ -1,5 +1,6 @@
 package import Archive
 package import Model
+import System
 package import Transport
 
 /// The options with which a command opens a storage itself: a directory, `s3://BUCKET/PREFIX` or `rclone:REMOTE:PATH`.

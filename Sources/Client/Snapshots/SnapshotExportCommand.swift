@@ -1,6 +1,7 @@
 import Archive
 import Etcd
 import Model
+import System
 import Transport
 
 /// `lodestone snapshot export`: writes the plain snapshot from any stored form.

@@ -2,6 +2,7 @@ import Archive
 import Etcd
 import Glibc
 import Model
+import NodeReading
 import Observers
 import Transport
 

@@ -2,6 +2,7 @@
 import Glibc
 import Manifests
 import Model
+import System
 import TestSupport
 import Testing
 

@@ -1,7 +1,9 @@
 import Glibc
+import System
 import Testing
 
 @testable import Client
+@testable import NodeReading
 
 /// The files of nodes in all their variants; `KubeadmTests` has those of the real kubeadm.
 struct DistributionReaderTests {

@@ -5,6 +5,8 @@ import TestSupport
 import Testing
 
 @testable import Client
+@testable import Diagnosis
+@testable import NodeReading
 
 /// Each machine is a directory, so nothing here sees a real process; the recipe for Patroni in `ManualTests` does.
 struct EtcdSearchTests {

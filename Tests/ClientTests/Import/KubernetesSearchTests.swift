@@ -1,4 +1,5 @@
 @testable import Client
+@testable import NodeReading
 import Etcd
 import Model
 import Observers

@@ -1,8 +1,10 @@
 import Glibc
+import System
 import TestSupport
 import Testing
 
 @testable import Client
+@testable import NodeReading
 
 /// The token and the tombstone of k3s and RKE2.
 @Suite(.timeLimit(.minutes(5)))

@@ -5,6 +5,9 @@ import TestSupport
 import Testing
 
 @testable import Client
+@testable import Diagnosis
+@testable import NodeReading
+@testable import NodeRepair
 
 struct RestoreMemberCommandTests {
     private static func member(_ name: String, _ urls: String..., isLearner: Bool = false) -> EtcdMember {
@@ -80,7 +83,7 @@ struct RestoreMemberCommandTests {
     func parentDirectory() throws {
         let root = try TemporaryDirectory("parent", holdsMembers: false)
         try Files<FileError>.makeDirectory(root.file("default/member/snap"))
-        let error = #expect(throws: CommandFailure.self) { try DataDirectory.requireRightLevel(root.path) }
+        let error = #expect(throws: NodeFailure.self) { try DataDirectory.requireRightLevel(root.path) }
         #expect(error?.description.contains("--data-dir \(root.path)/default") == true)
         try Files<FileError>.makeDirectory(root.file("member"))
         try DataDirectory.requireRightLevel(root.path)
@@ -100,8 +103,8 @@ struct RestoreMemberCommandTests {
         }
         #expect(try MemberChoice.own(nil, among: ["a", "b"], host: "b") == "b")
         #expect(try MemberChoice.own(nil, among: ["a"], host: "b") == "a")
-        #expect(throws: CommandFailure.self) { try MemberChoice.own(nil, among: ["a", "b"], host: "x") }
-        #expect(throws: CommandFailure.self) { try MemberChoice.own("x", among: ["a"], host: "a") }
+        #expect(throws: NodeFailure.self) { try MemberChoice.own(nil, among: ["a", "b"], host: "x") }
+        #expect(throws: NodeFailure.self) { try MemberChoice.own("x", among: ["a"], host: "a") }
     }
 
     @Test("The IDs depend on data, revision and members, but not on their order")
@@ -176,7 +179,7 @@ struct RestoreMemberCommandTests {
         try writeTextFile("\(place)/config", "of k3s")
         for round in 0..<3 {
             let directory = try DataDirectory(place, owner: nil)
-            #expect(throws: CommandFailure.self) { try DataDirectory(place, owner: nil) }
+            #expect(throws: NodeFailure.self) { try DataDirectory(place, owner: nil) }
             try writeTextFile("\(directory.draft)/snap/db", "\(round)")
             let kept = try directory.replace(at: Timestamp(secondsSinceEpoch: 0))
             #expect(kept.flatMap { readTextFile("\($0)/snap/db") } == (round == 0 ? nil : "\(round - 1)"))
@@ -184,6 +187,6 @@ struct RestoreMemberCommandTests {
         _ = try DataDirectory(place, owner: nil)
         let kept = "member.before-19700101000000"
         #expect(directoryEntries(place).sorted() == ["config", "member", kept, "\(kept)-2"])
-        #expect(throws: CommandFailure.self) { try DataDirectory.requireRightLevel("\(place)/member") }
+        #expect(throws: NodeFailure.self) { try DataDirectory.requireRightLevel("\(place)/member") }
     }
 }

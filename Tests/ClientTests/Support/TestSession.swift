@@ -1,6 +1,7 @@
 import Client
 import Model
 import Synchronization
+import System
 
 /// A session that remembers what is written in it.
 final class TestSession: Sendable {

@@ -1,6 +1,7 @@
 import Client
 import Model
 import Synchronization
+import System
 import TestSupport
 import Testing
 

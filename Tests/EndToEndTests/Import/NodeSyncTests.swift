@@ -7,6 +7,7 @@ import Testing
 import Transport
 
 @testable import Client
+@testable import NodeReading
 
 /// A node with the files of the real kubeadm keeps its import current.
 @Suite(.timeLimit(.minutes(10)), .enabled(if: KubeadmNode.isAvailable, "kubeadm or etcd is missing"))

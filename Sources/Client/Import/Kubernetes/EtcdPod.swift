@@ -1,5 +1,6 @@
 import Manifests
 import Model
+import NodeReading
 
 /// A Pod that runs etcd: its flags, and the Secrets and ConfigMaps behind its files and variables.
 struct EtcdPod: Sendable {

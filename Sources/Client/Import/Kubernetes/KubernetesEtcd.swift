@@ -1,6 +1,7 @@
 import Crypto
 import Etcd
 import Model
+import NodeReading
 import Observers
 import Transport
 

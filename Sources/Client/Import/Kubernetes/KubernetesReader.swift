@@ -1,4 +1,5 @@
 import Model
+import NodeReading
 import Pods
 import Transport
 

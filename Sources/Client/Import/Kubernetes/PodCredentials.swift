@@ -1,6 +1,7 @@
 import Crypto
 import Etcd
 import Model
+import NodeReading
 
 /// Decides which values of Secrets are the credentials for an etcd in Kubernetes.
 ///

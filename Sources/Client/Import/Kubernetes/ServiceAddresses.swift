@@ -1,4 +1,6 @@
+import Diagnosis
 import Model
+import NodeReading
 import Transport
 
 /// Decides at which URLs the members behind a Service are reached.

@@ -1,0 +1,97 @@
+package import Etcd
+package import Model
+
+/// Decides which members a restored cluster has, which one this machine is, and at which revision they start.
+package enum MemberChoice {
+    /// Reads members in the form of etcd's `--initial-cluster`; a name is repeated for each further URL.
+    package static func members(listed entries: [String]) throws(NodeFailure) -> [EtcdMember] {
+        var urls: [String: [String]] = [:]
+        for entry in entries {
+            let parts = entry.split(separator: "=", maxSplits: 1).map(String.init)
+            guard parts.count == 2, isPeerURL(parts[1]) else {
+                throw NodeFailure("--initial-cluster: \"\(entry)\" is not valid; use NAME=https://HOST:PORT")
+            }
+            guard !urls.values.joined().contains(parts[1]) else {
+                throw NodeFailure("--initial-cluster: \(parts[1]) is listed twice")
+            }
+            urls[parts[0], default: []].append(parts[1])
+        }
+        return urls.sorted { $0.key < $1.key }.map {
+            EtcdMember(id: 0, name: $0.key, peerURLs: $0.value, clientURLs: [])
+        }
+    }
+
+    /// etcd's rule (`types.NewURLs`): a known scheme, a host and a port, and no path.
+    private static func isPeerURL(_ text: String) -> Bool {
+        let parts = text.split(separator: "://")
+        guard parts.count == 2, ["http", "https", "unix", "unixs"].contains(parts[0]) else { return false }
+        let address = parts[1].split(separator: ":")
+        return address.count > 1 && address.last.flatMap { UInt16($0) } != nil
+            && !parts[1].contains { $0 == "/" || $0.isWhitespace }
+    }
+
+    /// The names of the voting members of a record; none if the controller has not seen the name of each.
+    package static func names(of record: EtcdCluster) -> [String] {
+        let voters = record.status.members.filter(\.isVoter)
+        // A member whose name is unknown is listed with its address.
+        return voters.allSatisfy { !$0.id.isEmpty && !$0.name.contains(":") } ? voters.map(\.name) : []
+    }
+
+    /// The voting members with their peer URLs, which the record of an Imported cluster does not have.
+    ///
+    /// They come from the backup. If the record shows that the members have changed since, they come from the former
+    /// data on this machine.
+    package static func members(
+        named names: [String], stored: [EtcdMember], former: [EtcdMember]
+    ) throws(NodeFailure) -> [EtcdMember] {
+        let lists = (names.isEmpty ? [stored] : [stored, former]).map { $0.filter { !$0.isLearner } }
+        for voters in lists {
+            let own = Set(voters.map(\.name))
+            let isWhole = !own.isEmpty && own.count == voters.count && !own.contains("")
+            if isWhole, names.isEmpty || own == Set(names) { return voters }
+        }
+        let problem =
+            names.isEmpty ? "each needs a name of its own" : "the record has \(names.sorted().joined(separator: ", "))"
+        throw NodeFailure(
+            "the backup has the members \(list(lists[0])), but \(problem); name all members with --initial-cluster")
+    }
+
+    /// The member of this machine: the named one, the only one, or the one with the machine's name.
+    package static func own(_ name: String?, among names: [String], host: String) throws(NodeFailure) -> String {
+        if name == nil, names.count == 1 { return names[0] }
+        if let found = names.first(where: { $0 == name ?? host }) { return found }
+        let start = name.map { "\"\($0)\" is no member" } ?? "the member of this machine is unknown"
+        throw NodeFailure(
+            "\(start); name one of \(names.sorted().joined(separator: ", ")) with --member, or other members with "
+                + "--initial-cluster")
+    }
+
+    /// By how much the revision is raised, for a cluster that clients reach at the endpoints that they know.
+    package static func bump(from revision: Int64, highest: Int64, wish: Int?) -> Int64 {
+        RevisionRaise(
+            mayBeBehind: true, keepsEndpoints: true, isKubernetes: false, knownGap: highest - revision,
+            wish: wish.map { Int64($0) }
+        ).amount ?? 0
+    }
+
+    /// The raise with which other members were restored, if they already run and wait for this one.
+    ///
+    /// Their revisions are the highest known ones by now, so the usual rule would raise this member once more.
+    package static func bump(
+        joining record: EtcdCluster, as member: String, from revision: Int64, upTo limit: Int64,
+        id: (Int64) -> ClusterID
+    ) -> Int64? {
+        let members = record.status.members
+        guard let own = members.first(where: { $0.name == member }) else { return nil }
+        return stride(from: RevisionRaise.usual, through: limit, by: Int64.Stride(RevisionRaise.usual)).first { bump in
+            // A member that has run in that cluster is restored again, with a higher revision.
+            own.revision ?? 0 < revision + bump && record.status.incarnation == id(bump).text
+                && members.contains { $0.phase != .unreachable && $0.revision ?? 0 >= revision + bump }
+        }
+    }
+
+    /// Members in the form of etcd's `--initial-cluster`.
+    package static func list(_ members: [EtcdMember]) -> String {
+        members.flatMap { member in member.peerURLs.map { "\(member.name)=\($0)" } }.sorted().joined(separator: ",")
+    }
+}

@@ -1,0 +1,125 @@
+package import Etcd
+package import Model
+
+/// What a recovery has found at the peers, on the disk and in the storage, and what its user has said.
+package struct NodeFacts: Sendable {
+    /// The data of this node's member.
+    package struct Disk: Sendable, Equatable {
+        /// Nil without a readable write-ahead log.
+        package var identity: RaftIdentity?
+        package var members: [EtcdMember] = []
+        /// The revision of the database; nil if it is missing or damaged.
+        package var revision: Int64?
+        /// The number of requests that only the write-ahead log has.
+        package var pending: Int = 0
+        /// Whether etcd can start with the data as it is.
+        package var isWhole: Bool = false
+        /// Whether a restore has written the data, and no leader has added to it.
+        package var isUnstarted: Bool = false
+        /// Whether a running etcd has lost its files.
+        package var isDeleted: Bool = false
+        /// What was found, for people.
+        package var text: String = ""
+
+        package init(
+            identity: RaftIdentity? = nil, members: [EtcdMember] = [], revision: Int64? = nil, pending: Int = 0,
+            isWhole: Bool = false,
+            text: String = ""
+        ) {
+            self.identity = identity
+            self.members = members
+            self.revision = revision
+            self.pending = pending
+            self.isWhole = isWhole
+            self.text = text
+        }
+
+        /// The highest revision that the data can have.
+        package var reach: Int64? { revision.map { $0 + Int64(pending) } }
+        /// Whether no key was ever written, as after a start of etcd on an erased disk.
+        var isBlank: Bool { reach == 1 }
+    }
+
+    /// The newest state in the storage.
+    package struct Stored: Sendable, Equatable {
+        package var cluster: ClusterID
+        package var revision: Int64
+
+        package init(cluster: ClusterID, revision: Int64) {
+            self.cluster = cluster
+            self.revision = revision
+        }
+    }
+
+    /// A cluster that another node has started, by its note in the storage.
+    package struct Successor: Sendable, Equatable {
+        package var cluster: ClusterID
+        package var member: String
+
+        package init(cluster: ClusterID, member: String) {
+            self.cluster = cluster
+            self.member = member
+        }
+    }
+
+    package var own: EtcdMember
+    package var sightings: [PeerSighting] = []
+    package var disk: Disk = Disk()
+    package var stored: Stored?
+    /// Why a storage that was named or is known cannot be read.
+    package var storageProblem: String?
+    /// The members that the backup, the record and the node's import know.
+    package var remembered: [EtcdMember] = []
+    /// The IDs that the cluster has had, by its backups and its record.
+    package var history: Set<ClusterID> = []
+    /// The cluster that the record is for.
+    package var recorded: ClusterID?
+    /// The clusters that the record has left; they link a disk to a cluster that is several recoveries later.
+    package var left: [ClusterID] = []
+    package var successors: [Successor] = []
+    /// The members whose data differs from that of a majority.
+    package var outvoted: [String] = []
+    /// Whether members differ, and no majority shows which are right.
+    package var isDisputed: Bool = false
+    /// Whether a plain start of the member has failed.
+    package var hasFailedToStart: Bool = false
+
+    package var gone: [String] = []
+    /// Whether the user gives up the data of this member.
+    package var replaces: Bool = false
+    /// The member of the cluster that the user has chosen.
+    package var chosen: EtcdMember?
+
+    package init(own: EtcdMember, stored: Stored? = nil, storageProblem: String? = nil) {
+        self.own = own
+        self.stored = stored
+        self.storageProblem = storageProblem
+    }
+
+    package var ownSighting: PeerSighting? { sightings.first { $0.cluster != nil && $0.member.hasAddress(of: own) } }
+    /// The other members that answer.
+    package var peers: [PeerSighting] { sightings.filter { $0.cluster != nil && !$0.member.hasAddress(of: own) } }
+
+    func isGone(_ member: EtcdMember) -> Bool { gone.contains(member.label) }
+
+    /// The known clusters from whose data one was restored step by step, oldest first, and then that cluster.
+    package func lineage(of cluster: ClusterID) -> [ClusterID] {
+        let known: Set<ClusterID> = history.union(
+            left + successors.map(\.cluster) + [disk.identity?.cluster].compactMap(\.self))
+        var line: [ClusterID] = [cluster]
+        while let source = known.subtracting(line).first(where: { RestoredCluster.isRestored(line[0], from: $0) }) {
+            line.insert(source, at: 0)
+        }
+        return line
+    }
+
+    /// Whether one cluster was restored from the data of another, in one step or in several.
+    package func descends(_ later: ClusterID?, from earlier: ClusterID?) -> Bool {
+        guard let later, let earlier else { return false }
+        return lineage(of: later).contains { RestoredCluster.isRestored($0, from: earlier) }
+    }
+
+    package func areRelated(_ one: ClusterID?, _ other: ClusterID?) -> Bool {
+        one == other || descends(one, from: other) || descends(other, from: one)
+    }
+}

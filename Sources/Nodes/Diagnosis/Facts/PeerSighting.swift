@@ -1,0 +1,82 @@
+package import Etcd
+package import Model
+import Transport
+
+/// What one address of a cluster has answered.
+package struct PeerSighting: Sendable, Equatable {
+    /// The member as it describes itself, or else as it was expected.
+    package var member: EtcdMember
+    /// Nil if no etcd has answered.
+    package var cluster: ClusterID?
+    /// Its own list of members.
+    package var members: [EtcdMember] = []
+    package var revision: Int64?
+    /// The URL at which it has confirmed a read with a majority; nil if it has not.
+    package var servingURL: String?
+    package var isLeader: Bool = false
+    package var alarms: [String] = []
+    /// Why TLS has failed; such a member is alive, and may serve.
+    package var distrust: String?
+
+    package init(
+        member: EtcdMember, cluster: ClusterID? = nil, members: [EtcdMember] = [], revision: Int64? = nil,
+        servingURL: String? = nil, distrust: String? = nil
+    ) {
+        self.member = member
+        self.cluster = cluster
+        self.members = members
+        self.revision = revision
+        self.servingURL = servingURL
+        self.distrust = distrust
+    }
+
+    package var serves: Bool { servingURL != nil }
+
+    package func lists(_ other: EtcdMember) -> Bool { members.contains(where: other.hasAddress) }
+}
+
+extension EtcdMember {
+    /// The peer URL of an etcd whose settings name none.
+    package static let defaultPeerURL: String = "http://localhost:2380"
+
+    /// The name; for a member that has never started, its ID or its address.
+    package var label: String { !name.isEmpty ? name.inert : id != 0 ? id.text : (clientURLs + peerURLs).first ?? "" }
+
+    /// Whether two members are at one address; client URLs count only if a peer URL is unknown.
+    package func hasAddress(of other: EtcdMember) -> Bool {
+        let urls: KeyPath<EtcdMember, [String]> = peerURLs.isEmpty || other.peerURLs.isEmpty ? \.clientURLs : \.peerURLs
+        return !Set(Endpoint.urls(self[keyPath: urls])).isDisjoint(with: Endpoint.urls(other[keyPath: urls]))
+    }
+}
+
+/// The members of one cluster that serve.
+package struct ServingGroup: Sendable, Equatable {
+    package let cluster: ClusterID
+    package private(set) var sightings: [PeerSighting]
+
+    /// Sorts the serving members by cluster; one that has started empty can have the ID of a cluster that it does not list.
+    package static func all(among sightings: [PeerSighting]) -> [ServingGroup] {
+        var groups: [ServingGroup] = []
+        for seen in sightings where seen.serves {
+            let index: Int? = groups.firstIndex { group in
+                group.cluster == seen.cluster
+                    && group.sightings.contains { $0.lists(seen.member) && seen.lists($0.member) }
+            }
+            if let index {
+                groups[index].sightings.append(seen)
+            } else {
+                groups.append(ServingGroup(cluster: seen.cluster ?? 0, sightings: [seen]))
+            }
+        }
+        return groups
+    }
+
+    /// The list of members, also those that do not serve.
+    package var members: [EtcdMember] { (sightings.first(where: \.isLeader) ?? sightings[0]).members }
+    package var revision: Int64? { sightings.compactMap(\.revision).max() }
+    package var names: [String] { sightings.map(\.member.label) }
+    package var urls: [String] { sightings.compactMap(\.servingURL) }
+
+    package func lists(_ member: EtcdMember) -> Bool { members.contains(where: member.hasAddress) }
+    package func isServed(by member: EtcdMember) -> Bool { sightings.contains { $0.member.hasAddress(of: member) } }
+}

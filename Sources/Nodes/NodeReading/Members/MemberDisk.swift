@@ -1,0 +1,38 @@
+package import Etcd
+import Model
+import System
+
+/// Reads the data of a member on this machine without changing it, also while its etcd runs.
+package struct MemberDisk: Sendable {
+    package let database: String
+    /// The files of the write-ahead log, in order.
+    package let logFiles: [String]
+    /// Whether a recovery has moved the data, and has not yet put its result in place.
+    package let isHeld: Bool
+
+    /// The end of the name that the data has during a recovery.
+    package static let heldMark: String = ".recovering"
+    /// The file that marks a directory as a recovery's copy, which has never served a client.
+    package static let copyMark: String = "copy-of-recovery"
+
+    package init(_ dataDirectory: String, logDirectory: String?) {
+        let own: String = "\(dataDirectory)/member"
+        func names(_ path: String) -> [String] { ((try? File.entries(of: path)) ?? []).sorted() }
+        // An etcd that was started meanwhile on no data has left no raft snapshot.
+        let isHeld: Bool =
+            File.isDirectory(own + Self.heldMark)
+            && (InputFile.exists("\(own)/\(Self.copyMark)") || !names("\(own)/snap").contains { $0.hasSuffix(".snap") })
+        func place(_ path: String) -> String {
+            isHeld && File.isDirectory(path + Self.heldMark) ? path + Self.heldMark : path
+        }
+        let log: String = logDirectory.map(place) ?? "\(place(own))/wal"
+        (self.isHeld, database) = (isHeld, "\(place(own))/snap/db")
+        logFiles = names(log).filter { $0.hasSuffix(".wal") }.map { "\(log)/\($0)" }
+    }
+
+    /// The IDs of the member and its cluster; nil without a readable log.
+    package var identity: RaftIdentity? { logFiles.compactMap(RaftIdentity.init(logFile:)).last }
+
+    /// The members and the raft index in the database; nil if it cannot be read.
+    package var stored: StoredMembers? { try? DatabaseFile.storedMembers(ofRunningMemberAt: database) }
+}

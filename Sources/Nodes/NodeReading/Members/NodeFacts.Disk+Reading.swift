@@ -1,0 +1,32 @@
+import Diagnosis
+import Etcd
+import Model
+import System
+
+extension NodeFacts.Disk {
+    /// Verifies the data; this blocks the thread.
+    package init(reading disk: MemberDisk) {
+        self.init(identity: disk.identity, members: disk.stored?.members ?? [], text: "no database")
+        guard InputFile.exists(disk.database) else { return }
+        do throws(DatabaseError) {
+            let file: DatabaseFile = try DatabaseFile(path: disk.database, isLockIgnored: true)
+            let summary: DatabaseSummary = try file.summary()
+            let tail: LogTail = LogTail(files: disk.logFiles, after: try file.storedMembers().index)
+            // etcd creates an empty database before it fails to start.
+            guard !members.isEmpty || summary.revision > 1 else {
+                text = "an empty database"
+                return
+            }
+            (revision, pending, isWhole) = (summary.revision, tail.changes, !tail.isDamaged && !disk.isHeld)
+            isUnstarted = tail.term == 1 && !tail.isDamaged
+            text =
+                "revision \(summary.revision)"
+                + (pending == 0 ? "" : " and \(pending) later \(pending == 1 ? "request" : "requests")")
+                + (tail.isDamaged
+                    ? "; the write-ahead log is damaged or missing"
+                    : "; the log ends at term \(tail.term), index \(tail.index)")
+        } catch {
+            text = "the database cannot be used (\(error.detail))"
+        }
+    }
+}

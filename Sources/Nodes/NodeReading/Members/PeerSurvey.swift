@@ -1,0 +1,177 @@
+import Crypto
+package import Diagnosis
+package import Etcd
+import Model
+package import Transport
+
+/// Asks the members of a cluster from one of its nodes.
+///
+/// A member that has started without a quorum answers only at its peer port, so both ports are asked.
+package struct PeerSurvey: Sendable {
+    package let engine: HTTPEngine
+    package var clientTLS: TLSOptions = TLSOptions()
+    var peerTLS: TLSOptions = TLSOptions()
+    package var credentials: EtcdCredentials?
+
+    package init(engine: HTTPEngine, credentials: EtcdCredentials? = nil) {
+        self.engine = engine
+        self.credentials = credentials
+    }
+
+    private static let patience: Duration = .seconds(5)
+
+    /// Takes the certificates of a node; for a missing one, an authority whose key is there issues one for an hour.
+    package mutating func identify(as node: NodeDescription, in files: NodeFiles) {
+        // A file that cannot be read shows as a failure of TLS.
+        func text(_ file: String?) -> String? {
+            file.flatMap { try? files.bytes($0) }.map { String(decoding: SavedText.utf8($0), as: UTF8.self) }
+        }
+        func options(_ authority: String?, _ certificate: String?, _ key: String?) -> TLSOptions {
+            var tls: TLSOptions = TLSOptions()
+            tls.certificateAuthority = text(authority)
+            if let certificate = text(certificate), let key = text(key) {
+                (tls.clientCertificate, tls.clientKey) = (certificate, key)
+            } else if let issued = try? CertificateAuthority(
+                certificatePEM: text(authority) ?? "",
+                privateKeyPEM: text(authority.map { $0.dropLast(4) + ".key" }) ?? ""
+            )
+            .issueClientCertificate(commonName: "lodestone-recover", lifetime: .seconds(3600)) {
+                (tls.clientCertificate, tls.clientKey) = (issued.certificatePEM, issued.privateKeyPEM)
+            }
+            return tls
+        }
+        let named: [String: String] = node.namedFiles
+        clientTLS = options(node.authority, node.client?.certificate, node.client?.key)
+        peerTLS = options(
+            named["peer-trusted-ca-file"], named["peer-client-cert-file"] ?? named["peer-cert-file"],
+            named["peer-client-key-file"] ?? named["peer-key-file"])
+        // With this flag, the members do not verify each other either.
+        peerTLS.skipsVerification = named["peer-cert-file"] == nil && node.flags["peer-auto-tls"] == "true"
+    }
+
+    package func client(at url: String, isAnonymous: Bool = false) throws(EndpointError) -> EtcdClient {
+        EtcdClient(
+            engine: engine, endpoint: try Endpoint(url: url, tls: url.hasPrefix("https://") ? clientTLS : nil),
+            credentials: isAnonymous ? nil : credentials, timeout: Self.patience)
+    }
+
+    /// Asks these members, and all that they list.
+    package func ask(_ known: [EtcdMember]) async -> [PeerSighting] {
+        var (asked, seen): ([EtcdMember], [PeerSighting]) = ([], [])
+        for _ in 0..<3 {
+            var round: [EtcdMember] = []
+            let all: [EtcdMember] = known + seen.flatMap(\.members)
+            for var member in all.filter({ !$0.peerURLs.isEmpty }) + all
+            where !(asked + round).contains(where: {
+                $0.hasAddress(of: member) && (member.peerURLs.isEmpty || !$0.peerURLs.isEmpty)
+            }) {
+                member.clientURLs = all.filter(member.hasAddress).flatMap(\.clientURLs).distinct
+                if member.hasAddress(of: member) { round.append(member) }
+            }
+            asked += round
+            await withTaskGroup(of: PeerSighting.self) { group in
+                for member in round { group.addTask { await ask(member) } }
+                for await sighting in group { seen.append(sighting) }
+            }
+        }
+        var distinct: [PeerSighting] = []
+        for sighting in seen.filter(\.serves) + seen.filter({ $0.cluster != nil }) + seen
+        where !distinct.contains(where: { $0.member.hasAddress(of: sighting.member) }) { distinct.append(sighting) }
+        return distinct.sorted { $0.member.label < $1.member.label }
+    }
+
+    /// An etcd that ends at each start seems to reject the certificate if it cuts a handshake, so it is asked again.
+    package func ask(_ member: EtcdMember) async -> PeerSighting {
+        var seen: PeerSighting = await askOnce(member)
+        for _ in 1...2 where seen.distrust != nil {
+            try? await Task.sleep(for: .milliseconds(300))
+            seen = await askOnce(member)
+        }
+        return seen
+    }
+
+    private func askOnce(_ member: EtcdMember) async -> PeerSighting {
+        var seen: PeerSighting = PeerSighting(member: member)
+        for url in member.peerURLs where seen.cluster == nil { await askPeerPort(url, &seen) }
+        for url in (member.clientURLs + seen.member.clientURLs).distinct where !seen.serves {
+            await askClientPort(url, &seen)
+        }
+        if seen.serves { seen.distrust = nil }
+        // The hash reads the whole database, which harms no client of a member that does not serve.
+        if seen.cluster != nil, !seen.serves, seen.revision == nil, seen.distrust == nil,
+            let url = member.peerURLs.first,
+            let answer = try? await page(
+                HTTPClientRequest(path: "/members/hashkv", body: Array(#"{"revision":0}"#.utf8), timeout: .seconds(30)),
+                at: url)
+        {
+            seen.revision = (try? Value(json: answer.body))?[path: "header", "revision"]?.integer
+        }
+        return seen
+    }
+
+    private func page(_ request: HTTPClientRequest, at url: String) async throws -> HTTPClientResponse {
+        let client: HTTPClient = HTTPClient(
+            engine: engine, endpoint: try Endpoint(url: url, tls: url.hasPrefix("https://") ? peerTLS : nil))
+        defer { client.close() }
+        return try await client.send(request)
+    }
+
+    private func askPeerPort(_ url: String, _ seen: inout PeerSighting) async {
+        do {
+            let answer: HTTPClientResponse = try await page(
+                HTTPClientRequest(path: "/members", timeout: Self.patience), at: url)
+            guard let id = answer.header("x-etcd-cluster-id").flatMap({ ClusterID(text: $0) }),
+                let members = PeerMemberList.members(in: answer.text)
+            else { return }
+            // The etcd of an interrupted recovery is no member.
+            guard !TailReplay.isReplay(members) else { return }
+            (seen.cluster, seen.members, seen.distrust) = (id, members, nil)
+            seen.member.id = 0
+            if let own = members.first(where: seen.member.hasAddress) { seen.member = own }
+        } catch {
+            if let error = error as? HTTPClientError, error.isUntrusted { seen.distrust = error.description }
+        }
+    }
+
+    private func askClientPort(_ url: String, _ seen: inout PeerSighting) async {
+        guard let anonymous = try? client(at: url, isAnonymous: true), let client = try? client(at: url) else { return }
+        defer { for used in [anonymous, client] { used.close() } }
+        do throws(EtcdError) {
+            _ = try await anonymous.latestRevision()
+        } catch {
+            if error.code == .untrusted { seen.distrust = error.description }
+            // etcd checks the user only after a majority has confirmed the read.
+            guard error.isDenial || error.code == .corrupt else {
+                guard seen.cluster == nil,
+                    let list = try? await anonymous.memberList(linearizable: false, timeout: .seconds(2))
+                else { return }
+                if take(list, into: &seen) { seen.revision = try? await anonymous.status().header.revision }
+                return
+            }
+        }
+        // Later releases give status and list only to a user; the peer port then has to do.
+        if let list = try? await client.memberList(linearizable: false), !take(list, into: &seen) { return }
+        guard seen.cluster != nil else {
+            return seen.distrust = "\(url) serves, but shows its members only to a user; add --user"
+        }
+        let status: EtcdStatus? = try? await client.status()
+        seen.alarms = ["NOSPACE", "CORRUPT"].filter { name in status?.errors.contains { $0.contains(name) } ?? false }
+        (seen.servingURL, seen.revision, seen.isLeader) = (url, status?.header.revision, status?.isLeader ?? false)
+    }
+
+    /// Takes a list unless another member has sent it, as at a client URL on loopback.
+    private func take(_ list: EtcdMemberList, into seen: inout PeerSighting) -> Bool {
+        guard let own = list.members.first(where: { $0.id == list.header.memberID }),
+            seen.member.peerURLs.isEmpty || own.hasAddress(of: seen.member)
+        else { return false }
+        (seen.cluster, seen.members, seen.member) = (list.header.clusterID, list.members, own)
+        return true
+    }
+}
+
+extension EtcdError {
+    /// Whether a running member has refused the user, who can also be the name in a certificate.
+    package var isDenial: Bool {
+        [.permissionDenied, .unauthenticated, .wrongPassword, .authPrecondition].contains(code)
+    }
+}

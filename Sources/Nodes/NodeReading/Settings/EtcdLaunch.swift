@@ -1,0 +1,109 @@
+import Crypto
+import Diagnosis
+import Model
+
+/// How an etcd was started, or how systemd would start it.
+struct EtcdLaunch: Sendable {
+    /// The process or the file that shows this, for messages.
+    var source: String
+    var arguments: [String]
+    var variables: [String: String]
+    /// The working directory.
+    var directory: String
+    var files: NodeFiles
+    /// Whether a key may be taken; the settings of a process must not lead to one that is closed to that process.
+    var mayTake: @Sendable (String) -> Bool = { _ in true }
+
+    /// The service; nil for a process.
+    var starter: NodeDescription.Starter?
+    /// The unit, its drop-ins and its files of variables.
+    var settingsFiles: [String] = []
+
+    static func isEtcd(_ program: String) -> Bool { program.split(separator: "/").last == "etcd" }
+
+    /// The member, with the certificates that a client on its machine can use.
+    ///
+    /// - Throws: `NodeFailure` if its configuration file cannot be read, or if it has no URL for clients.
+    func member() throws(NodeFailure) -> NodeDescription {
+        var flags: [String: String] = try flags()
+        let name: String = flags["name"] ?? "default"
+        let data: String = flags["data-dir"] ?? "\(name).etcd"
+        (flags["name"], flags["data-dir"]) = (name, data)
+        flags["listen-client-urls"] = flags["listen-client-urls"] ?? "http://localhost:2379"
+        var etcd: NodeDescription = NodeDescription(flags: flags, in: source, path: path)
+        (etcd.starter, etcd.configurationFile) = (starter, flags["config-file"].map(path))
+        etcd.settingsFiles = settingsFiles + [etcd.configurationFile].compactMap(\.self)
+        if starter != nil { etcd.distribution = NodeLayout.systemd }
+        let secure: [String] = etcd.endpoints.filter { $0.hasPrefix("https://") }
+        etcd.endpoints = secure.isEmpty ? etcd.endpoints.filter { $0.hasPrefix("http://") } : secure
+        guard !etcd.endpoints.isEmpty else {
+            throw NodeFailure("\(source.inert): etcd advertises no http or https URL; name one with --endpoints URL")
+        }
+        guard !secure.isEmpty else { return etcd }
+        etcd.client = etcd.authority.flatMap { client(trustedBy: $0, flags) }
+        // Without a file of its own, the member serves the certificate that --auto-tls has made.
+        etcd.authority = authority(of: path(flags["cert-file"] ?? "\(data)/fixtures/client/cert.pem"), flags)
+        return etcd
+    }
+
+    /// The flags without their dashes; as in etcd, a configuration file replaces command line and variables.
+    private func flags() throws(NodeFailure) -> [String: String] {
+        var flags: [String: String] = [:]
+        for (name, value) in variables where name.hasPrefix("ETCD_") {
+            flags[name.dropFirst(5).lowercased().replacing("_", with: "-")] = value
+        }
+        flags.merge(StaticPod.flags(in: arguments)) { $1 }
+        if let file = flags["config-file"], !file.isEmpty {
+            guard let document = try files.document(path(file)) else {
+                throw NodeFailure(
+                    "\(source.inert) names \(path(file).inert), which does not exist; use --endpoints URL instead")
+            }
+            flags = NodeDescription.flags(inConfiguration: document)
+            flags["config-file"] = file
+        }
+        return flags.filter { !$0.value.isEmpty }
+    }
+
+    private func path(_ path: String) -> String {
+        let whole: String = path.hasPrefix("/") ? path : "\(directory)/\(path)"
+        return files.path(whole.split(separator: "/").filter { $0 != "." }.joined(separator: "/"))
+    }
+
+    /// The file that verifies the member's certificate; nil for the CAs of the system.
+    ///
+    /// No flag names it: --trusted-ca-file verifies clients, and is only mostly the same.
+    private func authority(of served: String, _ flags: [String: String]) -> String? {
+        let named: [String] = [flags["trusted-ca-file"], variables["ETCDCTL_CACERT"], flags["peer-trusted-ca-file"]]
+            .compactMap { $0.map(path) }
+        guard let own = chain(served) else { return named.first }
+        let beside: [String] = ["ca.crt", "ca.pem"].map { "\(NodeFiles.directory(of: served))/\($0)" }
+        let itself: [String] = own.first.subject == own.first.issuer ? [served] : []
+        return (named + beside).first { chain($0).map(own.isTrusted) ?? false } ?? itself.first
+    }
+
+    /// A certificate that the member accepts: one that was made for clients, or else one of the member itself.
+    private func client(trustedBy authority: String, _ flags: [String: String]) -> NodeDescription.KeyPair? {
+        func pair(_ certificate: String?, _ key: String?) -> NodeDescription.KeyPair? {
+            guard let certificate, let key else { return nil }
+            return NodeDescription.KeyPair(certificate: path(certificate), key: path(key))
+        }
+        let place: String = NodeFiles.directory(of: authority)
+        // The second is the certificate of kube-apiserver in k0s.
+        let usual: [NodeDescription.KeyPair] = [
+            "\(place)/client", "\(NodeFiles.directory(of: place))/apiserver-etcd-client",
+        ].compactMap { try? files.keyPair($0) }
+        let ofEtcdctl: NodeDescription.KeyPair? = pair(variables["ETCDCTL_CERT"], variables["ETCDCTL_KEY"])
+        let own: [NodeDescription.KeyPair] = ["", "peer-"]
+            .compactMap { pair(flags["\($0)cert-file"], flags["\($0)key-file"]) }
+            .filter { (try? chain($0.certificate)?.first.servesMembers()) ?? true }
+        let all: [NodeDescription.KeyPair] = ([ofEtcdctl].compactMap(\.self) + usual + own).filter { mayTake($0.key) }
+        guard let trusted = chain(authority) else { return all.first }
+        return all.first { chain($0.certificate)?.isTrusted(by: trusted) ?? false }
+            ?? all.first { chain($0.certificate) == nil }
+    }
+
+    /// The certificates of a file; nil if it cannot be read, which the command reports if it needs the file.
+    private func chain(_ file: String) -> CertificateChain? {
+        CertificateChain((try? files.bytes(file)).map { String(decoding: $0, as: UTF8.self) })
+    }
+}

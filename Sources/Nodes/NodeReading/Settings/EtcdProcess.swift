@@ -1,0 +1,138 @@
+import Diagnosis
+import Glibc
+import SwiftOverlayShims
+import System
+
+/// A running etcd member, as `/proc` shows it.
+package struct EtcdProcess: Sendable {
+    package let id: Int
+    private let arguments: [String]
+    /// The environment; nil without the right to read it.
+    private let variables: [String: String]?
+    private let files: NodeFiles
+
+    /// The members on this machine, without those that Lodestone has started.
+    package static func all(in files: NodeFiles) -> [EtcdProcess] {
+        // Without /proc, the files of the service remain.
+        let ids: [Int] = ((try? File.entries(of: files.path("/proc"))) ?? []).compactMap { Int($0) }
+        return ids.sorted().compactMap { EtcdProcess($0, files) }.filter { !$0.isManaged }
+    }
+
+    /// Reads a process; nil if it has ended, or is another program or a subcommand such as `etcd grpc-proxy`.
+    private init?(_ id: Int, _ files: NodeFiles) {
+        func words(_ name: String) -> [String]? {
+            (try? files.read(files.path("/proc/\(id)/\(name)")))?.split(separator: 0, omittingEmptySubsequences: false)
+                .dropLast().map { String(decoding: $0, as: UTF8.self) }
+        }
+        guard let line = words("cmdline"), let program = line.first, EtcdLaunch.isEtcd(program),
+            line.dropFirst().first?.hasPrefix("-") ?? true, !line.contains("--version")
+        else { return nil }
+        (self.id, self.files, arguments) = (id, files, Array(line.dropFirst()))
+        variables = words("environ").map { words in
+            Dictionary(words.compactMap(UnitSyntax.assignment).map { ($0.name, $0.value) }) { first, _ in first }
+        }
+    }
+
+    /// Its directory in `/proc`.
+    package var directory: String { files.path("/proc/\(id)") }
+
+    package var owner: Int? { status("Uid").first }
+
+    /// The flags of its command line, without their dashes.
+    package var flags: [String: String] { StaticPod.flags(in: arguments) }
+
+    /// Whether its addresses belong to another network than that of this command, as in a container.
+    package var hasOwnNetwork: Bool {
+        guard let own = File.target(ofLink: "\(directory)/ns/net") else { return status("NSpid").count > 1 }
+        return own != File.target(ofLink: files.path("/proc/self/ns/net"))
+    }
+
+    /// Whether root, the user etcd, one of these users or a service for etcd has started it.
+    ///
+    /// Anybody can start a program named etcd. Its flags must not make root read a key, or run an executable.
+    package func isTrusted(by users: [Int]) -> Bool {
+        guard let owner else { return false }
+        let accounts: String = String(decoding: (try? files.read(files.path("/etc/passwd"))) ?? [], as: UTF8.self)
+        let isEtcd: Bool = accounts.split(separator: "\n").contains { $0.hasPrefix("etcd:x:\(owner):") }
+        return owner == 0 || isEtcd || users.contains(owner) || unit?.contains("etcd") == true
+    }
+
+    /// Whether it has the database of a data directory open, and belongs to the owner of that file or to root.
+    ///
+    /// Anybody can start a program named etcd, so its name and its flags prove nothing.
+    package func serves(_ dataDirectory: String) -> Bool {
+        var (database, open): (stat, stat) = (stat(), stat())
+        guard stat("\(dataDirectory)/member/snap/db", &database) == 0, let owner,
+            [0, Int(database.st_uid)].contains(owner)
+        else { return false }
+        return ((try? File.entries(of: "\(directory)/fd")) ?? []).contains { name in
+            stat("\(directory)/fd/\(name)", &open) == 0
+                && (open.st_dev, open.st_ino) == (database.st_dev, database.st_ino)
+        }
+    }
+
+    /// How it was started; without the right to read its environment, the files of its service stand in for that.
+    func launch() throws(NodeFailure) -> EtcdLaunch {
+        var service: EtcdLaunch?
+        if variables == nil, let unit { service = try EtcdUnit(files: files, name: unit).launch() }
+        guard variables != nil || service != nil || flags["advertise-client-urls"] ?? flags["config-file"] != nil else {
+            throw NodeFailure(
+                "cannot read the settings of etcd (process \(id)); run the command as root, with sudo, or use "
+                    + "--endpoints URL")
+        }
+        return EtcdLaunch(
+            source: "process \(id)", arguments: arguments, variables: variables ?? service?.variables ?? [:],
+            directory: File.target(ofLink: "\(directory)/cwd") ?? service?.directory ?? "/",
+            files: files, mayTake: { mayRead($0) })
+    }
+
+    /// Whether the permissions of a file and of its directories let the process read it.
+    ///
+    /// A file that this command cannot reach passes, and fails later with its own error.
+    private func mayRead(_ file: String) -> Bool {
+        guard owner != 0, let resolved = realpath(file, nil) else { return true }
+        defer { free(resolved) }
+        let (user, groups): (Int?, [Int]) = (owner, status("Gid") + status("Groups"))
+        var (path, right): (String, mode_t) = (String(cString: resolved), S_IROTH)
+        while path.count > files.root.count {
+            var found: stat = stat()
+            guard stat(path, &found) == 0 else { return false }
+            let shift: mode_t = Int(found.st_uid) == user ? 6 : groups.contains(Int(found.st_gid)) ? 3 : 0
+            guard found.st_mode & (right << shift) != 0 else { return false }
+            (path, right) = (NodeFiles.directory(of: path), S_IXOTH)
+        }
+        return true
+    }
+
+    /// `Spawn` sets the variable.
+    ///
+    /// The group shows the same to a user who may not read it.
+    private var isManaged: Bool {
+        variables?["LODESTONE_MANAGED"] != nil || groups.joined().contains { $0.hasPrefix("lodestone") }
+    }
+
+    /// The service of the system to which it belongs.
+    private var unit: String? {
+        groups.first { $0.first == "system.slice" }?.first { $0.hasSuffix(".service") }.map(String.init)
+    }
+
+    /// The paths of its control groups, in parts.
+    private var groups: [[Substring]] { lines("cgroup").map { Array($0.split(separator: "/").dropFirst()) } }
+
+    /// Whether its paths mean other files than for this command, as in a container.
+    var hasOwnRoot: Bool {
+        var (own, ours): (stat, stat) = (stat(), stat())
+        guard stat("\(directory)/root", &own) == 0, stat(files.path("/"), &ours) == 0 else { return false }
+        return own.st_dev != ours.st_dev || own.st_ino != ours.st_ino
+    }
+
+    private func status(_ name: String) -> [Int] {
+        let line: Substring = lines("status").first { $0.hasPrefix("\(name):") } ?? ""
+        return line.split(whereSeparator: \.isWhitespace).compactMap { Int($0) }
+    }
+
+    /// The lines of a file; none if the process has ended.
+    private func lines(_ name: String) -> [Substring] {
+        String(decoding: (try? files.read("\(directory)/\(name)")) ?? [], as: UTF8.self).split(separator: "\n")
+    }
+}

@@ -1,0 +1,81 @@
+import Diagnosis
+import Model
+
+/// Finds the etcd of a node that kubeadm has set up.
+///
+/// The paths are those of https://kubernetes.io/docs/setup/best-practices/certificates/.
+struct KubeadmReader: Sendable {
+    let files: NodeFiles
+
+    /// Reads the manifest of etcd or, if the node has none, that of kube-apiserver, which names an external etcd.
+    ///
+    /// - Parameter manifest: The manifest to read instead.
+    /// - Returns: The etcd.
+    /// - Throws: `NodeFailure` if no manifest names an etcd, or if a file cannot be read.
+    func read(manifest: String?) throws(NodeFailure) -> NodeDescription {
+        let layout: NodeLayout = NodeLayout(distribution: "kubeadm", files: files)
+        let usual = ["etcd", "kube-apiserver"].map { layout.place(of: "\(NodeLayout.manifests)/\($0).yaml") }
+        for file in manifest.map({ [$0] }) ?? usual {
+            guard let document = try files.document(file) else { continue }
+            guard let pod = StaticPod(document), pod.program != nil else {
+                throw NodeFailure("\(file.inert) is not the manifest of a Pod with etcd or kube-apiserver")
+            }
+            var etcd: NodeDescription =
+                pod.program == .etcd ? try member(pod, in: file) : withService(try servers(of: pod, in: file))
+            etcd.distribution = layout.distribution
+            return etcd
+        }
+        if let manifest { throw NodeFailure("\"--manifest\": \(manifest.inert) does not exist") }
+        throw NodeFailure(
+            "\(files.path(NodeLayout.manifests).inert) has neither etcd.yaml nor kube-apiserver.yaml; run the command on a "
+                + "control-plane node, or name the manifest with --manifest FILE")
+    }
+
+    /// Adds the member that runs as a service beside kube-apiserver, as with Kubespray.
+    private func withService(_ servers: NodeDescription) -> NodeDescription {
+        // The files of kube-apiserver are enough for a client.
+        guard
+            var member = try? NodeReader(files: files).services().first(where: { $0.isReached(at: servers.endpoints) })
+        else { return servers }
+        (member.endpoints, member.authority) = (servers.endpoints, servers.authority ?? member.authority)
+        member.client = servers.client ?? member.client
+        return member
+    }
+
+    private func member(_ pod: StaticPod, in file: String) throws(NodeFailure) -> NodeDescription {
+        var etcd = NodeDescription(flags: pod.flags, in: file) { files.path(pod.nodePath($0)) }
+        (etcd.starter, etcd.version) = (.staticPod, pod.version)
+        guard !etcd.endpoints.isEmpty else {
+            throw NodeFailure("\(file.inert): etcd has no flag --advertise-client-urls; use --endpoints URL instead")
+        }
+        guard let authority = etcd.authority else { return etcd }
+        // This certificate comes first, because nothing else depends on it.
+        let directory = NodeFiles.directory(of: authority)
+        etcd.client = try files.keyPair("\(directory)/healthcheck-client")
+        guard etcd.client == nil else { return etcd }
+        let server = try files.document("\(NodeFiles.directory(of: file))/kube-apiserver.yaml").flatMap(StaticPod.init)
+        let usual = try files.keyPair("\(NodeFiles.directory(of: directory))/apiserver-etcd-client")
+        etcd.client = server.flatMap(client) ?? usual
+        return etcd
+    }
+
+    private func servers(of pod: StaticPod, in file: String) throws(NodeFailure) -> NodeDescription {
+        var etcd = NodeDescription(file: file, endpoints: NodeDescription.list(pod.flags["etcd-servers"]))
+        guard !etcd.endpoints.isEmpty else {
+            throw NodeFailure(
+                "\(file.inert): kube-apiserver has no flag --etcd-servers; use --endpoints URL instead")
+        }
+        guard !etcd.endpoints.allSatisfy({ $0.hasPrefix("http://") }) else { return etcd }
+        etcd.authority = pod.flags["etcd-cafile"].map { files.path(pod.nodePath($0)) }
+        etcd.client = client(of: pod)
+        return etcd
+    }
+
+    private func client(of server: StaticPod) -> NodeDescription.KeyPair? {
+        guard let certificate = server.flags["etcd-certfile"], let key = server.flags["etcd-keyfile"] else {
+            return nil
+        }
+        return NodeDescription.KeyPair(
+            certificate: files.path(server.nodePath(certificate)), key: files.path(server.nodePath(key)))
+    }
+}

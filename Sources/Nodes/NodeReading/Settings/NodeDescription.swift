@@ -1,0 +1,152 @@
+import Diagnosis
+package import Etcd
+package import Model
+import Transport
+
+/// The etcd of a Kubernetes distribution or of a service, as the files on one of its machines describe it.
+///
+/// All paths are paths on this machine, not in a container.
+package struct NodeDescription: Sendable, Equatable {
+    /// A client certificate with its key.
+    package struct KeyPair: Sendable, Equatable {
+        package var certificate: String
+        package var key: String
+
+        package init(certificate: String, key: String) {
+            self.certificate = certificate
+            self.key = key
+        }
+    }
+
+    /// What starts and stops a member.
+    package enum Starter: Sendable, Equatable {
+        /// The kubelet, while `file` is in its directory.
+        case staticPod
+        case service(unit: String, program: String, user: String?)
+    }
+
+    /// The manifest, the configuration file or the process that describes the etcd.
+    package var file: String
+    /// The client URLs by which other machines reach it, as far as the file has such URLs.
+    package var endpoints: [String]
+    /// The name of the member on this node; nil if the file describes only a client.
+    package var name: String?
+    package var dataDirectory: String?
+    package var peerURLs: [String] = []
+    /// The URLs that serve `/metrics`; empty if the client port does.
+    package var metricsURLs: [String] = []
+    /// The file with the certificate authority.
+    package var authority: String?
+    /// The client certificate; nil if none was found.
+    package var client: KeyPair?
+    /// Whether the member accepts only clients with a certificate.
+    package var needsClient: Bool = false
+    /// The server of k3s or RKE2 that uses this etcd.
+    package var server: RancherServer?
+    /// `kubeadm`, `k3s`, `rke2` or `systemd`; nil if only a process describes the etcd.
+    package var distribution: String?
+    /// Nil if Lodestone cannot start the member.
+    package var starter: Starter?
+    /// The flags of the member, without their dashes and with its own paths.
+    package var flags: [String: String] = [:]
+    /// The files that set the flags, in the order in which they apply.
+    package var settingsFiles: [String] = []
+    /// The one among them that `--config-file` names.
+    package var configurationFile: String?
+    /// The certificates and keys that the flags name, by flag.
+    package var namedFiles: [String: String] = [:]
+    /// The directory of `--wal-dir`.
+    package var logDirectory: String?
+    /// The version in the name of the member's image.
+    package var version: String?
+
+    /// The client URLs of this node's member; `endpoints` may also have those of the others.
+    package var clientURLs: [String] { flags["advertise-client-urls"].map(Self.list) ?? endpoints }
+
+    /// The members of `--initial-cluster`.
+    package var initialMembers: [EtcdMember] {
+        (try? MemberChoice.members(listed: Self.list(flags["initial-cluster"]))) ?? []
+    }
+
+    /// The member of this node, without an ID.
+    package var member: EtcdMember {
+        EtcdMember(
+            name: name ?? "default", peerURLs: peerURLs.isEmpty ? [EtcdMember.defaultPeerURL] : peerURLs,
+            clientURLs: clientURLs)
+    }
+
+    /// Whether one of these URLs leads to the member of this node.
+    package func isReached(at urls: [String]) -> Bool {
+        let own: [String] =
+            clientURLs + Self.list(flags["listen-client-urls"]).map { $0.replacing("//0.0.0.0:", with: "//127.0.0.1:") }
+        return !Set(Endpoint.urls(own)).isDisjoint(with: Endpoint.urls(urls))
+    }
+
+    /// The options that name this etcd.
+    package var options: ShellCommand {
+        let trust: [String] = authority.map { ["--cacert", $0] } ?? []
+        let identity: [String] = client.map { ["--cert", $0.certificate, "--key", $0.key] } ?? []
+        return ShellCommand(arguments: endpoints.flatMap { ["--endpoints", $0] } + trust + identity)
+    }
+}
+
+extension NodeDescription {
+    /// Describes a member by its flags, without a client certificate.
+    ///
+    /// - Parameters:
+    ///   - flags: The flags of etcd, without their dashes.
+    ///   - file: The file that has them.
+    ///   - path: Turns a path of the member into one on this machine.
+    package init(flags: [String: String], in file: String, path: (String) -> String) {
+        func urls(_ flag: String) -> [String] { Self.list(flags[flag]) }
+        // k3s leaves the advertised URLs out on nodes that have joined. Its last address to listen on is the node's.
+        let listening = urls("listen-client-urls").suffix(1).map { $0.replacing("://0.0.0.0:", with: "://127.0.0.1:") }
+        let advertised = urls("advertise-client-urls")
+        self.init(file: file, endpoints: advertised.isEmpty ? listening : advertised)
+        name = flags["name"]
+        dataDirectory = flags["data-dir"].map(path)
+        (self.flags, settingsFiles) = (flags, [file])
+        namedFiles = flags.filter { $0.key.hasSuffix("-file") && !$0.value.isEmpty }.mapValues(path)
+        for part in Self.list(flags["auth-token"]).compactMap(UnitSyntax.assignment) where part.name.hasSuffix("-key") {
+            namedFiles[part.name] = path(part.value)
+        }
+        logDirectory = flags["wal-dir"].map(path).flatMap { [dataDirectory] in
+            $0 == "\(dataDirectory ?? "")/member/wal" ? nil : $0
+        }
+
+        peerURLs = urls("initial-advertise-peer-urls")
+        // With this flag, the client port serves only gRPC.
+        if flags["listen-client-http-urls"] != nil { metricsURLs = urls("listen-metrics-urls") }
+        if endpoints.contains(where: { $0.hasPrefix("https://") }) {
+            authority = flags["trusted-ca-file"].map(path)
+            // etcd asks for client certificates as soon as it has an authority, whatever --client-cert-auth says.
+            needsClient = authority != nil
+        }
+    }
+
+    /// The settings of etcd's configuration file that are texts or true, by the names of their flags.
+    package static func flags(inConfiguration document: Value) -> [String: String] {
+        var flags: [String: String] = [:]
+        let parts: [(prefix: String, content: Value?)] = [
+            ("", document), ("", document["client-transport-security"]), ("peer-", document["peer-transport-security"]),
+        ]
+        for part in parts {
+            for (name, value) in part.content?.members ?? [:] {
+                flags[part.prefix + name] = value.string ?? (value == true ? "true" : nil)
+            }
+        }
+        return flags
+    }
+
+    /// The parts of a value with commas.
+    package static func list(_ text: String?) -> [String] {
+        (text ?? "").split(separator: ",").map { String($0).trimmed }.filter { !$0.isEmpty }
+    }
+}
+
+extension NodeDescription {
+    /// The files for a client, by their keys in a Secret.
+    package var clientFiles: [String: String] {
+        ["ca.crt": authority, "tls.crt": client?.certificate, "tls.key": client?.key].compactMapValues(\.self)
+    }
+}

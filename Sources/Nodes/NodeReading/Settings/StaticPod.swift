@@ -1,0 +1,88 @@
+package import Model
+
+/// The container of etcd or kube-apiserver, or else the first one, in the manifest of a static pod.
+package struct StaticPod: Sendable {
+    /// The programs that name an etcd.
+    package enum Program: String, Sendable, CaseIterable {
+        case etcd
+        case apiServer = "kube-apiserver"
+    }
+
+    /// The program that the container runs; nil for any other one.
+    package let program: Program?
+    /// The version in the tag of its image.
+    package let version: String?
+    /// Its flags, without their dashes; for etcd also those that environment variables set.
+    package private(set) var flags: [String: String] = [:]
+    /// The directories and files of the node in the container, the longest path first.
+    private let mounts: [(inside: String, outside: String)]
+
+    /// Reads a manifest; nil if it is not that of a pod.
+    package init?(_ document: Value) {
+        let containers = document[path: "spec", "containers"]?.array ?? []
+        let found = containers.compactMap { container in
+            let command = container["command"]?.array?.first?.string?.split(separator: "/").last.map(String.init)
+            let names = [command, container["name"]?.string].compactMap(\.self)
+            return names.compactMap(Program.init(rawValue:)).first.map { (container, $0) }
+        }
+        guard document["kind"] == "Pod", let container = found.first?.0 ?? containers.first else { return nil }
+        let program: Program? = found.first?.1
+        self.program = program
+        let tag: Substring = container["image"]?.string?.prefix { $0 != "@" }.split(separator: ":").last ?? ""
+        version = EtcdVersion(String(tag.trimmingPrefix("v").prefix { $0 != "-" }))?.description
+        let volumes = document[path: "spec", "volumes"]?.array ?? []
+        mounts = (container["volumeMounts"]?.array ?? []).compactMap { mount -> (inside: String, outside: String)? in
+            let volume = volumes.first { $0["name"] == mount["name"] }
+            guard let inside = mount["mountPath"]?.string, let outside = volume?[path: "hostPath", "path"]?.string
+            else { return nil }
+            return (Self.plain(inside), Self.plain("\(outside)/\(mount["subPath"]?.string ?? "")"))
+        }.sorted { $0.inside.count > $1.inside.count }
+        for variable in container["env"]?.array ?? [] where program == .etcd {
+            guard let name = variable["name"]?.string, name.hasPrefix("ETCD_") else { continue }
+            flags[name.dropFirst(5).lowercased().replacing("_", with: "-")] = variable["value"]?.string
+        }
+        let words = ["command", "args"].flatMap { container[$0]?.array ?? [] }.compactMap(\.string)
+        flags.merge(Self.flags(in: words)) { $1 }
+    }
+
+    /// The flags of a command line, without their dashes: `--name=value`, `--name value` or `--name`.
+    package static func flags(in line: [String]) -> [String: String] {
+        var (flags, words): ([String: String], ArraySlice<String>) = ([:], line[...])
+        while let word = words.popFirst() {
+            guard word.hasPrefix("-") else { continue }
+            let parts = word.drop { $0 == "-" }.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
+            let isSeparate = parts.count == 1 && words.first?.hasPrefix("-") == false
+            flags[String(parts[0])] = parts.count > 1 ? String(parts[1]) : isSeparate ? words.popFirst() : "true"
+        }
+        return flags
+    }
+
+    /// Whether an etcd is of an earlier minor version than the one that wrote some data.
+    package static func isTooOld(_ version: String, for writer: String) -> Bool {
+        guard let own = EtcdVersion(version), let needed = EtcdVersion(writer) else { return false }
+        return (own.major, own.minor) < (needed.major, needed.minor)
+    }
+
+    /// The text of a manifest with another version in the tag of its image, and without the digest of the former one.
+    package static func replacing(_ old: String, with new: String, in manifest: String) -> String {
+        guard let tag = manifest.firstRange(of: ":\(old)") ?? manifest.firstRange(of: ":v\(old)") else {
+            return manifest
+        }
+        let rest: Substring = manifest[tag.upperBound...]
+        let end: Substring = rest.drop { !$0.isWhitespace && !"\"',}".contains($0) }
+        return "\(manifest[..<tag.upperBound].dropLast(old.count))\(new)\(rest.first == "-" ? "-0" : "")\(end)"
+    }
+
+    /// The files and directories of the node that the container sees.
+    package var mounted: [String] { mounts.map(\.outside) }
+
+    /// The path on the node of a path in the container.
+    package func nodePath(_ path: String) -> String {
+        let path = Self.plain(path)
+        guard let mount = mounts.first(where: { "\(path)/".hasPrefix("\($0.inside)/") }) else { return path }
+        return mount.outside + path.dropFirst(mount.inside.count)
+    }
+
+    /// A path without repeated slashes and without a final one.
+    private static func plain(_ path: String) -> String { path.split(separator: "/").map { "/\($0)" }.joined() }
+}

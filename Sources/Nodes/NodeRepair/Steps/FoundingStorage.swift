@@ -1,0 +1,18 @@
+package import Archive
+package import Etcd
+package import Model
+
+/// The backups from which a node can start a new cluster.
+package protocol FoundingStorage {
+    /// The newest state.
+    var plan: StatePlan { get }
+    /// The clusters that nodes have started.
+    var notes: [RecoveryNote] { get }
+
+    /// The verified database of the newest state.
+    func fetch() async throws -> (path: String, summary: DatabaseSummary)
+    /// Writes the database of the newest backup without the change log, so that it has its own raft index.
+    func fetchBackup(to path: String) async throws
+    /// Notes a new cluster before it starts, and fails if another node has noted one since the plan was made.
+    func claim(_ cluster: ClusterID, for member: EtcdMember, at revision: Int64) async throws
+}

@@ -1,0 +1,86 @@
+import Glibc
+import Model
+package import NodeReading
+import System
+
+/// Exchanges the data of a stopped member, so that an interrupted recovery finds the former data again.
+///
+/// Until the result is in place, the former data has a fixed name, which `MemberDisk` reads. The log of `--wal-dir` moves
+/// away after `member` and arrives before it, so `member` alone shows the state.
+package struct HeldData: Sendable {
+    package let directory: DataDirectory
+    private let logDirectory: String?
+    private let time: Timestamp
+
+    package var member: String { "\(directory.path)/member" }
+    package var disk: MemberDisk { MemberDisk(directory.path, logDirectory: logDirectory) }
+    private var parts: [String] { [member] + [logDirectory].compactMap(\.self) }
+
+    package init(of starter: MemberStarter) throws {
+        // The user of etcd must pass through the directories above its own.
+        for place in [starter.data, starter.node.logDirectory].compactMap(\.self) {
+            let missing: [String] = sequence(first: File.parent(place), next: File.parent).prefix {
+                !File.isDirectory($0)
+            }
+            for path in missing.reversed() where mkdir(path, 0o755) != 0 { throw FileError(path, errno: errno) }
+        }
+        // A new disk has a directory that belongs to root.
+        if let owner = starter.owner, FileOwner(of: starter.data)?.user == 0,
+            chown(starter.data, owner.user, owner.group) != 0
+        {
+            throw FileError(starter.data, errno: errno)
+        }
+        directory = try DataDirectory(starter.data, owner: starter.owner)
+        logDirectory = starter.node.logDirectory
+        time = starter.time
+    }
+
+    /// Moves the former data to its fixed name, and frees the place that etcd uses.
+    func hold() throws {
+        if !disk.isHeld { _ = try release() }
+        let isCopy: Bool = InputFile.exists("\(member)/\(MemberDisk.copyMark)")
+        for part in parts {
+            if !File.isDirectory(part + MemberDisk.heldMark) {
+                try Files<FileError>.makeDirectory(part)
+                try Files<FileError>.rename(part, to: part + MemberDisk.heldMark)
+            } else if let moved = try FormerFile.setAside(part, at: time), isCopy {
+                try Files<FileError>.removeTree(moved)
+            }
+        }
+    }
+
+    /// Puts the draft where etcd finds it; a copy is deleted again, and does not end the recovery.
+    func install(isCopy: Bool) throws {
+        try hold()
+        let draft: String = directory.draft
+        if isCopy { try Files<FileError>.append([], to: "\(draft)/\(MemberDisk.copyMark)") }
+        if let logDirectory {
+            try Files<FileError>.makeDirectory(logDirectory)
+            for name in try Files<FileError>.entries(of: "\(draft)/wal") {
+                try Self.copy("\(draft)/wal/\(name)", to: "\(logDirectory)/\(name)")
+            }
+            try Files<FileError>.removeTree("\(draft)/wal")
+            try Files<FileError>.syncTree(logDirectory)
+            try directory.owner?.give(logDirectory)
+        }
+        _ = try directory.replace(at: time)
+        try Files<FileError>.makeDirectory("\(draft)/snap")
+    }
+
+    /// Gives the former data its lasting names, and returns them.
+    package func release() throws -> [String] {
+        try parts.reversed().filter { rmdir($0 + MemberDisk.heldMark) != 0 }.compactMap {
+            try FormerFile.setAside($0 + MemberDisk.heldMark, at: time, as: $0)
+        }
+    }
+
+    static func copy(_ source: String, to target: String) throws(FileError) {
+        let input: Int32 = try Files<FileError>.open(source, O_RDONLY)
+        defer { close(input) }
+        let output: Int32 = try Files<FileError>.open(target, O_WRONLY | O_CREAT | O_TRUNC)
+        defer { close(output) }
+        while case let count = sendfile(output, input, nil, 64 << 20), count != 0 {
+            guard count > 0 || errno == EINTR else { throw FileError(target, errno: errno) }
+        }
+    }
+}

@@ -1,0 +1,196 @@
+package import Diagnosis
+import Glibc
+import Crypto
+import Etcd
+package import Model
+package import NodeReading
+import Programs
+import System
+
+/// Stops and starts the member of this node through the kubelet or systemd.
+package struct MemberStarter {
+    package let node: NodeDescription
+    package let machine: NodeFiles
+    /// The variables for the programs that it runs.
+    package let environment: [String: String]
+    package let deadline: ContinuousClock.Instant
+    /// The time in the names of all files that this run keeps.
+    package let time: Timestamp
+    /// Shows a step to the user.
+    package let note: @Sendable (String) throws -> Void
+
+    package init(
+        node: NodeDescription, machine: NodeFiles, environment: [String: String], deadline: ContinuousClock.Instant,
+        time: Timestamp, note: @escaping @Sendable (String) throws -> Void
+    ) {
+        self.node = node
+        self.machine = machine
+        self.environment = environment
+        self.deadline = deadline
+        self.time = time
+        self.note = note
+    }
+
+    package var data: String { node.dataDirectory ?? "" }
+    private var manifest: String { machine.path(NodeLayout.etcdManifest) }
+    private var parked: String { machine.path(NodeLayout.parkedManifest) }
+
+    /// The user of the service; nil for root.
+    package var owner: FileOwner? {
+        guard case .service(_, _, let user?) = node.starter else { return nil }
+        return FileOwner(argument: user)
+    }
+
+    private var whereToLook: String {
+        guard case .service(let unit, _, _) = node.starter else {
+            return "see `crictl ps -a --name etcd` and `journalctl -u kubelet`"
+        }
+        return "see `journalctl -u \(unit)`"
+    }
+
+    /// Fails if the machine lacks what no backup contains.
+    package func requireMachine(version: String?) throws(NodeFailure) {
+        func points(_ file: String) -> [Substring] {
+            String(decoding: (try? machine.bytes(machine.path(file))) ?? [], as: UTF8.self).split(
+                whereSeparator: \.isNewline
+            )
+            .filter { !String($0).trimmed.hasPrefix("#") }.compactMap {
+                $0.split(whereSeparator: \.isWhitespace).dropFirst().first
+            }
+        }
+        let mounted: [[Substring]] = points("/proc/self/mounts").map { $0.split(separator: "/") }
+        for point in points("/etc/fstab") where !mounted.isEmpty {
+            let names: [Substring] = point.split(separator: "/")
+            guard !names.isEmpty, data.split(separator: "/").starts(with: names), !mounted.contains(names),
+                File.target(ofLink: String(point)) == nil
+            else { continue }
+            throw NodeFailure(
+                "the disk at \(String(point).inert) is not mounted, and may have the data of etcd; mount it, or remove it from /etc/fstab"
+            )
+        }
+        guard case .service(_, let program, let user) = node.starter else { return }
+        if program.hasPrefix("/"), !InputFile.exists(machine.path(program)) {
+            throw NodeFailure(
+                "\(program.inert) does not exist; install etcd\(version.map { " \($0.inert)" } ?? "") there, and run the command again"
+            )
+        }
+        if let user, owner == nil {
+            throw NodeFailure(
+                "the user of the service does not exist; run \(ShellCommand(arguments: ["useradd", "--system", user])), and then this command again"
+            )
+        }
+    }
+
+    /// Returns when no etcd uses the data, and none is started again.
+    package func stop() async throws {
+        if case .service(let unit, _, _) = node.starter {
+            if try !EtcdUnit(files: machine, name: unit).paths().isEmpty {
+                try await systemctl("daemon-reload")
+                try await systemctl("stop", unit)
+            }
+        } else if FormerFile.exists(manifest) {
+            _ = try FormerFile.setAside(parked, at: time)
+            try Files<FileError>.rename(manifest, to: parked)
+        }
+        var free: Int = 0
+        let start: ContinuousClock.Instant = .now
+        // The kubelet may just be starting a container that has crashed.
+        while free < (node.starter == .staticPod ? 6 : 1) {
+            guard .now < start + .seconds(120) else {
+                throw NodeFailure(
+                    "etcd still uses \(data.inert); \(whereToLook), stop it, and run the command again")
+            }
+            try await Task.sleep(for: .milliseconds(500))
+            let running: [EtcdProcess] = processes
+            // A kubelet that has reached no API server since its start does not end a Pod whose manifest is gone.
+            for process in running where .now > start + .seconds(3) {
+                kill(pid_t(process.id), .now > start + .seconds(20) ? SIGKILL : SIGTERM)
+            }
+            free = running.isEmpty && !DataDirectory.isUsed(data) ? free + 1 : 0
+        }
+    }
+
+    /// The etcd of this member; one whose data was deleted is known by its name and its address.
+    private var processes: [EtcdProcess] {
+        EtcdProcess.all(in: machine).filter { process in
+            process.serves(data)
+                || !process.hasOwnNetwork
+                    && ["name", "listen-peer-urls"].allSatisfy {
+                        node.flags[$0] != nil && process.flags[$0] == node.flags[$0]
+                    }
+        }
+    }
+
+    /// Makes the stopped member belong to these members.
+    func configure(for members: [EtcdMember]) throws {
+        let editor: FlagEditor = try editor()
+        try editor.write(FlagEditor(node: node, files: machine).joining(members), at: time)
+    }
+
+    /// Starts the stopped member, and does not wait for it.
+    package func start() async throws {
+        guard case .service(let unit, _, _) = node.starter else {
+            // The kubelet delays a Pod that has crashed by up to five minutes, unless it has changed. A member of an existing
+            // cluster ignores this flag.
+            try editor().write(
+                ["initial-cluster-token": "recovered-\(Hex.encode(RandomBytes.make(count: 4)))"], at: time)
+            try Files<FileError>.makeDirectory(File.parent(manifest))
+            try Files<FileError>.rename(parked, to: manifest)
+            // Without an API server, the kubelet waits for the end of the former Pod. Its restart stops no container.
+            return await kubelet("restart")
+        }
+        try await systemctl("daemon-reload")
+        // A unit may have no failure, and no section [Install].
+        try? await systemctl("reset-failed", unit)
+        try? await systemctl("enable", unit)
+        // Without a quorum, etcd never reports that it has started.
+        try await systemctl("start", "--no-block", unit)
+        if node.distribution != NodeLayout.systemd { await kubelet("start") }
+    }
+
+    /// A failure is ignored, because the kubelet may run in another way.
+    private func kubelet(_ action: String) async {
+        for verb in ["enable", "reset-failed", action] { try? await systemctl(verb, "kubelet") }
+    }
+
+    /// Waits for a condition; it gives up when no etcd has run for `patience`, which includes the download of an image.
+    package func wait(for goal: String, patience: Duration = .seconds(240), until isDone: () async throws -> Bool)
+        async throws
+    {
+        var (idle, last): (Duration, ContinuousClock.Instant) = (.zero, .now)
+        while try await !isDone() {
+            try await Task.sleep(for: .milliseconds(500))
+            if !DataDirectory.isUsed(data) { idle += .now - last }
+            last = .now
+            guard idle < patience else {
+                throw NodeFailure(
+                    "etcd does not start or does not stay up; \(whereToLook), remove the cause, and run the command again"
+                )
+            }
+            guard last < deadline else {
+                throw NodeFailure(
+                    "the time ended before \(goal); \(whereToLook); to continue, run the command again", kind: .timedOut
+                )
+            }
+        }
+    }
+
+    private func editor() throws -> FlagEditor {
+        FlagEditor(node: try NodeReader(files: machine).read(node.distribution ?? ""), files: machine)
+    }
+
+    private func systemctl(_ arguments: String...) async throws {
+        let line: ShellCommand = ShellCommand(arguments: ["systemctl"] + arguments)
+        let program: Subprocess = Subprocess(
+            "/bin/sh", ["-c", "exec \(line.line) 2>&1"], environment: environment, directory: "/")
+        let ending: Subprocess.Ending
+        do {
+            ending = try await program.output(input: .nothing, limit: .seconds(180))
+        } catch {
+            throw NodeFailure("\(line) \(error)")
+        }
+        guard ending.code == 0 else {
+            throw NodeFailure("\(line) failed (\(String(decoding: ending.output, as: UTF8.self).trimmed.inert))")
+        }
+    }
+}

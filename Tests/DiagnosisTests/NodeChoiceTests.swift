@@ -1,0 +1,180 @@
+import Archive
+import Etcd
+import Model
+import Testing
+
+@testable import Diagnosis
+
+/// The node is `a`, of the members `a`, `b` and `c`; its disk has revision 100, and the storage 90.
+struct NodeChoiceTests {
+    private static let old = ClusterID(7)
+    private static let new = successor(of: old)
+
+    private static func successor(of id: ClusterID) -> ClusterID {
+        RestoredCluster(members: [], source: id, revision: 1, data: []).id
+    }
+
+    private static func members(_ names: String) -> [EtcdMember] {
+        names.map { letter in
+            let name = letter.lowercased()
+            return EtcdMember(
+                id: MemberID(UInt64(name.utf8.first ?? 0)), name: name, peerURLs: ["http://\(name):2380"],
+                clientURLs: ["http://\(name):2379"], isLearner: letter.isUppercase)
+        }
+    }
+
+    private static func seen(
+        _ names: String, _ revision: Int64? = 100, of list: String = "abc", in cluster: ClusterID = old,
+        serves: Bool = true
+    ) -> [PeerSighting] {
+        members(names).map {
+            PeerSighting(
+                member: $0, cluster: cluster, members: members(list), revision: revision,
+                servingURL: serves ? $0.clientURLs[0] : nil)
+        }
+    }
+
+    private static func facts(_ sightings: [PeerSighting], gone: String = "") -> NodeFacts {
+        var facts = NodeFacts(own: members("a")[0], stored: .init(cluster: old, revision: 90))
+        facts.sightings = sightings
+        facts.remembered = members("abc")
+        facts.history = [old]
+        facts.disk = .init(
+            identity: RaftIdentity(member: 97, cluster: old), members: members("abc"), revision: 100, isWhole: true)
+        facts.gone = gone.map(String.init)
+        return facts
+    }
+
+    private func choice(_ sightings: [PeerSighting]..., gone: String = "", change: (inout NodeFacts) -> Void = { _ in })
+        -> String
+    {
+        var facts = Self.facts(sightings.flatMap(\.self), gone: gone)
+        change(&facts)
+        switch NodeChoice(facts) {
+        case .join(let group, let former): return "join \(group.names.joined()) -\(former.map(\.name).joined())"
+        case .found(let fromDisk): return fromDisk ? "disk" : "storage"
+        case .refuse(.silent(let names)): return "silent \(names.joined())"
+        case .refuse(let refusal): return String("\(refusal)".prefix(while: \.isLetter))
+        case let other: return String("\(other)".prefix(while: \.isLetter))
+        }
+    }
+
+    @Test("A serving majority goes first, and keeps serving")
+    func majority() {
+        #expect(choice(Self.seen("abc")) == "nothing")
+        #expect(choice(Self.seen("abc")) { $0.sightings[1].alarms = ["NOSPACE"] } == "alarm")
+        #expect(choice(Self.seen("abc")) { $0.disk.isDeleted = true } == "join abc -a")
+        #expect(choice(Self.seen("a", of: "a")) { $0.disk.isDeleted = true } == "onlyInMemory")
+        #expect(choice(Self.seen("bc")) == "join bc -a")
+        #expect(choice(Self.seen("bc", nil)) == "untrusted")
+        #expect(choice(Self.seen("bcd", of: "abcde")) == "start")
+        #expect(choice(Self.seen("bcd", of: "abcde")) { $0.disk = .init() } == "silentBeside")
+        #expect(choice(Self.seen("bc"), gone: "bc") { $0.disk = .init() } == "join bc -a")
+        #expect(choice(Self.seen("bc")) { $0.storageProblem = "down" } == "join bc -a")
+        #expect(choice(Self.seen("bc", of: "bcd"), gone: "d") { $0.disk = .init() } == "join bc -d")
+        #expect(choice(Self.seen("bc", of: "Abc"), Self.seen("A", of: "Abc", serves: false)) == "promote")
+        #expect(choice(Self.seen("bc", of: "Abc")) == "join bc -a")
+        #expect(choice(Self.seen("abc")) { $0.outvoted = ["a"] } == "join abc -a")
+        #expect(choice(Self.seen("abc")) { $0.outvoted = ["b"] } == "wrongMembers")
+        #expect(choice(Self.seen("bc")) { $0.isDisputed = true } == "disputed")
+        #expect(choice(Self.seen("ab")) { $0.replaces = true } == "needed")
+        #expect(choice(Self.seen("abc")) { $0.own.peerURLs = ["http://x:2380"] } == "nameInUse")
+    }
+
+    @Test("Without a majority, the newest data counts, and silence is not death")
+    func noMajority() {
+        #expect(choice(gone: "b") == "silent c")
+        #expect(choice(gone: "bc") == "disk")
+        #expect(choice(Self.seen("b", 1, serves: false), gone: "c") { $0.stored?.revision = 5000 } == "storage")
+        #expect(choice(gone: "bc") { $0.stored?.revision = 101 } == "storage")
+        #expect(choice(gone: "bc") { ($0.disk.revision, $0.disk.pending) = (88, 2) } == "disk")
+        #expect(choice(gone: "bc") { $0.outvoted = ["a"] } == "storage")
+        #expect(choice { $0.disk = .init() } == "silent bc")
+        #expect(choice(gone: "bc") { ($0.disk, $0.own.peerURLs) = (.init(), ["http://x:2380"]) } == "silent a")
+        #expect(choice(gone: "bc") { ($0.disk, $0.stored) = (.init(), nil) } == "noData")
+        #expect(choice(gone: "bc") { $0.storageProblem = "down" } == "unreadStorage")
+        #expect(choice(gone: "bc") { $0.stored?.cluster = 8 } == "otherStorage")
+        #expect(choice(Self.seen("b", 120, serves: false), gone: "bc") == "start")
+        #expect(choice(Self.seen("b", 120, serves: false), gone: "bc") { $0.hasFailedToStart = true } == "newerPeer")
+        #expect(choice(Self.seen("b", nil, serves: false), gone: "bc") { $0.disk = .init() } == "newerPeer")
+        #expect(choice(Self.seen("ab", serves: false), gone: "bc") == "noLeader")
+        #expect(choice([PeerSighting(member: Self.members("b")[0], distrust: "expired")], gone: "c") == "untrusted")
+    }
+
+    @Test("An erased disk on which etcd has started founds no empty cluster")
+    func blankDisk() {
+        func blank(_ facts: inout NodeFacts) { (facts.disk.revision, facts.stored) = (1, nil) }
+        #expect(choice(change: blank) == "noData")
+        #expect(choice(gone: "bc", change: blank) == "noData")
+        #expect(choice(Self.seen("de", of: "ade"), change: blank) == "join de -a")
+        #expect(choice(gone: "bc") { $0.disk.revision = 1 } == "storage")
+        #expect(choice(gone: "bc") { ($0.disk.revision, $0.disk.pending, $0.stored) = (1, 3, nil) } == "disk")
+    }
+
+    @Test("A node that returns joins the new cluster, also if the former one has a majority again")
+    func returning() {
+        let successor = Self.seen("b", 1_000_000_090, of: "b", in: Self.new)
+        #expect(choice(successor, gone: "bc") == "join b -")
+        #expect(choice(successor, Self.seen("ac", 500)) { $0.recorded = Self.new } == "join b -")
+        #expect(choice(successor, Self.seen("ac", 500)) == "severalClusters")
+        #expect(
+            choice(Self.seen("b", 2_000_000_000, of: "b", in: Self.successor(of: Self.new))) {
+                $0.history.insert(Self.new)
+            } == "join b -")
+        #expect(choice(gone: "bc") { $0.successors = [.init(cluster: Self.new, member: "b")] } == "silentSuccessor")
+        #expect(choice(gone: "bc") { $0.stored = .init(cluster: Self.new, revision: 95) } == "storage")
+        #expect(
+            choice(Self.seen("bc", 500)) {
+                $0.disk = .init(identity: RaftIdentity(member: 1, cluster: Self.new), revision: 1_000_000_090)
+            }
+                == "otherCluster")
+    }
+
+    @Test("An erased node that starts with its first flags joins the cluster of a second recovery")
+    func twoRecoveries() {
+        let newest = Self.successor(of: Self.new)
+        let found = choice(Self.seen("b", 2_000_000_000, of: "b", in: newest), Self.seen("a", 1, serves: false)) {
+            ($0.stored, $0.disk.revision) = (nil, 1)
+            ($0.history, $0.recorded, $0.left) = ([newest], newest, [Self.old, Self.new])
+        }
+        #expect(found == "join b -")
+    }
+
+    @Test("A member that has started empty serves, but is not the cluster")
+    func empty() {
+        let empty = Self.seen("a", 1, of: "a")
+        func blind(_ facts: inout NodeFacts) {
+            (facts.stored, facts.disk.revision, facts.disk.members) = (nil, nil, Self.members("a"))
+        }
+        #expect(choice(empty, Self.seen("bc"), change: blind) == "join bc -a")
+        #expect(choice(empty, Self.seen("b", serves: false), change: blind) == "otherCluster")
+        #expect(choice(Self.seen("a", 200, of: "a"), Self.seen("bc"), change: blind) == "severalClusters")
+        #expect(choice(empty, gone: "bc") == "otherCluster")
+        #expect(choice(empty, change: blind) == "otherCluster")
+        #expect(choice(empty, gone: "bc") { $0.replaces = true } == "storage")
+        #expect(choice(Self.seen("b", 1, of: "b"), gone: "c") { $0.stored = nil } == "otherCluster")
+        #expect(choice(Self.seen("b", 1, of: "b"), gone: "bc") == "disk")
+        #expect(choice(Self.seen("bc", 1)) { $0.stored = nil } == "otherCluster")
+        #expect(choice(Self.seen("x", 900, of: "x", in: 8)) == "otherCluster")
+        #expect(choice(Self.seen("x", 900, of: "x", in: 8)) { $0.chosen = Self.members("x")[0] } == "join x -")
+    }
+
+    @Test("restore member sees a serving majority and newer data, but not the members that were restored like it")
+    func restoreGuard() {
+        var plan = StatePlan()
+        plan.revision = 90
+        func harm(_ sightings: [PeerSighting], _ disk: NodeFacts.Disk = .init()) -> [Bool] {
+            let found = RestoreGuard(
+                own: Self.members("a")[0], sightings: sightings, disk: disk, plan: plan, restored: Self.new)
+            return [found.split != nil, found.newerData != nil]
+        }
+        #expect(harm(Self.seen("bc", 90)) == [true, false])
+        #expect(harm(Self.members("bc").map { PeerSighting(member: $0, distrust: "unknown CA") }) == [true, false])
+        #expect(harm(Self.seen("bc", 1_000_000_090, in: Self.new)) == [false, false])
+        #expect(harm(Self.seen("b", serves: false)) == [false, true])
+        #expect(harm([], .init(revision: 90, pending: 1)) == [false, true])
+        var unstarted = NodeFacts.Disk(revision: 1_000_000_090)
+        unstarted.isUnstarted = true
+        #expect(harm([], unstarted) == [false, false])
+    }
+}
