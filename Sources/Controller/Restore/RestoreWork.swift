@@ -26,6 +26,8 @@ struct RestoreWork: Job {
 
     /// How long the members may take to form a cluster before the phase fails and is retried.
     private static let patience = Duration.seconds(180)
+    /// After this time, the state of a process is no longer that of an earlier attempt.
+    private static let firstStart: Duration = .seconds(3)
 
     /// Does the work of the stored phase.
     func run(_ handle: JobHandle<RestoreProgress>) async throws -> RestoreResult {
@@ -136,23 +138,34 @@ struct RestoreWork: Job {
             let areEnough = Self.areEnough(
                 serving.count, of: count, after: handle.clock.instant - start, isFailover: isFailover)
             if areEnough, isFailover ? !serving.isEmpty : health.members.count == count { return health }
+            // A migration reports at once that its destination cannot start.
+            let isAwaited: Bool = cluster.spec.restore?.migrationRef != nil && !isFailover
+            if isAwaited, handle.clock.instant - start >= Self.firstStart,
+                let views = try? await local.processes.views(of: cluster), views.values.contains(where: \.cannotStart)
+            {
+                throw Self.failure(serving: serving.count, of: planned, views)
+            }
             if handle.clock.instant - start >= Self.patience {
-                let views = try await local.processes.views(of: cluster).sorted { $0.key < $1.key }
+                let views = try await local.processes.views(of: cluster)
                 // A member that reads its data accepts connections, but does not answer yet.
                 let areReading =
                     views.allSatisfy { $0.value.pid != nil } && health.members.contains { $0.status.answer == nil }
                 guard areReading, handle.clock.instant - start < MemberLimits.start else {
-                    let why = views.compactMap { $0.value.message.isEmpty ? nil : "\($0.key): \($0.value.message)" }
-                    throw RestoreFailure(
-                        "MembersDoNotServe",
-                        (["\(serving.count) of \(planned) restored members serve"] + why)
-                            .joined(separator: "; "),
-                        .again)
+                    throw Self.failure(serving: serving.count, of: planned, views)
                 }
             }
             let waited: Duration = handle.clock.instant - start
             try await handle.clock.sleep(for: min(.milliseconds(300), .milliseconds(30) + waited / 50))
         }
+    }
+
+    private static func failure(serving: Int, of planned: Int, _ views: [String: ProcessView]) -> RestoreFailure {
+        let why: [String] = views.filter { !$0.value.message.isEmpty }.map { "\($0.key): \($0.value.message)" }.sorted()
+        // Members with the same flags fail with the same words.
+        let shown: [String] = views.values.allSatisfy { $0.trouble == .settingsRefused } ? Array(why.prefix(1)) : why
+        return RestoreFailure(
+            "MembersDoNotServe", (["\(serving) of \(planned) restored members serve"] + shown).joined(separator: "; "),
+            .again)
     }
 
     /// Whether a member has a quorum with the others.

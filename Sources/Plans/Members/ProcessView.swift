@@ -30,6 +30,9 @@ package struct ProcessView: Equatable, Sendable {
     /// How often the kernel has killed the member for lack of memory, as its host has counted.
     package var memoryKills: MemoryKills?
 
+    /// Whether the process does not run, and will not within seconds.
+    package var cannotStart: Bool { phase == .failed || phase == .backingOff && !isRestarting }
+
     package init(
         phase: MemberPhase? = nil, pid: Int64? = nil, startTime: Timestamp? = nil, newRestarts: Int64,
         lastExit: String = "", message: String, trouble: MemberTrouble? = nil, isOutdated: Bool = false,

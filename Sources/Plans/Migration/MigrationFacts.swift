@@ -19,6 +19,8 @@ package struct MigrationFacts: Sendable {
     @Indirect var restore: ClusterRestoreStatus?
     /// Why the destination cannot continue with its copy; nil if it can.
     var lossOfCopy: String?
+    /// Why the members of the destination do not start; nil if nothing is known against them.
+    var startFailure: StartFailure?
     /// The uid of the destination's record; nil if it does not exist, or was created again.
     var destinationUID: String?
     var hasDestination: Bool { destinationUID != nil }
@@ -123,6 +125,7 @@ package struct MigrationFacts: Sendable {
             ["", record.metadata.uid].contains(status.destinationUID)
         {
             destinationUID = record.metadata.uid
+            startFailure = StartFailure(of: record, for: migration)
             if record.spec.restore?.migrationRef?.name == migration.metadata.name, migration.spec.reverses == nil {
                 restore = record.status.restore ?? ClusterRestoreStatus()
                 // The members of an earlier filling are about to be quarantined.

@@ -84,7 +84,8 @@ package struct MigrationStep {
         }
         let planned: MigrationPlan.Decision = MigrationPlan.next(step.record.pursued, facts, at: now)
         let doubt: SourceDoubt = SourceDoubt(of: step.record.pursued, facts)
-        let decision: MigrationPlan.Decision = doubt.overruling(planned) ?? planned
+        let decision: MigrationPlan.Decision =
+            doubt.overruling(planned) ?? facts.startFailure?.explaining(planned) ?? planned
         doubt.note(decision, in: &step)
         guard let outcome = take(decision) else { return nil }
         let isWaiting: Bool = if case .wait = decision { true } else { false }
@@ -93,6 +94,7 @@ package struct MigrationStep {
         WayBackStep.keepLeases(&self)
         status.rollbackUntil = status.lacksMovedKeys ? nil : step.record.wayBackEnds
         MigrationConditions.set(in: &step.record, failure: facts.progress?.lastingFailure, at: now)
+        facts.startFailure?.show(decision, in: &self, after: stored)
         return LeaseStep.follow(&self, after: outcome)
     }
 

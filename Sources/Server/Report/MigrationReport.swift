@@ -55,7 +55,9 @@ public struct MigrationReport: Structure {
         if status.conditions[.steady]?.status == .false { return .attention }
         if status.conditions[.catchingUp]?.status == .false { return .attention }
         if status.conditions[.cutOver]?.status == .false { return .attention }
-        if let ready = status.conditions[.ready], ready.status == .false, ready.reason == "NotFollowing" {
+        if let ready = status.conditions[.ready], ready.status == .false,
+            ["NotFollowing", "DestinationDoesNotStart"].contains(ready.reason)
+        {
             return .attention
         }
         switch status.phase {

@@ -53,6 +53,32 @@ struct ForeignSourceTests {
         }
     }
 
+    @Test("A destination that cannot start is a finding with etcd's words, and its remedy ends the trouble")
+    func rejectedFlag() async throws {
+        try await ControllerFixture.run { fixture, _ in
+            try await fixture.apply(ControllerFixture.manifest("orders", size: 1))
+            try await fixture.waitForCluster("orders")
+            try await fixture.apply(
+                """
+                apiVersion: lodestone.dev/v1alpha1
+                kind: EtcdMigration
+                metadata: {name: move}
+                spec:
+                  sourceRef: {name: orders}
+                  destinationRef: {name: next}
+                  destination: {size: 1, args: {max-txn-ops: many}}
+                """)
+            try await eventually("the report names the cause", timeout: .seconds(60)) {
+                let text = try await fixture.lodestone("report", "-o", "json").output
+                return text.contains("migration move to next: next does not start") && text.contains("-max-txn-ops")
+            }
+            try await fixture.patch(EtcdCluster.self, "next", ["spec": ["args": ["max-txn-ops": "200"]]])
+            try await eventually("the migration continues", timeout: .seconds(90)) {
+                try await fixture.record(EtcdMigration.self, "move")?.status.phase == .ready
+            }
+        }
+    }
+
     @Test("A missing etcd version is named at once by restore and migrate")
     func missingVersion() async throws {
         try await ControllerFixture.run { fixture, _ in

@@ -18,6 +18,7 @@ enum MigrationFinding {
         }
         let losing: Condition? = migration.status.conditions[.catchingUp].flatMap { $0.status == .false ? $0 : nil }
         if losing != nil, report.state != .critical { remedy = catchUpRemedy(metadata, report) }
+        if report.state != .critical, startFailure(of: migration) != nil { remedy = startRemedy(metadata, report) }
         var finding = Finding(
             .migrationProblem, report.state == .critical ? .critical : .warning,
             "migration \(name) to \(report.destination): \(trouble(of: migration, report, stall))", remedy: remedy)
@@ -30,6 +31,18 @@ enum MigrationFinding {
         remedy += " Or give \(report.destination) faster disks, or a faster connection to the controller."
         remedy += " Then run \(metadata.command("migrate watch \(metadata.name)")) to see the time left."
         return remedy
+    }
+
+    private static func startRemedy(_ metadata: ObjectMeta, _ report: MigrationReport) -> Remedy {
+        var remedy: Remedy = "If etcd rejects a flag, run \(metadata.command("edit ec \(report.destination)")) and "
+        remedy += "correct spec.args. Otherwise remove the cause that the message names."
+        remedy += " The migration then continues by itself."
+        return remedy
+    }
+
+    /// The condition that says why the members of the destination do not start; nil if there is none.
+    private static func startFailure(of migration: EtcdMigration) -> Condition? {
+        migration.status.conditions[.ready].flatMap { $0.reason == "DestinationDoesNotStart" ? $0 : nil }
     }
 
     /// The report with the cause of its finding, if that is an outage of the source or of the destination.
@@ -66,6 +79,7 @@ enum MigrationFinding {
             else { return nil }
             return condition
         }
+        if report.state != .critical, let failure = startFailure(of: migration) { return failure.message }
         guard unmet.isEmpty else { return unmet.map(\.message).joined(separator: "; ") }
         if let stall { return "\(report.destination) does not get the changes of \(report.source): \(stall.message)" }
         let failures = report.phase.isOver ? 0 : migration.status.cutoverFailures
