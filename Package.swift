@@ -102,6 +102,7 @@ let package = Package(
         library("Base/Telemetry", ["Model", "System"]),
         library("Base/Programs", ["Model", "System", "Threads"], unoptimised),
         library("Formats/Manifests", ["Model", "CYAML"]),
+        library("Formats/EtcdSettings", ["Model", "Manifests"]),
         library("Server/Store", ["Model", "System", "Threads", "Crypto", "CSQLite"]),
         library("Formats/Etcd", ["Model", "System", "Transport", "Crypto", "CPlatform"], bytes),
 
@@ -112,14 +113,16 @@ let package = Package(
         library("Data/KeyRestore", ["Model", "Crypto", "Etcd", "Kubernetes"]),
         library("Server/EtcdStore", ["Model", "System", "Store", "Transport", "Etcd"]),
         library("Inspectors", ["Model"]),
-        library("Fleet/Observers", ["Model", "Inspectors", "System", "Transport", "Etcd", "Crypto"]),
+        library("Fleet/Observers", ["Model", "Inspectors", "System", "Transport", "Etcd", "EtcdSettings", "Crypto"]),
         library("Server/Report", ["Model"]),
         library("Fleet/Pods", ["Model", "System", "Manifests", "Transport"]),
         library("Gateway/Traffic", ["Model", "Transport", "Etcd", "Telemetry"], hot),
         library("Formats/LogAnalysis", ["Model", "Etcd", "Kubernetes"]),
 
         // Layer 4: machines that run members; reconciling in general, which knows nothing of etcd.
-        library("Fleet/Hosts", ["Model", "System", "Threads", "Crypto", "Transport", "Etcd", "Archive", "CPlatform"]),
+        library(
+            "Fleet/Hosts",
+            ["Model", "System", "Threads", "Crypto", "Transport", "Etcd", "EtcdSettings", "Archive", "CPlatform"]),
         library(
             "Gateway/Gateway",
             [
@@ -236,6 +239,7 @@ let package = Package(
         tests(
             of: "NodeRepair",
             ["Model", "System", "Crypto", "Transport", "Etcd", "Archive", "Diagnosis", "NodeReading", "TestSupport"]),
+        tests(of: "EtcdSettings", ["Manifests"]),
         tests(of: "Store", ["Model", "Threads", "TestSupport"]),
         tests(of: "EtcdStore", ["TestSupport", "Transport", "Model", "Store", "Etcd", "Crypto"]),
         tests(of: "Etcd", ["TestSupport", "System", "Transport", "Model", "Crypto"]),

@@ -1,4 +1,5 @@
 import Etcd
+import EtcdSettings
 public import Model
 import Transport
 
@@ -127,6 +128,9 @@ public struct CheckupObserver: Sendable {
                 progress[id] = UInt64(clamping: match)
             }
         }
-        return .answered(ProcessReport(arguments: arguments.compactMap(\.string), progress: progress))
+        // The checks get each flag as `--name=value`, with the value that etcd has understood.
+        let line: [String] = arguments.compactMap(\.string)
+        let flags: [String] = EtcdStart(commandLine: line).flags.values.map { "--\($0.key)=\($0.value)" }.sorted()
+        return .answered(ProcessReport(arguments: line.prefix(1) + flags, progress: progress))
     }
 }

@@ -11,15 +11,14 @@ struct ForeignFlagsTests {
         ]
         let flags = ForeignFlags.flags(commandLine: line, environment: environment) { _ in nil }
         #expect(flags["max-request-bytes"] == "10485760" && flags["max-txn-ops"] == "2000" && flags["name"] == "a")
-        #expect(flags["data-dir"] == "/d" && flags["enable-pprof"] == nil)
-        let file = ForeignFlags.flags(
-            commandLine: ["etcd", "--config-file=/e.yaml", "--max-txn-ops=7"], environment: environment
-        ) { path in
-            path == "/e.yaml"
-                ? "# own\nmax-txn-ops: 900\nlisten-client-urls: \"http://10.0.0.1:2379\"\nclient-transport-security:\n  cert-file: x\n"
-                : nil
+        #expect(flags["data-dir"] == "/d" && flags["enable-pprof"] == "true")
+        let named = ["etcd", "--config-file=/e.yaml", "--max-txn-ops=7"]
+        let text = "# own\nmax-txn-ops: 900 # why\nlisten-client-urls: \"http://10.0.0.1:2379\"\n"
+        let file = ForeignFlags.flags(commandLine: named, environment: environment) {
+            $0 == "/e.yaml" ? Array(text.utf8) : nil
         }
-        #expect(file["max-txn-ops"] == "900" && file["max-request-bytes"] == nil && file["cert-file"] == nil)
+        #expect(ForeignFlags.flags(commandLine: named, environment: environment, file: { _ in nil }).isEmpty)
+        #expect(file["max-txn-ops"] == "900" && file["max-request-bytes"] == nil)
         #expect(file["listen-client-urls"] == "http://10.0.0.1:2379")
     }
 

@@ -1,3 +1,4 @@
+import EtcdSettings
 import System
 import Threads
 
@@ -21,53 +22,32 @@ public enum ForeignFlags {
         (try? await BlockingTask.run { common(to: sources(at: urls)) }) ?? [:]
     }
 
+    /// The flags of members on other machines, from the command lines that they publish.
+    ///
+    /// A configuration file would replace the command line, so a member with one has no known flags.
+    public static func read(from commandLines: [[String]]) -> [String: String] {
+        common(to: commandLines.map { flags(commandLine: $0, environment: []) { _ in nil } })
+    }
+
     private static func sources(at urls: Set<String>) -> [[String: String]] {
         ProcessTable.etcdProcesses().compactMap { process in
-            let environment = (try? LocalFiles.read("/proc/\(process.pid)/environ")) ?? nil
+            let directory: String = "/proc/\(process.pid)"
+            let environment = (try? LocalFiles.read("\(directory)/environ")) ?? nil
             let flags = flags(
                 commandLine: process.commandLine,
                 environment: (environment ?? []).split(separator: 0).map { String(decoding: $0, as: UTF8.self) },
-                file: { path in
-                    let bytes = path.hasPrefix("/") ? (try? LocalFiles.read(path)) ?? nil : nil
-                    return bytes.map { String(decoding: $0, as: UTF8.self) }
-                })
+                file: { try? LocalFiles.read($0.hasPrefix("/") ? $0 : "\(directory)/cwd/\($0)", upTo: 1 << 20) })
             let own = [flags["advertise-client-urls"], flags["listen-client-urls"]].compactMap(\.self)
-                .flatMap { $0.split(separator: ",").map(String.init) }
+                .flatMap { $0.split { $0 == "," || $0.isWhitespace }.map(String.init) }
             return own.contains(where: urls.contains) ? flags : nil
         }
     }
 
-    /// The flags of one process.
-    ///
-    /// As in etcd, a configuration file replaces all other flags, and the command line comes before the environment.
-    static func flags(
-        commandLine: [String], environment: [String], file: (String) -> String?
-    ) -> [String: String] {
-        var flags: [String: String] = [:]
-        for variable in environment where variable.hasPrefix("ETCD_") {
-            guard let equals = variable.firstIndex(of: "=") else { continue }
-            let name = variable[..<equals].dropFirst(5).lowercased().map { $0 == "_" ? "-" : $0 }
-            flags[String(name)] = String(variable[variable.index(after: equals)...])
-        }
-        var words = commandLine.dropFirst()
-        while let word = words.popFirst() {
-            guard word.hasPrefix("-") else { continue }
-            let name = word.drop { $0 == "-" }
-            if let equals = name.firstIndex(of: "=") {
-                flags[String(name[..<equals])] = String(name[name.index(after: equals)...])
-            } else if let value = words.first, !value.hasPrefix("-") {
-                flags[String(name)] = value
-                words = words.dropFirst()
-            }
-        }
-        guard let text = flags["config-file"].flatMap(file) else { return flags }
-        flags = [:]
-        for line in text.split(whereSeparator: \.isNewline) where line.first?.isWhitespace == false {
-            guard let colon = line.firstIndex(of: ":") else { continue }
-            let value = line[line.index(after: colon)...].filter { !$0.isWhitespace && $0 != "\"" && $0 != "'" }
-            flags[String(line[..<colon])] = value
-        }
-        return flags
+    /// The flags of one process; none if its configuration file cannot be read.
+    static func flags(commandLine: [String], environment: [String], file: (String) -> [UInt8]?) -> [String: String] {
+        let flags: FlagSet = EtcdStart(commandLine: commandLine, variables: EtcdStart.variables(in: environment)).flags
+        guard let path = flags.configurationFile else { return flags.values }
+        return file(path).flatMap { try? ConfigurationFile.flags(in: SettingsFile(path, $0)).values } ?? [:]
     }
 
     static func common(to sources: [[String: String]]) -> [String: String] {
