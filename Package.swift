@@ -146,13 +146,13 @@ let package = Package(
             "Nodes/NodeReading",
             [
                 "Model", "System", "Threads", "Programs", "Crypto", "Manifests", "Transport", "Etcd", "Archive",
-                "Inspectors", "Diagnosis",
+                "Inspectors", "Diagnosis", "EtcdSettings",
             ], unoptimised),
         library(
             "Nodes/NodeRepair",
             [
                 "Model", "System", "Threads", "Programs", "Crypto", "Manifests", "Transport", "Etcd", "Archive",
-                "Inspectors", "Diagnosis", "NodeReading",
+                "Inspectors", "Diagnosis", "NodeReading", "EtcdSettings",
             ], unoptimised),
 
         // Layer 5: reconciling etcd, and the face to the outside.
@@ -192,7 +192,8 @@ let package = Package(
             [
                 "Model", "System", "Threads", "Crypto", "Manifests", "Transport", "Etcd", "Archive", "Observers",
                 "Inspectors", "Report", "LogAnalysis", "Build", "CPlatform",
-                "Kubernetes", "KeyRestore", "Pods", "Programs", "Diagnosis", "NodeReading", "NodeRepair",
+                "Kubernetes", "KeyRestore", "EtcdSettings", "Pods", "Programs", "Diagnosis", "NodeReading",
+                "NodeRepair",
             ], unoptimised),
 
         // Layer 6: the one executable.
@@ -220,7 +221,7 @@ let package = Package(
             dependencies: ["Model", "Threads", "Crypto", "Transport", "Etcd", "Archive", "Hosts", "CPlatform"],
             path: "Tests/TestSupport", swiftSettings: strict),
         tests(of: "Model", []),
-        tests(of: "System", ["TestSupport", "Threads"]),
+        tests(of: "System", ["TestSupport", "Threads", "CPlatform"]),
         tests(of: "Telemetry", ["Model", "TestSupport"]),
         tests(of: "Threads", ["TestSupport"]),
         tests(of: "Crypto", ["TestSupport"]),

@@ -1,3 +1,4 @@
+import EtcdSettings
 import Manifests
 import Model
 import NodeReading
@@ -35,10 +36,11 @@ struct EtcdPod: Sendable {
         (self.document, self.container) = (document, container)
         name = document[path: "metadata", "name"]?.string ?? ""
         readVariables(sources)
-        for (name, variable) in variables where name.hasPrefix("ETCD_") && variable.text?.isEmpty == false {
-            flags[name.dropFirst(5).lowercased().replacing("_", with: "-")] = variable.text
-        }
-        flags.merge(StaticPod.flags(in: Self.words(of: container).map(expanded))) { $1 }
+        flags =
+            EtcdStart(
+                commandLine: [""] + Self.words(of: container).map(expanded),
+                variables: variables.compactMapValues(\.text)
+            ).flags.values
         flags.merge(configuration(sources)) { $1 }
     }
 
@@ -155,15 +157,12 @@ struct EtcdPod: Sendable {
     private func configuration(_ sources: PodSources) -> [String: String] {
         let named = file(flags["config-file"], in: sources).map { [$0] }
         for key in named ?? (flags["listen-client-urls"] == nil ? configMaps.flatMap(sources.keys) : []) {
-            guard let text = sources[key], let file = try? YAML.documents(Array(text.utf8)).first,
-                file["listen-client-urls"] != nil
+            guard let bytes = sources[key].map({ Array($0.utf8) }),
+                var flags = try? ConfigurationFile.flags(in: SettingsFile(key.key, bytes)).values,
+                flags["listen-client-urls"] != nil
             else { continue }
-            var flags = file.texts
-            for (name, value) in file["client-transport-security"]?.members ?? [:] {
-                flags[name] = value.string ?? value.bool.map(String.init)
-            }
             // etcd-druid has one file for all members, with a list of URLs for each.
-            if let own = file[path: "advertise-client-urls", name]?.array {
+            if let own = try? YAML.documents(bytes).first?[path: "advertise-client-urls", name]?.array {
                 flags["advertise-client-urls"] = own.compactMap(\.string).joined(separator: ",")
             }
             return flags

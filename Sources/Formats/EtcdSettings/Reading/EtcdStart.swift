@@ -17,6 +17,9 @@ package struct EtcdStart: Sendable {
     package var program: String { words.first?.string ?? "" }
     package var variables: [String: String] { environment.mapValues(\.string) }
 
+    /// The same start of a program that takes no flags from variables.
+    package var withoutVariables: EtcdStart { EtcdStart(words: words, environment: [:]) }
+
     /// The flags; etcd ignores all of them if they name a configuration file.
     package var flags: FlagSet {
         var flags: FlagSet = FlagSet(additions: additions)

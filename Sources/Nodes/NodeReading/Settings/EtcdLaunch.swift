@@ -1,13 +1,13 @@
 import Crypto
 import Diagnosis
+import EtcdSettings
 import Model
 
 /// How an etcd was started, or how systemd would start it.
 struct EtcdLaunch: Sendable {
     /// The process or the file that shows this, for messages.
     var source: String
-    var arguments: [String]
-    var variables: [String: String]
+    var start: EtcdStart
     /// The working directory.
     var directory: String
     var files: NodeFiles
@@ -19,13 +19,14 @@ struct EtcdLaunch: Sendable {
     /// The unit, its drop-ins and its files of variables.
     var settingsFiles: [String] = []
 
-    static func isEtcd(_ program: String) -> Bool { program.split(separator: "/").last == "etcd" }
+    private var variables: [String: String] { start.variables }
 
     /// The member, with the certificates that a client on its machine can use.
     ///
     /// - Throws: `NodeFailure` if its configuration file cannot be read, or if it has no URL for clients.
     func member() throws(NodeFailure) -> NodeDescription {
-        var flags: [String: String] = try flags()
+        var flags: [String: String] = try flags().values
+        flags["config-file"] = start.flags.configurationFile
         let name: String = flags["name"] ?? "default"
         let data: String = flags["data-dir"] ?? "\(name).etcd"
         (flags["name"], flags["data-dir"]) = (name, data)
@@ -46,22 +47,13 @@ struct EtcdLaunch: Sendable {
         return etcd
     }
 
-    /// The flags without their dashes; as in etcd, a configuration file replaces command line and variables.
-    private func flags() throws(NodeFailure) -> [String: String] {
-        var flags: [String: String] = [:]
-        for (name, value) in variables where name.hasPrefix("ETCD_") {
-            flags[name.dropFirst(5).lowercased().replacing("_", with: "-")] = value
+    /// The flags; as in etcd, a configuration file replaces command line and variables.
+    func flags() throws(NodeFailure) -> FlagSet {
+        guard let file = start.flags.configurationFile.map(path) else { return start.flags }
+        guard let flags = try files.configuration(file) else {
+            throw NodeFailure("\(source.inert) names \(file.inert), which does not exist; use --endpoints URL instead")
         }
-        flags.merge(StaticPod.flags(in: arguments)) { $1 }
-        if let file = flags["config-file"], !file.isEmpty {
-            guard let document = try files.document(path(file)) else {
-                throw NodeFailure(
-                    "\(source.inert) names \(path(file).inert), which does not exist; use --endpoints URL instead")
-            }
-            flags = NodeDescription.flags(inConfiguration: document)
-            flags["config-file"] = file
-        }
-        return flags.filter { !$0.value.isEmpty }
+        return flags
     }
 
     private func path(_ path: String) -> String {

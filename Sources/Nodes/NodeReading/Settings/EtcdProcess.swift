@@ -1,4 +1,5 @@
 import Diagnosis
+import EtcdSettings
 import Glibc
 import SwiftOverlayShims
 import System
@@ -6,7 +7,7 @@ import System
 /// A running etcd member, as `/proc` shows it.
 package struct EtcdProcess: Sendable {
     package let id: Int
-    private let arguments: [String]
+    private let commandLine: [String]
     /// The environment; nil without the right to read it.
     private let variables: [String: String]?
     private let files: NodeFiles
@@ -24,13 +25,13 @@ package struct EtcdProcess: Sendable {
             (try? files.read(files.path("/proc/\(id)/\(name)")))?.split(separator: 0, omittingEmptySubsequences: false)
                 .dropLast().map { String(decoding: $0, as: UTF8.self) }
         }
-        guard let line = words("cmdline"), let program = line.first, EtcdLaunch.isEtcd(program),
+        guard let line = words("cmdline"), let program = line.first, EtcdStart.isEtcd(program),
             line.dropFirst().first?.hasPrefix("-") ?? true, !line.contains("--version")
         else { return nil }
-        (self.id, self.files, arguments) = (id, files, Array(line.dropFirst()))
-        variables = words("environ").map { words in
-            Dictionary(words.compactMap(UnitSyntax.assignment).map { ($0.name, $0.value) }) { first, _ in first }
-        }
+        self.id = id
+        self.files = files
+        commandLine = line
+        variables = words("environ").map(EtcdStart.variables)
     }
 
     /// Its directory in `/proc`.
@@ -39,7 +40,7 @@ package struct EtcdProcess: Sendable {
     package var owner: Int? { status("Uid").first }
 
     /// The flags of its command line, without their dashes.
-    package var flags: [String: String] { StaticPod.flags(in: arguments) }
+    package var flags: [String: String] { EtcdStart(commandLine: commandLine).flags.values }
 
     /// Whether its addresses belong to another network than that of this command, as in a container.
     package var hasOwnNetwork: Bool {
@@ -81,7 +82,8 @@ package struct EtcdProcess: Sendable {
                     + "--endpoints URL")
         }
         return EtcdLaunch(
-            source: "process \(id)", arguments: arguments, variables: variables ?? service?.variables ?? [:],
+            source: "process \(id)",
+            start: EtcdStart(commandLine: commandLine, variables: variables ?? service?.start.variables ?? [:]),
             directory: File.target(ofLink: "\(directory)/cwd") ?? service?.directory ?? "/",
             files: files, mayTake: { mayRead($0) })
     }

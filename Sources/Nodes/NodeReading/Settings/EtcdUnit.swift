@@ -1,4 +1,6 @@
 package import Diagnosis
+import EtcdSettings
+import Glibc
 import System
 import Model
 
@@ -30,35 +32,20 @@ package struct EtcdUnit {
 
     /// The command and the variables; nil if the unit does not exist, is masked, or starts another program.
     func launch() throws(NodeFailure) -> EtcdLaunch? {
-        var paths: [String] = try paths()
-        guard let unit = paths.first else { return nil }
-        var settings: [String: [String]] = [:]
-        for path in paths {
-            for (key, value) in UnitSyntax.service(try files.bytes(path) ?? []) {
-                settings[key] = value.isEmpty ? [] : settings[key, default: []] + [withoutSpecifiers(value)]
-            }
-        }
-        var variables: [String: String] = [:]
-        for word in settings["Environment", default: []].flatMap(UnitSyntax.words) {
-            if let (name, value) = UnitSyntax.assignment(word) { variables[name] = value }
-        }
-        for file in settings["EnvironmentFile", default: []] {
-            let path: String = files.path(String(file.trimmingPrefix("-")))
-            guard let bytes = try files.bytes(path) else { continue }
-            paths.append(path)
-            variables.merge(UnitSyntax.variables(bytes)) { $1 }
-        }
-        let line: Substring = (settings["ExecStart"]?.last ?? "").drop { "-+!:@".contains($0) }
-        var words: [String] = UnitSyntax.command(String(line), with: variables)
-        if words.count == 3, words[1] == "-c" { words = UnitSyntax.command(words[2], with: variables) }
-        // Only `env`, `exec` and assignments may stand before etcd: `docker run` would give it other paths and ports.
-        words = Array(words.drop { $0.contains("=") || $0 == "exec" || $0.hasSuffix("/env") })
-        guard let program = words.first, EtcdLaunch.isEtcd(program) else { return nil }
+        let paths: [String] = try paths()
+        guard let source = paths.first else { return nil }
+        let unit: ServiceUnit = ServiceUnit(name: name, host: NodeFiles.hostName, files: try existing(paths))
+        var variables: [SettingsFile] = []
+        for pattern in unit.environmentFiles { variables += try existing(try matches(of: files.path(pattern))) }
+        let dropIn: String = files.path("\(Self.directories[0])/\(name).d/lodestone.conf")
+        guard
+            let start = unit.start(
+                environmentFiles: variables, dropIn: try files.settings(dropIn) ?? SettingsFile(dropIn, []))
+        else { return nil }
         return EtcdLaunch(
-            source: unit, arguments: Array(words.dropFirst()), variables: variables,
-            directory: String((settings["WorkingDirectory"]?.last ?? "/").trimmingPrefix("-")),
-            files: files, starter: .service(unit: name, program: program, user: settings["User"]?.last),
-            settingsFiles: paths)
+            source: source, start: start, directory: unit.directory, files: files,
+            starter: .service(unit: name, program: start.program, user: unit.user),
+            settingsFiles: paths + variables.map(\.path))
     }
 
     /// The usual unit, and those with a similar name that an administrator has written or enabled.
@@ -80,7 +67,7 @@ package struct EtcdUnit {
                 guard !bytes.isEmpty else { return [] }
                 unit = path
             }
-            for file in try files.names(in: "\(path).d") where file.hasSuffix(".conf") && dropIns[file] == nil {
+            for file in try files.names(in: "\(path).d") where Self.isDropIn(file) && dropIns[file] == nil {
                 dropIns[file] = "\(path).d/\(file)"
             }
         }
@@ -88,20 +75,19 @@ package struct EtcdUnit {
         return [unit] + dropIns.sorted { $0.key < $1.key }.map(\.value)
     }
 
-    private func withoutSpecifiers(_ text: String) -> String {
-        guard text.contains("%") else { return text }
-        let (instance, host): (String, String) = (String(stem.dropFirst(prefix.count + 1)), NodeFiles.hostName)
-        let values: [Character: String] = [
-            "n": name, "N": stem, "p": prefix, "i": instance, "I": instance, "H": host,
-            "l": String(host.prefix { $0 != "." }), "S": "/var/lib", "E": "/etc", "d": "/run/credentials/\(name)",
-            "%": "%",
-        ]
-        var (result, rest): (String, Substring) = ("", text[...])
-        while let letter = rest.popFirst() {
-            let value: String? = letter == "%" ? rest.first.flatMap { values[$0] } : nil
-            result += value ?? String(letter)
-            if value != nil { rest.removeFirst() }
-        }
-        return result
+    private static func isDropIn(_ name: String) -> Bool { name.hasSuffix(".conf") && !name.hasPrefix(".") }
+
+    private func existing(_ paths: [String]) throws(NodeFailure) -> [SettingsFile] {
+        var found: [SettingsFile] = []
+        for path in paths { found += [try files.settings(path)].compactMap(\.self) }
+        return found
+    }
+
+    /// The files for a path whose last name may have wildcards.
+    private func matches(of pattern: String) throws(NodeFailure) -> [String] {
+        let directory: String = NodeFiles.directory(of: pattern)
+        let last: String = String(pattern.dropFirst(directory.count + 1))
+        guard last.contains(where: "*?[".contains) else { return [pattern] }
+        return try files.names(in: directory).filter { fnmatch(last, $0, FNM_PERIOD) == 0 }.map { "\(directory)/\($0)" }
     }
 }

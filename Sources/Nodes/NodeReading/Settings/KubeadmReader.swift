@@ -1,4 +1,5 @@
 import Diagnosis
+import EtcdSettings
 import Model
 
 /// Finds the etcd of a node that kubeadm has set up.
@@ -43,7 +44,17 @@ struct KubeadmReader: Sendable {
     }
 
     private func member(_ pod: StaticPod, in file: String) throws(NodeFailure) -> NodeDescription {
-        var etcd = NodeDescription(flags: pod.flags, in: file) { files.path(pod.nodePath($0)) }
+        var flags: [String: String] = pod.flags
+        let configuration: String? = flags["config-file"].map { files.path(pod.nodePath($0)) }
+        if let configuration {
+            guard let found = try files.configuration(configuration) else {
+                throw NodeFailure("\(file.inert) names \(configuration.inert), which does not exist")
+            }
+            flags = found.values.merging(flags.filter { $0.key == "config-file" }) { $1 }
+        }
+        var etcd = NodeDescription(flags: flags, in: file) { files.path(pod.nodePath($0)) }
+        etcd.configurationFile = configuration
+        etcd.settingsFiles += [configuration].compactMap(\.self)
         (etcd.starter, etcd.version) = (.staticPod, pod.version)
         guard !etcd.endpoints.isEmpty else {
             throw NodeFailure("\(file.inert): etcd has no flag --advertise-client-urls; use --endpoints URL instead")

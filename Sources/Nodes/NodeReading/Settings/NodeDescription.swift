@@ -1,5 +1,6 @@
 import Diagnosis
 package import Etcd
+import EtcdSettings
 package import Model
 import Transport
 
@@ -48,6 +49,8 @@ package struct NodeDescription: Sendable, Equatable {
     /// Nil if Lodestone cannot start the member.
     package var starter: Starter?
     /// The flags of the member, without their dashes and with its own paths.
+    ///
+    /// Booleans are `true` or `false`, numbers are decimal, and empty values are left out.
     package var flags: [String: String] = [:]
     /// The files that set the flags, in the order in which they apply.
     package var settingsFiles: [String] = []
@@ -107,8 +110,8 @@ extension NodeDescription {
         dataDirectory = flags["data-dir"].map(path)
         (self.flags, settingsFiles) = (flags, [file])
         namedFiles = flags.filter { $0.key.hasSuffix("-file") && !$0.value.isEmpty }.mapValues(path)
-        for part in Self.list(flags["auth-token"]).compactMap(UnitSyntax.assignment) where part.name.hasSuffix("-key") {
-            namedFiles[part.name] = path(part.value)
+        for (name, file) in EtcdStart.variables(in: Self.list(flags["auth-token"])) where name.hasSuffix("-key") {
+            namedFiles[name] = path(file)
         }
         logDirectory = flags["wal-dir"].map(path).flatMap { [dataDirectory] in
             $0 == "\(dataDirectory ?? "")/member/wal" ? nil : $0
@@ -122,20 +125,6 @@ extension NodeDescription {
             // etcd asks for client certificates as soon as it has an authority, whatever --client-cert-auth says.
             needsClient = authority != nil
         }
-    }
-
-    /// The settings of etcd's configuration file that are texts or true, by the names of their flags.
-    package static func flags(inConfiguration document: Value) -> [String: String] {
-        var flags: [String: String] = [:]
-        let parts: [(prefix: String, content: Value?)] = [
-            ("", document), ("", document["client-transport-security"]), ("peer-", document["peer-transport-security"]),
-        ]
-        for part in parts {
-            for (name, value) in part.content?.members ?? [:] {
-                flags[part.prefix + name] = value.string ?? (value == true ? "true" : nil)
-            }
-        }
-        return flags
     }
 
     /// The parts of a value with commas.

@@ -1,5 +1,6 @@
 package import Archive
 package import Diagnosis
+package import EtcdSettings
 import Glibc
 import Manifests
 package import Model
@@ -94,6 +95,21 @@ package struct NodeFiles: Sendable {
         guard let bytes = try bytes(file) else { return nil }
         do {
             return try YAML.documents(bytes).first ?? [:]
+        } catch {
+            throw NodeFailure("\(file.inert): \(error)")
+        }
+    }
+
+    /// A file with settings of etcd; nil if it does not exist.
+    func settings(_ file: String) throws(NodeFailure) -> SettingsFile? {
+        try bytes(file).map { SettingsFile(file, $0) }
+    }
+
+    /// The flags in a configuration file of etcd; nil if it does not exist.
+    package func configuration(_ file: String) throws(NodeFailure) -> FlagSet? {
+        guard let settings = try settings(file) else { return nil }
+        do {
+            return try ConfigurationFile.flags(in: settings)
         } catch {
             throw NodeFailure("\(file.inert): \(error)")
         }

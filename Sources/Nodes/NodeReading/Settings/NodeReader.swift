@@ -1,4 +1,6 @@
 package import Diagnosis
+package import EtcdSettings
+import Manifests
 import Model
 import System
 
@@ -56,6 +58,18 @@ package struct NodeReader: Sendable {
             found.append(member)
         }
         return found
+    }
+
+    /// The flags that the files of a member set, each with its place; nil if these files no longer describe it.
+    package func flags(of member: NodeDescription) throws(NodeFailure) -> FlagSet? {
+        if case .service(let unit, _, _) = member.starter {
+            return try EtcdUnit(files: files, name: unit).launch()?.flags()
+        }
+        if let file = member.configurationFile { return try files.configuration(file) }
+        guard member.starter == .staticPod, let manifest = try files.settings(member.file),
+            let pod = try files.document(member.file).flatMap(StaticPod.init)
+        else { return nil }
+        return try? PodContainer.start(at: pod.index, in: manifest).flags
     }
 
     private func service() throws(NodeFailure) -> NodeDescription? {

@@ -1,4 +1,5 @@
 import Diagnosis
+import EtcdSettings
 import Model
 
 /// Finds the etcd of a server node of k3s or RKE2, which write the same files.
@@ -60,16 +61,17 @@ struct RancherReader: Sendable {
     }
 
     private func member(_ given: String) throws(NodeFailure) -> NodeDescription? {
-        guard var document = try files.document(given) else { return nil }
+        guard var flags = try files.configuration(given)?.values else { return nil }
         var file = given
-        if let pod = StaticPod(document), let inside = pod.flags["config-file"] {
+        if flags["kind"] != nil, let pod = try files.document(given).flatMap(StaticPod.init),
+            let inside = pod.flags["config-file"]
+        {
             file = files.path(pod.nodePath(inside))
-            guard let configuration = try files.document(file) else {
+            guard let configuration = try files.configuration(file) else {
                 throw NodeFailure("\(given.inert) names \(file.inert), which does not exist")
             }
-            document = configuration
+            flags = configuration.values
         }
-        let flags: [String: String] = NodeDescription.flags(inConfiguration: document)
         var etcd = NodeDescription(flags: flags, in: file, path: files.path)
         guard !etcd.endpoints.isEmpty else {
             throw NodeFailure("\(file.inert) is not a configuration file of etcd: it has no listen-client-urls")

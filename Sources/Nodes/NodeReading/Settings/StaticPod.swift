@@ -1,3 +1,5 @@
+import EtcdSettings
+import Manifests
 package import Model
 
 /// The container of etcd or kube-apiserver, or else the first one, in the manifest of a static pod.
@@ -13,7 +15,9 @@ package struct StaticPod: Sendable {
     /// The version in the tag of its image.
     package let version: String?
     /// Its flags, without their dashes; for etcd also those that environment variables set.
-    package private(set) var flags: [String: String] = [:]
+    package let flags: [String: String]
+    /// The place of the container in the Pod's list.
+    let index: Int
     /// The directories and files of the node in the container, the longest path first.
     private let mounts: [(inside: String, outside: String)]
 
@@ -37,24 +41,16 @@ package struct StaticPod: Sendable {
             else { return nil }
             return (Self.plain(inside), Self.plain("\(outside)/\(mount["subPath"]?.string ?? "")"))
         }.sorted { $0.inside.count > $1.inside.count }
-        for variable in container["env"]?.array ?? [] where program == .etcd {
-            guard let name = variable["name"]?.string, name.hasPrefix("ETCD_") else { continue }
-            flags[name.dropFirst(5).lowercased().replacing("_", with: "-")] = variable["value"]?.string
-        }
-        let words = ["command", "args"].flatMap { container[$0]?.array ?? [] }.compactMap(\.string)
-        flags.merge(Self.flags(in: words)) { $1 }
+        index = containers.firstIndex(of: container) ?? 0
+        let manifest: SettingsFile = SettingsFile("", Array(document.yaml.utf8))
+        var start: EtcdStart? = try? PodContainer.start(at: index, in: manifest)
+        if program != .etcd { start = start?.withoutVariables }
+        flags = start?.flags.values ?? [:]
     }
 
-    /// The flags of a command line, without their dashes: `--name=value`, `--name value` or `--name`.
-    package static func flags(in line: [String]) -> [String: String] {
-        var (flags, words): ([String: String], ArraySlice<String>) = ([:], line[...])
-        while let word = words.popFirst() {
-            guard word.hasPrefix("-") else { continue }
-            let parts = word.drop { $0 == "-" }.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
-            let isSeparate = parts.count == 1 && words.first?.hasPrefix("-") == false
-            flags[String(parts[0])] = parts.count > 1 ? String(parts[1]) : isSeparate ? words.popFirst() : "true"
-        }
-        return flags
+    /// The flags among some arguments, without their dashes.
+    package static func flags(in arguments: [String]) -> [String: String] {
+        EtcdStart(commandLine: [""] + arguments).flags.values
     }
 
     /// Whether an etcd is of an earlier minor version than the one that wrote some data.

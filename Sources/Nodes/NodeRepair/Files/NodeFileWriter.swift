@@ -110,6 +110,12 @@ package struct NodeFileWriter: Sendable {
         try Files<FileError>.write(entry.bytes, to: descriptor, draft)
         // k3s does not start if a file differs from its copy in etcd and is newer.
         let time: timespec = timespec(tv_sec: entry.modified, tv_nsec: 0)
+        do throws(SystemError) {
+            // A backup has owner and mode, but neither an access control list nor an SELinux label.
+            try FileAttributes(of: place)?.giveExtended(to: descriptor, draft)
+        } catch {
+            throw FileError(place, errno: error.code)
+        }
         try Self.giveAttributes(of: entry, to: draft)
         guard futimens(descriptor, [time, time]) == 0 else {
             throw FileError(draft, errno: errno)
