@@ -1,3 +1,4 @@
+import Etcd
 import Glibc
 import Model
 import System
@@ -59,6 +60,9 @@ struct DataDirectoryRestoreTests {
             #expect(directoryEntries(home.path).allSatisfy { !$0.hasPrefix("restoring-") })
             try await restore.run { path in #expect(LocalFiles.size(path) ?? 0 > 0) }
             #expect(home.holdsData && home.hasHeldData)
+            // The tool of etcd 3.4 alone would leave the member of the snapshot in the database.
+            let stored = try DatabaseFile(path: home.databasePath).storedMembers()
+            #expect(stored.members.map(\.name) == ["copy-0"] && stored.leftovers.isEmpty)
             let before = LocalFiles.size(home.databasePath)
             unlink(snapshot)
             // The finished directory is only verified again. This does not need the snapshot.

@@ -1,4 +1,5 @@
 import Archive
+import Etcd
 import Model
 import NodeReading
 import NodeRepair
@@ -57,6 +58,16 @@ struct NodeFileRestore: Sendable {
     /// The member that ran on a machine with this host name, or else that name.
     var ownName: String { sets.first { $0.host == NodeFiles.hostName }?.node ?? NodeFiles.hostName }
 
+    /// The members that the saved files of all nodes name.
+    var members: [EtcdMember] {
+        let nodes: [NodeDescription] = sets.compactMap(Self.node)
+        return nodes.map(\.member) + nodes.flatMap(\.initialMembers)
+    }
+
+    private static func node(of set: NodeFileSet) -> NodeDescription? {
+        try? NodeReader(files: .saved(set, at: "")).read(set.distribution)
+    }
+
     /// The options with which another member gets its files.
     var arguments: [String] { ["--\(layout.distribution)"] + options.allowed.flatMap { ["--allow-path", $0] } }
 
@@ -100,7 +111,9 @@ struct NodeFileRestore: Sendable {
     ///
     /// - Throws: `CommandFailure` if the node is unknown.
     func writer(named name: String?) throws -> NodeFileWriter {
-        let node: String = name ?? (sets.count == 1 ? sets[0].node : ownName)
+        // The files of a further node may never have been saved.
+        let isOnlyNode: Bool = sets.count == 1 && LocalAddress.isOwn(anyOf: Self.node(of: sets[0])?.peerURLs ?? [])
+        let node: String = name ?? (isOnlyNode ? sets[0].node : ownName)
         guard name != nil || sets.contains(where: { $0.node == node }),
             let writer = try writer(for: node, needs: NodeFileNeeds())
         else {

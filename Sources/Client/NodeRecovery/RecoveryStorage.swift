@@ -16,6 +16,8 @@ final class RecoveryStorage: FoundingStorage {
     private(set) var notes: [RecoveryNote] = []
     /// The IDs of the clusters that have backups.
     private(set) var history: Set<ClusterID> = []
+    /// All that may be members in the newest state, once it is fetched.
+    private(set) var members: [EtcdMember] = []
 
     private var options: StateOptions
     private let feed: (StateOptions, _ isPlanOnly: Bool) -> StatePart.Feed
@@ -53,9 +55,6 @@ final class RecoveryStorage: FoundingStorage {
         NodeFacts.Stored(cluster: ClusterID(text: plan.backup.cluster.id) ?? 0, revision: plan.revision)
     }
 
-    /// The members in the backup, once it is fetched.
-    var members: [EtcdMember] { fetched?.summary.members ?? [] }
-
     /// Reads the newest state and the notes again.
     func refresh() async throws {
         var latest: StateOptions = options
@@ -91,13 +90,13 @@ final class RecoveryStorage: FoundingStorage {
         latest.isLatest = true
         let path: String =
             "\(session.path(options.reading.scratch))/lodestone-recover-\(Hex.encode(RandomBytes.make(count: 8))).db"
-        let summary: DatabaseSummary = try await StateFile.write(feed(latest, false), to: path, isSnapshot: false)
-            .summary
+        let file: StateFile = try await StateFile.write(feed(latest, false), to: path, isSnapshot: false)
         defer { unlink(path) }
         let descriptor: Int32 = try Files<FileError>.open(path, O_RDONLY)
         descriptors.append(descriptor)
-        let state: (String, DatabaseSummary) = ("/proc/self/fd/\(descriptor)", summary)
+        let state: (String, DatabaseSummary) = ("/proc/self/fd/\(descriptor)", file.summary)
         fetched = state
+        members = BackupMembers(of: file).candidates
         return state
     }
 

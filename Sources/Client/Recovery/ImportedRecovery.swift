@@ -78,7 +78,7 @@ struct ImportedRecovery {
         source.past.backup = command.source
         let plan = try await StateFile.plan(of: source.feed(of: name, connection, isPlanOnly: true))
         let bump = MemberChoice.bump(from: plan.revision, highest: plan.highestRevision, wish: command.revisionBump)
-        let names = MemberChoice.names(of: record)
+        let names = MemberChoice.voters(of: record).map(\.name)
         let directory: String? =
             command.dataDirectory
             ?? (ImportedPods(of: record) == nil || command.output.isDocument ? nil : PodSteps.directory)

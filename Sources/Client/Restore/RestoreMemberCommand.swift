@@ -26,8 +26,8 @@ struct RestoreMemberCommand: Command {
     var source: StateOptions = StateOptions()
     /// Whether the machines of the other members can reach the controller at the address that this command uses.
     private(set) var isControllerOpen: Bool = true
-    /// The peer URLs in the files of the distribution.
-    private var peerURLs: [String] = []
+    /// What the files of the distribution say about etcd; nil if the machine has none.
+    private var installed: NodeDescription?
     /// The node files of the backup; nil if none are to be written.
     private var files: NodeFileRestore?
 
@@ -66,8 +66,9 @@ struct RestoreMemberCommand: Command {
         it also refuses if this disk or another member has newer data than the backups.
 
         The data comes through the controller, which needs the rights "get" and "reveal" on etcdclusters/values. With
-        --from, no controller is needed. Names and peer URLs are those in the backup. If the record shows that the
-        members have changed since, they are those in the former data.
+        --from, no controller is needed. The members are the voters that the cluster reported at that point. If the record
+        and the former data show the same later change, they are the present ones. If the list is in doubt, as in some
+        snapshot files and older backups, the command changes nothing and asks for --initial-cluster.
         """
     static let operands: [Operand<RestoreMemberCommand>] = [
         Operand(
@@ -83,7 +84,8 @@ struct RestoreMemberCommand: Command {
         ),
         CommandOption(
             "member", \.member, placeholder: "NAME",
-            "Name of this machine's member; the only member, or the host name, if not given"),
+            "Name of this machine's member; found by the node's files, its host name, its data or its address if not given"
+        ),
         CommandOption(
             "from", \.location, placeholder: "LOCATION",
             "Location that \"lodestone backup\" prints, a directory above it, or a snapshot file"),
@@ -161,7 +163,7 @@ struct RestoreMemberCommand: Command {
         let layout: NodeLayout? = nodeFiles.mode == .skip ? nil : distribution.layout(in: session)
         let reading: Result<NodeDescription?, any Error> = Result { try distribution.read(in: session) }
         if layout == nil && dataDirectory == nil || distribution.manifest != nil { _ = try reading.get() }
-        let installed: NodeDescription? = try? reading.get()
+        installed = try? reading.get()
         let state: OpenState = try await open(engine, session, withNodeFiles: layout != nil)
         if let record = state.record {
             func isOnLoopback(_ url: String) -> Bool { (try? Endpoint(url: url).isOnLoopback) ?? false }
@@ -172,8 +174,8 @@ struct RestoreMemberCommand: Command {
         if let layout, let feed = state.nodeFiles {
             files = try await NodeFileRestore(feed, layout, nodeFiles, installed: installed, in: session)
         }
-        let former: String? = files?.sets.first { $0.host == NodeFiles.hostName && $0.unit != nil }?.node
-        (member, peerURLs) = (member ?? installed?.name ?? former, installed?.peerURLs ?? [])
+        let former: [NodeFileSet] = files?.sets.filter { $0.host == NodeFiles.hostName && $0.unit != nil } ?? []
+        member = member ?? installed?.name ?? (former.count == 1 ? former[0].node : nil)
         guard !nodeFiles.isOnly else { return try restoreNodeFiles(session) }
         if files == nil, layout != nil, case .failure(let error) = reading {
             throw CommandFailure(
@@ -214,26 +216,21 @@ struct RestoreMemberCommand: Command {
 
     private func restore(_ feed: StatePart.Feed?, _ record: EtcdCluster?, _ session: Session) async throws {
         let listed = try MemberChoice.members(listed: peers)
-        let recorded = record.map(MemberChoice.names(of:)) ?? []
+        let recorded = record.map(MemberChoice.voters(of:)) ?? []
         // A wrong name is reported before the transfer, if the members are known.
         var member: String? = member
-        if let known = [listed.map(\.name), recorded].first(where: { !$0.isEmpty }) {
+        if member != nil || isDryRun, let known = [listed, recorded].first(where: { !$0.isEmpty })?.map(\.name) {
             member = try MemberChoice.own(member, among: known, host: NodeFiles.hostName)
         }
         try DataDirectory.requireRightLevel(session.path(dataDirectory ?? ""))
         guard !isDryRun else { return try await preview(feed, listed, as: member, session) }
         let directory = try DataDirectory(session.path(dataDirectory ?? ""), owner: owner, server: server(in: session))
-        let (plan, summary) = try await fetch(feed, to: "\(directory.draft)/snap/db", session)
-        let members =
-            listed.isEmpty
-            ? try MemberChoice.members(named: recorded, stored: summary.members, former: directory.members) : listed
-        let name = try MemberChoice.own(member, among: members.map(\.name), host: NodeFiles.hostName)
-        if listed.isEmpty, !peerURLs.isEmpty,
-            let own = members.first(where: { $0.name == name && Set($0.peerURLs).isDisjoint(with: peerURLs) })
-        {
-            throw CommandFailure(
-                "the backup has the member \(MemberChoice.list([own])), but this machine advertises "
-                    + "\(peerURLs.joined(separator: ",")); name all members with --initial-cluster")
+        let (plan, summary, backup) = try await fetch(feed, to: "\(directory.draft)/snap/db", session)
+        var choice: RestoredMembers = RestoredMembers(of: backup, source: ClusterID(text: plan.backup.cluster.id))
+        choice.recorded = recorded
+        choice.recordedCluster = record.flatMap { ClusterID(text: $0.status.clusterID) }
+        let (members, name) = try await BlockingTask.run { [choice] in
+            try choose(choice, listed: listed, in: directory, at: plan.revision)
         }
         let restore = MemberRestore(
             summary: summary, source: ClusterID(text: plan.backup.cluster.id) ?? 0, members: members,
@@ -253,7 +250,7 @@ struct RestoreMemberCommand: Command {
                     + "\(MemberChoice.bump(from: plan.revision, highest: former, wish: nil))")
         }
         try await look(
-            as: members.first { $0.name == name }, among: summary.members, plan,
+            as: members.first { $0.name == name }, among: backup.candidates, plan,
             restored: (
                 outcome.cluster.id, applied,
                 revisionBump != nil || record?.status.incarnation == outcome.cluster.id.text
@@ -280,6 +277,30 @@ struct RestoreMemberCommand: Command {
             tokenProblem: present?.tokenProblem(with: Array(needs.tokenKeys)), hadTombstone: hadTombstone,
             files: written)
         try report.show(directory: directory.path, kept: kept, session)
+    }
+
+    /// Adds what this machine knows, and returns the voters and the name of its own member; this blocks the thread.
+    private func choose(_ known: RestoredMembers, listed: [EtcdMember], in directory: DataDirectory, at revision: Int64)
+        throws -> (voters: [EtcdMember], own: String)
+    {
+        var choice: RestoredMembers = known
+        let node: NodeDescription? = (installed ?? (try? NodeReader(files: NodeFiles()).read()))
+            .flatMap { $0.dataDirectory == directory.path ? $0 : nil }
+        let disk: MemberDisk = MemberDisk(directory.path, logDirectory: node?.logDirectory)
+        if let identity = disk.identity, let stored = disk.stored {
+            choice.disk = RestoredMembers.Disk(
+                identity: identity, stored: stored, isCurrent: directory.revision ?? 0 >= revision)
+        }
+        choice.configured = (node.map { [$0.member] + $0.initialMembers } ?? []) + (files?.members ?? [])
+        let voters: [EtcdMember] = listed.isEmpty ? try choice.voters() : listed
+        let name: String = try choice.own(member, among: voters, host: NodeFiles.hostName) {
+            // A listed member is the user's own choice, unless it would bring the files of another node.
+            !listed.isEmpty && files == nil || LocalAddress.isOwn(anyOf: $0.peerURLs)
+        }
+        if listed.isEmpty, let own = voters.first(where: { $0.name == name }) {
+            try choice.require(own, among: voters, advertises: installed?.peerURLs ?? [])
+        }
+        return (voters, name)
     }
 
     /// Asks the disk and the other members; a dry run, which has no `restored` cluster, only warns.
@@ -370,11 +391,13 @@ struct RestoreMemberCommand: Command {
     /// Writes and verifies the database.
     private func fetch(
         _ feed: StatePart.Feed?, to path: String, _ session: Session
-    ) async throws -> (StatePlan, DatabaseSummary) {
+    ) async throws -> (StatePlan, DatabaseSummary, BackupMembers) {
         guard let feed else {
             let (plain, plan, summary) = try await readFile(session)
             try await plain.write(to: path)
-            return (plan, summary)
+            let members: BackupMembers = BackupMembers(
+                reported: plan.backup.members, stored: summary.membership, etcdVersion: plan.backup.etcdVersion)
+            return (plan, summary, members)
         }
         let line = Mutex(RestoreProgressLine(console: session.console))
         // Progress that cannot be shown does not stop a restore.
@@ -382,7 +405,7 @@ struct RestoreMemberCommand: Command {
         let state = try await StateFile.write(feed, to: path, isSnapshot: false) { written, size in
             line.withLock { try? $0.show("Fetching", Int64(written * 100 / max(1, size)), "the backup") }
         }
-        return (state.plan, state.summary)
+        return (state.plan, state.summary, BackupMembers(of: state))
     }
 
     private func readFile(_ session: Session) async throws -> (PlainSnapshot, StatePlan, DatabaseSummary) {

@@ -37,9 +37,10 @@ extension SnapshotReport {
     private func table(of members: [SnapshotMember], _ paint: Paint) -> [String] {
         guard !members.isEmpty else { return [] }
         var table = TextTable(["MEMBER", "ID", "PEER URLS", "CLIENT URLS"])
-        for member in members {
+        for member in members + leftovers {
+            let role: String = leftovers.contains(member) ? " (leftover)" : member.learner ? " (learner)" : ""
             table.add([
-                TextTable.Cell(member.name + (member.learner ? " (learner)" : "")), TextTable.Cell(member.id),
+                TextTable.Cell(member.name + role), TextTable.Cell(member.id),
                 TextTable.Cell(member.peerURLs.joined(separator: ",")),
                 TextTable.Cell(member.clientURLs.joined(separator: ",")),
             ])

@@ -38,6 +38,7 @@ struct SnapshotReport: Structure {
     var raftIndex: Int64 = 0
     var alarms: [String] = []
     var members: [SnapshotMember] = []
+    var leftovers: [SnapshotMember] = []
     var prefixes: [SnapshotPrefix] = []
     var largestKeys: [SnapshotKey] = []
 
@@ -67,6 +68,7 @@ struct SnapshotReport: Structure {
         Field("raftIndex", \.raftIndex, "The index of the last applied raft entry."),
         Field("alarms", \.alarms, "The active alarms."),
         Field("members", \.members, "The members of the cluster."),
+        Field("leftovers", \.leftovers, "The members that the database remembers, but not as members of raft."),
         Field("prefixes", \.prefixes, "The number and size of the keys with each prefix."),
         Field("largestKeys", \.largestKeys, "The largest keys."),
     ]
@@ -143,5 +145,6 @@ struct SnapshotReport: Structure {
             return "\(kind) of member \(alarm.memberID)"
         }
         members = summary.members.map { SnapshotMember($0) }
+        leftovers = summary.membership.leftovers.map { SnapshotMember($0) }
     }
 }

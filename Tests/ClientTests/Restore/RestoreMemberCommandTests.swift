@@ -10,8 +10,8 @@ import Testing
 @testable import NodeRepair
 
 struct RestoreMemberCommandTests {
-    private static func member(_ name: String, _ urls: String..., isLearner: Bool = false) -> EtcdMember {
-        EtcdMember(id: 1, name: name, peerURLs: urls, clientURLs: [], isLearner: isLearner)
+    private static func member(_ name: String, _ urls: String...) -> EtcdMember {
+        EtcdMember(id: 1, name: name, peerURLs: urls, clientURLs: [])
     }
 
     private static func restoredID(from source: ClusterID) -> String {
@@ -89,18 +89,8 @@ struct RestoreMemberCommandTests {
         try DataDirectory.requireRightLevel(root.path)
     }
 
-    @Test("The members are those of the backup, or of the former data if the record shows a change; never learners")
+    @Test("Of several names, a machine takes the given one or its host name")
     func members() throws {
-        let stored = [Self.member("a", "a1", "a2"), Self.member("b", "b1"), Self.member("c", "c1", isLearner: true)]
-        let former = [Self.member("a", "a1"), Self.member("d", "d1")]
-        func list(_ names: [String], _ stored: [EtcdMember]) -> String? {
-            (try? MemberChoice.members(named: names, stored: stored, former: former)).map(MemberChoice.list)
-        }
-        #expect(list([], stored) == "a=a1,a=a2,b=b1" && list(["b", "a"], stored) == "a=a1,a=a2,b=b1")
-        #expect(list(["a", "d"], stored) == "a=a1,d=d1" && list(["a", "e"], stored) == nil)
-        for unusable in [[], [Self.member("", "x")], [Self.member("a", "x"), Self.member("a", "y")]] {
-            #expect(list([], unusable) == nil)
-        }
         #expect(try MemberChoice.own(nil, among: ["a", "b"], host: "b") == "b")
         #expect(try MemberChoice.own(nil, among: ["a"], host: "b") == "a")
         #expect(throws: NodeFailure.self) { try MemberChoice.own(nil, among: ["a", "b"], host: "x") }

@@ -137,6 +137,36 @@ struct MemberRestoreTests {
         }
     }
 
+    @Test(
+        "Members that joined as learners, after the backup, are restored; a snapshot file alone leads to a question",
+        arguments: [RealEtcd.Version.v3_4, .v3_5_16].filter(RealEtcd.isAvailable))
+    func joinedMembers(version: RealEtcd.Version) async throws {
+        try await withRealEtcd(version: version) { etcd in
+            try await ControllerFixture.run { fixture, _ in
+                let (location, snapshot) = (try await protect(etcd, fixture), fixture.file("plain.db"))
+                var both = "m0=\(etcd.members[0].peerURL)"
+                try await etcd.withPromotedLearner(named: "m1") { _, peerURL in
+                    both += ",m1=\(peerURL)"
+                    try await eventually("the change log has the new voter", timeout: .seconds(60)) {
+                        try await etcd.etcdctl("put", "key", "value")
+                        let line = ["restore", "member", "--from", location, "--latest", "--member", "m1", "--force"]
+                        let place = ["--key-file", fixture.file("keys.yaml"), "--data-dir", fixture.file("erased")]
+                        return try await fixture.lodestone(all: line + place).output.contains(both)
+                    }
+                    try await etcd.etcdctl("snapshot", "save", snapshot)
+                    try await etcd.kill(0)
+                }
+                let restore = ["restore", "member", "--from", snapshot, "--member", "m0", "--data-dir"]
+                let asked = try await fixture.lodestone(all: restore + [fixture.file("other")])
+                #expect(asked.status == 1 && asked.errors.contains("--initial-cluster"), "\(asked)")
+                #expect(asked.errors.contains("m0=\(etcd.members[0].peerURL)"), "\(asked)")
+                #expect(directoryEntries(fixture.file("other")).isEmpty)
+                // The write-ahead log of the former data has what the database lacks.
+                #expect(try await fixture.succeed(all: restore + [etcd.members[0].dataDirectory]).contains(both))
+            }
+        }
+    }
+
     /// Imports the cluster with encrypted backups and a change log, and returns the location of its first backup.
     private func protect(_ etcd: RealEtcd, _ fixture: ControllerFixture) async throws -> String {
         let keys = try await fixture.succeed("backup", "key", "new")

@@ -1,7 +1,7 @@
 package import Etcd
 package import Model
 
-/// Decides which members a restored cluster has, which one this machine is, and at which revision they start.
+/// Reads the members that a user or a record names for a restore, and decides at which revision they start.
 package enum MemberChoice {
     /// Reads members in the form of etcd's `--initial-cluster`; a name is repeated for each further URL.
     package static func members(listed entries: [String]) throws(NodeFailure) -> [EtcdMember] {
@@ -30,30 +30,13 @@ package enum MemberChoice {
             && !parts[1].contains { $0 == "/" || $0.isWhitespace }
     }
 
-    /// The names of the voting members of a record; none if the controller has not seen the name of each.
-    package static func names(of record: EtcdCluster) -> [String] {
-        let voters = record.status.members.filter(\.isVoter)
-        // A member whose name is unknown is listed with its address.
-        return voters.allSatisfy { !$0.id.isEmpty && !$0.name.contains(":") } ? voters.map(\.name) : []
-    }
-
-    /// The voting members with their peer URLs, which the record of an Imported cluster does not have.
-    ///
-    /// They come from the backup. If the record shows that the members have changed since, they come from the former
-    /// data on this machine.
-    package static func members(
-        named names: [String], stored: [EtcdMember], former: [EtcdMember]
-    ) throws(NodeFailure) -> [EtcdMember] {
-        let lists = (names.isEmpty ? [stored] : [stored, former]).map { $0.filter { !$0.isLearner } }
-        for voters in lists {
-            let own = Set(voters.map(\.name))
-            let isWhole = !own.isEmpty && own.count == voters.count && !own.contains("")
-            if isWhole, names.isEmpty || own == Set(names) { return voters }
+    /// The IDs and names of the voting members of a record; none if the controller has not seen both for each.
+    package static func voters(of record: EtcdCluster) -> [EtcdMember] {
+        let voters: [EtcdMember] = record.status.members.filter(\.isVoter).map {
+            EtcdMember(id: $0.knownID ?? .noMember, name: $0.name)
         }
-        let problem =
-            names.isEmpty ? "each needs a name of its own" : "the record has \(names.sorted().joined(separator: ", "))"
-        throw NodeFailure(
-            "the backup has the members \(list(lists[0])), but \(problem); name all members with --initial-cluster")
+        // A member whose name is unknown is listed with its address.
+        return voters.allSatisfy { $0.id != .noMember && !$0.name.contains(":") } ? voters : []
     }
 
     /// The member of this machine: the named one, the only one, or the one with the machine's name.

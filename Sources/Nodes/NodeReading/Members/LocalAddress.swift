@@ -1,4 +1,5 @@
 import System
+import Transport
 import Glibc
 
 /// Compares and finds numeric addresses; it sends no packet and asks no name server.
@@ -17,6 +18,13 @@ package enum LocalAddress {
     package static func toward(_ host: String) -> String? {
         // For a second address of an interface, the kernel would choose the first.
         !isNumeric(host) ? nil : OwnAddress.includes(host) ? host : OwnAddress.source(toward: host)
+    }
+
+    /// Whether one of the URLs leads to this machine; unlike the other functions, this resolves names.
+    package static func isOwn(anyOf urls: [String]) -> Bool {
+        let hosts: [String] = urls.compactMap { try? Endpoint(url: $0).host.filter { !"[]".contains($0) } }
+        // A Unix socket has no host.
+        return hosts.isEmpty || hosts.contains(where: OwnAddress.includes)
     }
 
     private static func withAddress<Result>(_ host: String, _ body: (addrinfo) -> Result?) -> Result? {

@@ -33,6 +33,11 @@ package struct MemberDisk: Sendable {
     /// The IDs of the member and its cluster; nil without a readable log.
     package var identity: RaftIdentity? { logFiles.compactMap(RaftIdentity.init(logFile:)).last }
 
-    /// The members and the raft index in the database; nil if it cannot be read.
-    package var stored: StoredMembers? { try? DatabaseFile.storedMembers(ofRunningMemberAt: database) }
+    /// The members of raft, by all files of the member; nil if the database cannot be read.
+    ///
+    /// This reads the write-ahead log since the last raft snapshot.
+    package var stored: StoredMembers? {
+        (try? DatabaseFile.storedMembers(ofRunningMemberAt: database))?
+            .completed(snapshots: File.parent(database), logFiles: logFiles)
+    }
 }

@@ -1,5 +1,5 @@
 package import Diagnosis
-package import Etcd
+import Etcd
 import Glibc
 package import Model
 package import NodeReading
@@ -73,9 +73,6 @@ package final class DataDirectory: Sendable {
 
     /// The latest revision of the present data; nil if there is none or it cannot be read.
     package var revision: Int64? { try? BucketList(of: DatabaseFile(path: database)).latestRevision() }
-
-    /// The members in the present data; none if it cannot be read.
-    package var members: [EtcdMember] { (try? DatabaseFile(path: database).storedMembers().members) ?? [] }
 
     /// Whether the present data has no write-ahead log here, as with etcd's `--wal-dir`.
     package var lacksLog: Bool { InputFile.exists(database) && !File.isDirectory("\(member)/wal") }
