@@ -46,6 +46,7 @@ struct EtcdErrorTests {
             (.unauthenticated, "etcdserver: invalid auth token", .unauthenticated),
             (.invalidArgument, "etcdserver: user name is empty", .unauthenticated),
             (.invalidArgument, "etcdserver: authentication failed, invalid user ID or password", .wrongPassword),
+            (.unknown, "auth: authentication failed, password was given for no password user", .wrongPassword),
             (.permissionDenied, "etcdserver: permission denied", .permissionDenied),
             (.failedPrecondition, "etcdserver: authentication is not enabled", .authNotEnabled),
             (.failedPrecondition, "etcdserver: not leader", .notLeader),

@@ -86,7 +86,6 @@ extension EtcdError.Code {
         "invalid auth token": .unauthenticated,
         "user name is empty": .unauthenticated,
         "revision of auth store is old": .unauthenticated,
-        "authentication failed, invalid user ID or password": .wrongPassword,
         "permission denied": .permissionDenied,
         "authentication is not enabled": .authNotEnabled,
         "root user does not exist": .authPrecondition,
@@ -117,6 +116,8 @@ extension EtcdError.Code {
     /// The first words of texts that continue with figures or details.
     private static let beginnings: [(text: String, code: Self)] = [
         ("request timed out", .timeout),
+        // The password is wrong, or the user was added without one.
+        ("authentication failed", .wrongPassword),
         ("grpc: received message larger than max", .requestTooLarge),
         ("grpc: trying to send message larger than max", .requestTooLarge),
         ("unknown service", .unimplemented),
