@@ -4,13 +4,19 @@ import Glibc
 package enum OwnAddress {
     /// Whether a connection to a name or an address stays on this machine; a name blocks the thread while it is resolved.
     package static func includes(_ host: String) -> Bool {
-        var list: UnsafeMutablePointer<addrinfo>?
-        guard getaddrinfo(host, nil, nil, &list) == 0, let first = list else { return false }
-        defer { freeaddrinfo(list) }
+        let found: [String] = resolve(host)
         let own: [String] = interfaces + ["0.0.0.0", "::", "::1"]
-        return sequence(first: first) { $0.pointee.ai_next }.allSatisfy { entry in
-            text(of: entry.pointee.ai_addr).map { $0.hasPrefix("127.") || own.contains($0) } ?? false
-        }
+        return !found.isEmpty && found.allSatisfy { $0.hasPrefix("127.") || own.contains($0) }
+    }
+
+    /// The addresses of a name, or an address in its usual spelling; a name blocks the thread while it is resolved.
+    package static func resolve(_ host: String) -> [String] {
+        var list: UnsafeMutablePointer<addrinfo>?
+        var hints: addrinfo = addrinfo()
+        hints.ai_socktype = Int32(SOCK_STREAM.rawValue)
+        guard getaddrinfo(host, nil, &hints, &list) == 0, let first = list else { return [] }
+        defer { freeaddrinfo(list) }
+        return sequence(first: first) { $0.pointee.ai_next }.compactMap { text(of: $0.pointee.ai_addr) }
     }
 
     /// The address from which this machine reaches a host; nil without a route.
@@ -28,7 +34,8 @@ package enum OwnAddress {
         return text(of: entry.ai_addr)
     }
 
-    private static var interfaces: [String] {
+    /// The addresses of the interfaces that are up.
+    package static var interfaces: [String] {
         var list: UnsafeMutablePointer<ifaddrs>?
         guard getifaddrs(&list) == 0, let first = list else { return [] }
         defer { freeifaddrs(list) }

@@ -6,7 +6,7 @@ import Threads
 /// Counts the connections to some listening addresses, from the kernel's lists of TCP sockets.
 ///
 /// etcd has no metric for its connections, and names their addresses nowhere.
-struct SocketTable {
+package struct SocketTable {
     /// An address at which a member listens, with what was found.
     private struct Listener {
         let address: String
@@ -95,7 +95,7 @@ struct SocketTable {
     }
 
     /// The address in a field, which has words of 32 bits in the byte order of the machine.
-    private static func address(_ field: Substring) -> String? {
+    package static func address(_ field: Substring) -> String? {
         let digits = Array(field.utf8.prefix { $0 != UInt8(ascii: ":") })
         let words = stride(from: 0, to: digits.count - 7, by: 8).compactMap {
             UInt32(String(decoding: digits[$0..<$0 + 8], as: UTF8.self), radix: 16)

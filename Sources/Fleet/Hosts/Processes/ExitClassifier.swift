@@ -1,5 +1,5 @@
 /// Finds the reason why etcd ended, from its exit status and the end of its log.
-enum ExitClassifier {
+package enum ExitClassifier {
     /// Finds the reason of an exit.
     ///
     /// The search texts come from observed logs of etcd 3.4.23 and 3.5.1. The exit code alone is not enough: etcd exits
@@ -7,7 +7,7 @@ enum ExitClassifier {
     ///
     /// - Returns: the reason, and the log lines that show it. If none does, the last lines that can be a cause are
     ///   returned.
-    static func classify(_ status: ProcessExitStatus, log lines: [Substring]) -> (
+    package static func classify(_ status: ProcessExitStatus, log lines: [Substring]) -> (
         reason: ExitReason, evidence: [String]
     ) {
         if case .signal(let number) = status, let reason = reasonOfSignal(number) {
@@ -57,6 +57,7 @@ enum ExitClassifier {
             reason: .invalidFlag,
             words: [
                 "flag provided but not defined", "for flag -", "failed to verify flags", "error verifying flags",
+                "conflicting environment variable is shadowed",
             ], includesWarnings: true),
         Rule(reason: .portInUse, words: ["bind: address already in use"]),
         Rule(reason: .inconsistentData, words: ["found data inconsistency with peers"]),
@@ -67,7 +68,7 @@ enum ExitClassifier {
             reason: .logCorrupt,
             words: [
                 "crc mismatch", "wal: max entry size limit exceeded", "wal: file not found", "wal: slice bounds",
-                "wal: conflicting metadata", "failed to read WAL",
+                "wal: conflicting metadata", "failed to read WAL", "Was the raft log corrupted",
             ]),
         Rule(
             reason: .databaseCorrupt,
@@ -108,7 +109,7 @@ enum ExitClassifier {
     /// Converts a JSON log entry to `message: error`.
     ///
     /// Other lines stay unchanged.
-    private static func readable(_ line: Substring) -> String {
+    package static func readable(_ line: Substring) -> String {
         guard line.hasPrefix("{"), let message = field("msg", line) else { return String(line) }
         guard let error = field("error", line) else { return message }
         return "\(message): \(error)"
