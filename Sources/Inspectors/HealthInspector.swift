@@ -222,7 +222,8 @@ public struct HealthInspector: Inspector {
                 voters.count == 1
                     ? "\(names[0]) does not answer: \(reason)"
                     : "none of \(voters.count) voting members answers: \(reason)",
-                remedy: remedies.start(names) + (remedies.nodes?.regainQuorum(survivors: [], silent: names) ?? Remedy())
+                remedy: remedies.start(names, hasQuorum: false)
+                    + (remedies.nodes?.regainQuorum(survivors: [], silent: names) ?? Remedy())
             )
         }
         let silent = voters.filter { !$0.1.answers }.map(\.0.name)
@@ -230,7 +231,8 @@ public struct HealthInspector: Inspector {
             .quorumLost, .critical, members: names,
             "the cluster has no quorum and rejects all writes: 0 of \(voters.count) voting members serve linearizable "
                 + "reads, \(quorum) are needed" + (silent.isEmpty ? "" : "; no answer from \(silent.listed)"),
-            remedy: "Do not remove members or data. \(remedies.start(silent.isEmpty ? names : silent))"
+            remedy:
+                "Do not remove members or data. \(remedies.start(silent.isEmpty ? names : silent, hasQuorum: false))"
                 + (remedies.nodes?.regainQuorum(survivors: names.filter { !silent.contains($0) }, silent: silent)
                     ?? Remedy()))
     }

@@ -26,6 +26,11 @@ struct NodeRemedies {
         names.count == 1 ? "the machine of \(names[0])" : "the machines of \(names.listed), one after the other"
     }
 
+    /// Leads to the diagnosis, which only the machine of a member can make.
+    static func diagnose(_ names: [String]) -> Remedy {
+        "Run `lodestone check` as root on \(machines(names)); it names the cause."
+    }
+
     /// The options with which a machine without any file reads the backups.
     private var erased: Remedy {
         guard let cluster, let policy = cluster.spec.backup, policy.nodeFiles != nil else { return Remedy() }
@@ -43,7 +48,7 @@ struct NodeRemedies {
     }
 
     /// For members that do not start while a majority serves.
-    func repair(_ names: [String], if sign: String = "etcd does not start") -> Remedy {
+    func repair(_ names: [String], if sign: String = "its data is lost or damaged") -> Remedy {
         " If \(sign), \(recover(on: Self.machines(names))).\(erased)"
     }
 

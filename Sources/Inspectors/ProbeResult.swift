@@ -107,11 +107,12 @@ struct ProbeResult {
             return Finding(
                 .memberUnreachable, severity, members: [name],
                 "\(Self.subject(member)) cannot be reached: \(failure)",
-                remedy: severity == .critical ? remedies.start([name]) : remedies.startOrRepair([name]))
+                remedy: severity == .critical
+                    ? remedies.start([name], hasQuorum: false) : remedies.startOrRepair([name]))
         case .misdirected(let failure):
             return Finding(
                 .notObserved, .warning, members: [name], "\(Self.subject(member)) cannot be observed: \(failure)",
-                remedy: remedies.reachEach([name]))
+                remedy: remedies.removeLeftover(member) ?? remedies.reachEach([name]))
         case .refused(let failure):
             return Finding(
                 .accessRefused, .critical, members: [name], "\(Self.subject(member)) denies access: \(failure)",

@@ -87,6 +87,10 @@ struct Remedies {
     /// For rejected users, passwords and certificates.
     var correctAccess: Remedy {
         let spec = cluster?.spec
+        guard cluster != nil else {
+            return "Name a user with the role root: add --user root --password-file FILE. A user without a password "
+                + "needs --cert and --key with its name as the common name. The members must accept that certificate."
+        }
         guard let cluster, let secret = spec?.auth?.secretRef.name ?? spec?.tls?.secretRef?.name else {
             return "Use certificates that the members accept and an etcd user with the role root."
         }
@@ -113,7 +117,7 @@ struct Remedies {
     }
 
     /// For members that do not run, or cannot be reached.
-    func start(_ names: [String]) -> Remedy {
+    func start(_ names: [String], hasQuorum: Bool = true) -> Remedy {
         if let removal = removeStrays(among: names) {
             let own = names.filter { !isStray($0) }
             return own.isEmpty ? removal : "\(start(own)) \(removal)"
@@ -124,20 +128,16 @@ struct Remedies {
         }
         let added = members.filter { names.contains($0.name) && $0.endpoint.isEmpty }.map(\.name)
         let stopped = names.filter { !added.contains($0) }
-        guard !stopped.isEmpty else { return startAdded(added) }
+        guard !stopped.isEmpty else { return startAdded(added, hasQuorum: hasQuorum) }
+        let further: Remedy = added.isEmpty ? Remedy() : " \(startAdded(added, hasQuorum: hasQuorum))"
         if let pods = nodes?.pods {
             return "Run \(pods.kubectl("describe pod \(stopped.map(pods.pod))")) to see why etcd does not run."
-                + (added.isEmpty ? "" : " \(startAdded(added))")
+                + further
         }
-        // Nodes of Kubernetes seldom have etcdctl.
-        if nodes?.areKnown == true, added.isEmpty {
-            return "Start etcd on \(stopped.listed) if it does not run, and check the firewall."
-        }
-        let urls = members.filter { stopped.contains($0.name) }.map(\.endpoint)
-        let place = cluster == nil ? "this machine" : "the controller's machine"
+        let place: String = cluster == nil ? "this machine" : "the controller's machine"
         return
-            "Start etcd on \(stopped.listed) if it does not run. Then test the connection from \(place): "
-            + "\(etcdctl("endpoint health", at: urls))." + (added.isEmpty ? "" : " \(startAdded(added))")
+            "\(NodeRemedies.diagnose(stopped)) If etcd serves there, check the network and the firewall from \(place)."
+            + further
     }
 
     /// For members that do not run while the others have a quorum.
@@ -146,6 +146,17 @@ struct Remedies {
         guard let nodes, !stopped.isEmpty else { return start(names) }
         guard nodes.pods != nil else { return start(names) + nodes.repair(stopped) }
         return "\(start(names)) If its data is lost, follow \"Replace a member by hand\" in import.md."
+    }
+
+    /// For a member that only the database has remembered; nil for any other one.
+    ///
+    /// etcd adds no member with the peer URL of another, so such an entry is from before a restore with etcd 3.4.
+    func removeLeftover(_ member: MemberHealth) -> Remedy? {
+        guard let id = member.id, !member.peerURLs.isEmpty,
+            let present = members.first(where: { $0.id != id && $0.peerURLs == member.peerURLs })
+        else { return nil }
+        let removal: Remedy = etcdctl("member remove \(id)", at: [present.endpoint])
+        return "Member \(id) has the peer URL of another member, so it is left from a restore. Remove it: \(removal)."
     }
 
     /// For members that advertise the same URL as another one.
@@ -168,7 +179,9 @@ struct Remedies {
             return "While a quorum serves, the controller restarts \(names.listed) after a minute. To do it now, run "
                 + "\(restart). Without a quorum, follow the cluster's condition Progressing."
         }
-        return "Check the log, the disk and the CPU load of \(names.listed), and that the process is not suspended."
+        let check: Remedy =
+            "Check the log, the disk and the CPU load of \(names.listed), and that the process is not suspended."
+        return nodes != nil && nodes?.pods == nil ? "\(NodeRemedies.diagnose(names)) \(check)" : check
     }
 
     /// The same while the others have a quorum; an erased member that they reject opens its port, and then waits for ever.
@@ -217,12 +230,14 @@ struct Remedies {
                 clearingAlarms
                 ? etcdctl(compaction, defragmentation, "alarm disarm") : etcdctl(compaction, defragmentation)
             return
-                "Remove old revisions: \(commands). If that does not free enough space, delete unneeded keys and repeat."
+                "Remove old revisions: \(commands). If that does not free enough space, live keys fill the database: "
+                + "add --only keyspace to see them, and delete unneeded ones or raise --quota-backend-bytes."
         }
         let steps = [compact, defragment] + (clearingAlarms ? [disarm] : [])
         let more: Remedy =
             cluster.spec.provider == .local
-            ? "run \(edit) and raise spec.storage.quota" : "delete unneeded keys and repeat"
+            ? "run \(edit) and raise spec.storage.quota"
+            : "live keys fill the database: delete unneeded ones and repeat, or raise --quota-backend-bytes"
         return
             "Remove all old revisions: run \(Remedy(inOrder: steps)). Clients that are behind then read all keys again. "
             + "If that does not free enough space, \(more)."
@@ -245,9 +260,13 @@ struct Remedies {
     }
 
     /// For members that were added and have never started, by their IDs.
-    func startAdded(_ ids: [String]) -> Remedy {
+    func startAdded(_ ids: [String], hasQuorum: Bool) -> Remedy {
         if let removal = removeStrays(among: ids) { return removal }
         if isLocal, let describe = onCluster("describe") { return "Run \(describe) to see why it does not start." }
+        guard hasQuorum else {
+            return
+                "Start member \(ids.listed) with --initial-cluster-state=existing. Without a quorum, it cannot be removed."
+        }
         return
             "Start member \(ids.listed) with --initial-cluster-state=existing, or remove it: "
             + "\(etcdctl(each: ids.map { "member remove \($0)" }))."

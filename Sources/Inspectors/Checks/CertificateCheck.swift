@@ -1,8 +1,8 @@
-import Model
+package import Model
 
 extension FindingCode {
     /// A certificate of a member or client expires soon.
-    static let certificateExpires: FindingCode = "CertificateExpires"
+    package static let certificateExpires: FindingCode = "CertificateExpires"
 }
 
 /// Warns before the certificates expire that members serve, those of a Local cluster, and those with which the

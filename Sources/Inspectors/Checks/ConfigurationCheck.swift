@@ -1,8 +1,8 @@
-import Model
+package import Model
 
 extension FindingCode {
     /// A flag of a member endangers data or the stability of the cluster.
-    static let flagsDangerous: FindingCode = "FlagsDangerous"
+    package static let flagsDangerous: FindingCode = "FlagsDangerous"
     /// The members have different quotas.
     static let quotasDiffer: FindingCode = "QuotasDiffer"
     /// The quota is above the 8 GiB that etcd recommends at most.
@@ -23,7 +23,7 @@ struct ConfigurationCheck: Check {
         for member in evidence.observation.members {
             guard let flags = evidence.flags(of: member) else { continue }
             known += 1
-            dangers += Self.dangers(flags).map { (member.name, $0) }
+            dangers += DangerousFlags.all(in: flags).map { (member.name, $0.reason) }
         }
         if !dangers.isEmpty {
             let names = Set(dangers.map(\.member)).sorted()
@@ -87,33 +87,5 @@ struct ConfigurationCheck: Check {
         }
         return "The controller gives spec.storage.quota to one member after the other. Run "
             + "\(cluster.metadata.command("describe ec \(cluster.metadata.name)")) to see what prevents this."
-    }
-
-    private static func dangers(_ flags: [String: String]) -> [String] {
-        var dangers: [String] = []
-        func isSet(_ name: String) -> Bool { flags[name].map { $0 != "false" } ?? false }
-        if isSet("unsafe-no-fsync") {
-            dangers.append("--unsafe-no-fsync: a power failure loses writes that were confirmed")
-        }
-        if isSet("force-new-cluster") {
-            dangers.append("--force-new-cluster: the next restart removes all other members")
-        }
-        if let beat = flags["heartbeat-interval"].flatMap({ Int64($0) }), beat < 50 {
-            dangers.append("--heartbeat-interval=\(beat): short delays cause elections")
-        }
-        // etcd itself refuses a timeout below five heartbeat intervals.
-        if let timeout = flags["election-timeout"].flatMap({ Int64($0) }), timeout < 500 {
-            dangers.append(
-                "--election-timeout=\(timeout): a disk or network that stalls for \(timeout) ms causes an election")
-        }
-        if let count = flags["snapshot-count"].flatMap({ Int64($0) }), count < 1000 {
-            dangers.append(
-                "--snapshot-count=\(count): every \(count) writes cost a snapshot, and members that were away need the "
-                    + "whole database sooner")
-        }
-        if let limit = flags["max-request-bytes"].flatMap({ Int64($0) }), limit > 10 << 20 {
-            dangers.append("--max-request-bytes=\(limit): requests above 10 MiB delay all others")
-        }
-        return dangers
     }
 }

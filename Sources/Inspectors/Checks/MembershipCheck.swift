@@ -1,8 +1,8 @@
-import Model
+package import Model
 
 extension FindingCode {
     /// A member was added but has never started.
-    static let memberNeverStarted: FindingCode = "MemberNeverStarted"
+    package static let memberNeverStarted: FindingCode = "MemberNeverStarted"
     /// An even number of members vote, which tolerates no more failures than one less.
     static let votersEven: FindingCode = "VotersEven"
 }
@@ -29,11 +29,12 @@ struct MembershipCheck: Check {
         if !ghosts.isEmpty {
             let names = ghosts.map(\.id.text)
             let counts = ghosts.contains { !$0.isLearner } ? " but counts for the quorum" : ""
+            let hasQuorum: Bool = evidence.samples.contains { $0.status.leader != .noMember }
             findings.append(
                 Finding(
                     .memberNeverStarted, .warning, members: names,
                     "member \(names.listed) (\(ghosts.flatMap(\.peerURLs).listed)) was added and never started\(counts)",
-                    remedy: evidence.remedies.startAdded(names)))
+                    remedy: evidence.remedies.startAdded(names, hasQuorum: hasQuorum)))
         } else if voters % 2 == 0 {
             findings.append(
                 Finding(

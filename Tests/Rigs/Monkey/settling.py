@@ -67,7 +67,7 @@ def difference(life):
 
 def follow_remedy(life, text):
     """Does what a message asks for, as a person would, but each thing at most twice; returns whether it did."""
-    commands = re.findall(r'[`"]lodestone (?!edit|logs|describe|events|report|get)([^`"]*)[`"]', text)
+    commands = re.findall(r'[`"]lodestone (?!edit|logs|describe|events|report|get|check)([^`"]*)[`"]', text)
     needs_gateway = 'set spec.cutover.freeze to Gateway' in text
     needs_tls = f'turn TLS on at {life.current} first' in text and not life.field('spec.tls')
     note = f'a person had to act: {text[:420]}'
