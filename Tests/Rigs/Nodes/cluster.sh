@@ -9,37 +9,37 @@ layout=${NODES_LAYOUT:-kubeadm}
 ssl=/etc/ssl/etcd/ssl
 # Where a machine has the data of etcd.
 data=/var/lib/etcd
-# The seconds until a new certificate expires.
-validity=31536000
+# The seconds until a new certificate expires, if not a year.
+validity=
+# The address that the API servers of kubeadm share; a single node has none.
+endpoint=
 controller_options=
 
 member() { if [ "$layout" = kubeadm ]; then echo "cp$1"; else echo "etcd$1"; fi; }
 
-# The first node of kubeadm names only itself, and each further one also those before it.
 peers() { # LAST
     local n
     for n in $(seq "$1"); do echo "$(member "$n")=https://${address[n]}:2380"; done | paste -sd ,
 }
 
-# Without the file, kubeadm would ask the internet for a version.
+# Runs kubeadm with the settings of the rig. README.md has the reason for each.
 kubeadm() {
     cat >"$scratch/kubeadm.yaml" <<END
 apiVersion: kubeadm.k8s.io/v1beta4
-kind: InitConfiguration
-localAPIEndpoint: {advertiseAddress: ${address[$1]}}
-nodeRegistration: {name: cp$1, criSocket: "unix:///none"}
----
-apiVersion: kubeadm.k8s.io/v1beta4
 kind: ClusterConfiguration
-kubernetesVersion: v1.34.0
-certificateValidityPeriod: ${validity}s
-apiServer: {extraArgs: [{name: encryption-provider-config, value: /etc/kubernetes/enc.yaml}]}
+kubernetesVersion: $kubernetes
+${validity:+certificateValidityPeriod: ${validity}s}
+apiServer:
+  extraArgs: [{name: encryption-provider-config, value: /etc/kubernetes/enc.yaml}]
+  extraVolumes: [{name: enc, hostPath: /etc/kubernetes/enc.yaml, mountPath: /etc/kubernetes/enc.yaml, pathType: File}]
 $("${layout}_settings" "$1")
 END
-    on "$1" "$companions/kubernetes/kubeadm" "${@:2}" --config "$scratch/kubeadm.yaml" >"$scratch/kubeadm.log" 2>&1
+    on "$1" kubeadm "${@:2}" --config "$scratch/kubeadm.yaml" >"$scratch/kubeadm.log" 2>&1
 }
 
 kubeadm_settings() {
+    echo "controlPlaneEndpoint: '$endpoint'"
+    echo "featureGates: {${NODES_FEATURE_GATES:-}}"
     echo "etcd: {local: {imageTag: $version-0, extraArgs: [{name: heartbeat-interval, value: '300'},
         {name: election-timeout, value: '3000'}]}}"
 }
@@ -50,7 +50,12 @@ kubespray_settings() {
         caFile: $ssl/ca.pem, certFile: $ssl/node-cp$1.pem, keyFile: $ssl/node-cp$1-key.pem}}"
 }
 
-kubectl() { on "$1" "$companions/kubectl-1.33/kubectl" --kubeconfig /etc/kubernetes/super-admin.conf "${@:2}"; }
+# Asks the API server of a machine. Only a whole `kubeadm init` gives admin.conf its rights.
+kubectl() {
+    local user=admin
+    [ "$layout" = kubeadm ] || user=super-admin
+    on "$1" kubectl --kubeconfig "/etc/kubernetes/$user.conf" --server "https://${address[$1]}:6443" "${@:2}"
+}
 
 # Asks the member of a machine from outside, as the user root.
 ctl() {
@@ -60,7 +65,7 @@ ctl() {
 
 certify() { # NAME CERTIFICATE KEY [OPTION]...
     # openssl counts whole days, so its clock is set back.
-    LD_PRELOAD=$(echo /usr/lib/*/faketime/libfaketime.so.1) FAKETIME=-$((366 * 86400 - validity)) \
+    LD_PRELOAD=$(echo /usr/lib/*/faketime/libfaketime.so.1) FAKETIME=-$((366 * 86400 - ${validity:-31536000})) \
         openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 366 -subj "/CN=$1" -out "$2" \
         -keyout "$3" "${@:4}" 2>"$scratch/openssl.log"
 }
@@ -70,12 +75,38 @@ issue() { # NAME CERTIFICATE KEY [OPTION]...
         -addext extendedKeyUsage=serverAuth,clientAuth
 }
 
-kubeadm_etcd() {
-    local files=$scratch/cp$1/etc/kubernetes
-    install -Dm 600 -t "$files/pki/etcd" "$scratch"/client/ca.{crt,key}
-    kubeadm "$1" init phase etcd local
-    [ "$1" = 1 ] || sed -i "s|--initial-cluster=.*|--initial-cluster=$(peers "$1")\n    - --initial-cluster-state=existing|" \
-        "$files/manifests/etcd.yaml"
+# As after the steps of kubeadm's installation, the kubelet is enabled, and fails until it has its files.
+prepare_kubeadm() {
+    install -Dm 600 -t "$scratch/cp$1/etc/kubernetes" "$scratch/enc.yaml"
+    on "$1" systemctl enable --now kubelet
+}
+
+# A join needs kube-controller-manager, which signs the token and the kubelet's certificate.
+kubeadm_join() { # N N-OF-A-MEMBER
+    local command
+    kubeadm "$2" init phase upload-certs --upload-certs
+    command=$(on "$2" kubeadm token create --print-join-command)
+    command+=" --control-plane --certificate-key $(tail -n 1 "$scratch/kubeadm.log")"
+    prepare_kubeadm "$1"
+    on "$1" sh -c "$command --skip-phases preflight,wait-control-plane" >"$scratch/kubeadm.log" 2>&1
+}
+
+kubeadm_cluster() { # SIZE
+    local n
+    if [ "$1" != 1 ] && [ "${NODES_ENDPOINT:-}" = cp1 ]; then
+        endpoint=${address[1]}:6443
+    elif [ "$1" != 1 ]; then
+        endpoint=10.0.0.1:6443
+        python3 -B "$rig/stand-ins/balancer.py" "$scratch/addresses" >"$scratch/balancer.log" 2>&1 &
+    fi
+    give_images 1 kube-{apiserver,controller-manager,scheduler}
+    prepare_kubeadm 1
+    kubeadm 1 init --skip-phases preflight
+    take_images 1 kube-scheduler
+    cp "$scratch"/cp1/etc/kubernetes/pki/etcd/ca.{crt,key} "$scratch/client/"
+    for n in $(seq 2 "$1"); do kubeadm_join "$n" 1; done
+    take_images 1 kube-controller-manager
+    has_api_server 1 || take_images 1 kube-apiserver
 }
 
 kubespray_certificates() {
@@ -109,44 +140,33 @@ kubespray_etcd() {
     on "$1" systemctl enable --now etcd
 }
 
-write_node() {
-    local disk=$scratch/cp$1 pki=etc/kubernetes/pki
-    [ "$layout" = kubeadm ] || pki=etc/kubernetes/ssl
-    "${layout}_etcd" "$1"
-    [ "$1" = 1 ] || cp -p "$scratch/cp1/$pki"/{ca,sa,front-proxy-ca}.* "$disk/$pki/"
-    kubeadm "$1" init phase certs all
-    kubeadm "$1" init phase kubeconfig all
-    kubeadm "$1" init phase control-plane all
-    cp "$scratch/enc.yaml" "$disk/etc/kubernetes/"
-    printf '%s\n' 'apiVersion: kubelet.config.k8s.io/v1beta1' 'kind: KubeletConfiguration' \
-        'staticPodPath: /etc/kubernetes/manifests' | install -Dm 644 /dev/stdin "$disk/var/lib/kubelet/config.yaml"
-}
-
-start_node() {
-    local id=
-    if [ "$layout" = kubeadm ] && [ "$1" != 1 ]; then
-        eventually ctl 1 member add "cp$1" --learner --peer-urls "https://${address[$1]}:2380"
-        id=$(grep -oP '^Member +\K\w+' "$scratch/attempt.log")
-    fi
-    on "$1" systemctl enable --now kubelet
-    [ -z "$id" ] || eventually ctl 1 member promote "$id"
+kubespray_cluster() { # SIZE
+    local n disk
+    certify etcd-ca "$scratch"/client/ca.{crt,key}
+    for n in $(seq "$1"); do
+        disk=$scratch/cp$n
+        kubespray_etcd "$n"
+        [ "$n" = 1 ] || cp -p "$scratch"/cp1/etc/kubernetes/ssl/{ca,sa,front-proxy-ca}.* "$disk/etc/kubernetes/ssl/"
+        kubeadm "$n" init phase certs all
+        kubeadm "$n" init phase kubeconfig all
+        kubeadm "$n" init phase control-plane all
+        printf '%s\n' 'apiVersion: kubelet.config.k8s.io/v1beta1' 'kind: KubeletConfiguration' \
+            'staticPodPath: /etc/kubernetes/manifests' | install -Dm 644 /dev/stdin "$disk/var/lib/kubelet/config.yaml"
+        prepare_kubeadm "$n"
+    done
 }
 
 start_cluster() { # SIZE
     local n
     mkdir "$scratch/client"
-    certify etcd-ca "$scratch"/client/ca.{crt,key}
-    issue root "$scratch"/client/tls.{crt,key}
     cat >"$scratch/enc.yaml" <<END
 apiVersion: apiserver.config.k8s.io/v1
 kind: EncryptionConfiguration
 resources: [{resources: [secrets], providers: [{aescbc: {keys: [{name: key1, secret: "$(openssl rand -base64 32)"}]}}]}]
 END
     for n in $(seq "$1"); do [ -n "${first_process[n]:-}" ] || new_machine "$n"; done
-    for n in $(seq "$1"); do
-        write_node "$n"
-        start_node "$n"
-    done
+    "${layout}_cluster" "$1"
+    issue root "$scratch"/client/tls.{crt,key}
     for n in $(seq "$1"); do eventually ctl "$n" get any; done
     for n in "${api_servers[@]}"; do eventually kubectl "$n" get namespace default; done
 }

@@ -10,6 +10,7 @@ companions=$project/.build-companions
 declare -a address=() first_process=() parent=() cable=()
 # The machines whose kubelet has the image of kube-apiserver.
 api_servers=()
+kubernetes=v1.34.0
 
 # Starts the script again in namespaces that have no way out.
 isolate() {
@@ -66,6 +67,19 @@ use_etcd() { # FOLDER
     cp -nL "$1"/etcd* "$programs/"
 }
 
+has_api_server() { [[ " ${api_servers[*]} " == *" $1 "* ]]; }
+
+# The kubelet runs these programs of Kubernetes until their images are taken, or the machine loses its power.
+give_images() { # N PROGRAM...
+    local name
+    for name in "${@:2}"; do ln -sfn "$companions/kubernetes" "$scratch/cp$1/run/images/$name:$kubernetes"; done
+}
+
+take_images() { # N PROGRAM...
+    local name
+    for name in "${@:2}"; do rm "$scratch/cp$1/run/images/$name:$kubernetes"; done
+}
+
 on() { nsenter --target "${first_process[$1]}" --mount --net --pid --uts --wd env "PATH=/usr/local/bin:$PATH" "${@:2}"; }
 
 # Runs as the first process of a machine. As on a real node, no etcd is on the PATH.
@@ -90,7 +104,7 @@ power_on() {
     mkdir -p "$disk"/run/{systemd/system,images}
     mkfifo "$disk/run/booted"
     ln -s "$scratch"/images/* "$disk/run/images/"
-    [[ " ${api_servers[*]} " != *" $1 "* ]] || ln -s "$companions/kubernetes" "$disk/run/images/kube-apiserver:v1.34.0"
+    ! has_api_server "$1" || give_images "$1" kube-apiserver
     unshare --mount --net --uts --pid --fork --kill-child --mount-proc \
         bash -ec "$(declare -f be_machine); be_machine cp$1 $scratch ${project@Q}" >>"$scratch/machines.log" 2>&1 &
     parent[$1]=$!
@@ -126,10 +140,12 @@ new_machine() { # N [ADDRESS]
     local disk=$scratch/cp$1
     [ -z "${first_process[$1]:-}" ] || power_off "$1"
     address[$1]=${2:-10.0.0.1$1}
+    echo "${address[@]}" >"$scratch/addresses"
     ! mountpoint -q "$disk/srv/etcd" || umount "$disk/srv/etcd"
     rm -rf "$disk"
     mkdir -p "$disk"/{opt,srv,usr/local/bin,var/lib,var/log}
     cp -a "$scratch/etc" "$disk/"
-    ln -s "$rig/stand-ins/systemctl" /mnt/archive/bin/lodestone "$disk/usr/local/bin/"
+    ln -s "$rig/stand-ins/systemctl" /mnt/archive/bin/lodestone "$companions"/{kubernetes/kubeadm,kubectl-1.33/kubectl} \
+        "$disk/usr/local/bin/"
     power_on "$1"
 }

@@ -90,7 +90,7 @@ check_kubernetes() {
         eventually shows c2VjcmV0 kubectl "$n" get secret "of-cp$n" -o yaml
         eventually kubectl "$n" label --overwrite secret "of-cp$n" "mark=$mark"
         eventually shows "\"$mark\"" kubectl "$n" get --raw '/api/v1/secrets?resourceVersion=0'
-        eventually shows "system:node:cp$n" kubectl "$n" --kubeconfig /etc/kubernetes/kubelet.conf auth whoami
+        eventually shows "system:node:cp$n" on "$n" kubectl --kubeconfig /etc/kubernetes/kubelet.conf auth whoami
     done
 }
 
