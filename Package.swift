@@ -146,13 +146,13 @@ let package = Package(
             "Nodes/NodeReading",
             [
                 "Model", "System", "Threads", "Programs", "Crypto", "Manifests", "Transport", "Etcd", "Archive",
-                "Inspectors", "Diagnosis", "EtcdSettings",
+                "Inspectors", "Diagnosis", "EtcdSettings", "Kubernetes",
             ], unoptimised),
         library(
             "Nodes/NodeRepair",
             [
                 "Model", "System", "Threads", "Programs", "Crypto", "Manifests", "Transport", "Etcd", "Archive",
-                "Inspectors", "Diagnosis", "NodeReading", "EtcdSettings",
+                "Inspectors", "Diagnosis", "NodeReading", "EtcdSettings", "Kubernetes",
             ], unoptimised),
 
         // Layer 5: reconciling etcd, and the face to the outside.
@@ -239,7 +239,10 @@ let package = Package(
         tests(of: "NodeReading", ["Model", "System", "Crypto", "Transport", "Etcd", "Diagnosis", "TestSupport"]),
         tests(
             of: "NodeRepair",
-            ["Model", "System", "Crypto", "Transport", "Etcd", "Archive", "Diagnosis", "NodeReading", "TestSupport"]),
+            [
+                "Model", "System", "Crypto", "Transport", "Etcd", "Archive", "Diagnosis", "NodeReading", "Kubernetes",
+                "TestSupport",
+            ]),
         tests(of: "EtcdSettings", ["Manifests"]),
         tests(of: "Store", ["Model", "Threads", "TestSupport"]),
         tests(of: "EtcdStore", ["TestSupport", "Transport", "Model", "Store", "Etcd", "Crypto"]),

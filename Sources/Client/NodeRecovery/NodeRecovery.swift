@@ -71,7 +71,7 @@ struct NodeRecovery {
         if case .refuse(let refusal) = choice { throw CommandFailure(text.text(of: refusal)) }
         if case .nothing(let group) = choice { return try await conclude(group, facts, hasActed: false) }
         if let server = preparation.node.server {
-            for (number, step) in zip(1..., text.steps(of: server, for: choice)) { try say("\(number). \(step)") }
+            for (number, step) in zip(1..., await text.steps(of: server, for: choice)) { try say("\(number). \(step)") }
             throw CommandFailure(
                 "\(server.program) manages its members itself, so nothing was changed; follow the steps above")
         }
@@ -209,6 +209,7 @@ struct NodeRecovery {
                 "On each further node, one after the other, run \(further).\(command.source == nil ? " An erased node also needs --from LOCATION --key-file FILE." : "")"
             )
         }
+        for line in await text.followUp(in: group, on: starter.machine, hasActed: hasActed) { try say(line) }
         guard !command.isDryRun else { return .success }
         if hasActed, group.cluster != facts.stored?.cluster {
             try await evidence.storage?.note(group.cluster, facts.own, at: group.revision ?? 0)

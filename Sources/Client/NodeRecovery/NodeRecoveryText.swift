@@ -211,43 +211,26 @@ struct NodeRecoveryText {
     }
 
     /// The steps of k3s or RKE2, which add and remove their members themselves.
-    func steps(of server: RancherServer, for choice: NodeChoice) -> [String] {
-        func run(_ line: ShellCommand) -> String { "Run \(line)." }
-        let (program, start, stop): (String, String, String) = (
-            server.program, run("systemctl start \(server.service)"), "On this server, \(server.stopping)."
-        )
-        let restore: ShellCommand =
-            "lodestone restore member \(base) --\(program) \(command.node.storage.accessArguments) --member \(name)"
-        let files: [String] = evidence.preparation.writer == nil ? [] : [run("\(restore) --only-node-files")]
-        let (database, kept): (String, String) = (
-            "\(server.directory)/db", FormerFile.name(of: "\(server.directory)/db", at: .now)
-        )
-        let further: String = "Run \(elsewhere) on each other server."
-        switch choice {
-        case .join(let group, _):
-            let host: Substring =
-                group.urls.first { !facts.own.clientURLs.contains($0) }.map {
-                    $0[..<($0.lastIndex(of: ":") ?? $0.endIndex)]
-                } ?? ""
-            return [
-                stop,
-                "On a serving server, run `kubectl delete node \(NodeFiles.hostName.lowercased())`, which also removes the member.",
-            ] + files + [
-                "Run \(ShellCommand(arguments: ["mv", database, kept])), if that directory exists.",
-                "In /etc/rancher/\(program)/config.yaml, set \"server: \(host):\(program == "k3s" ? 6443 : 9345)\" and the \"token\" of the other servers, and remove cluster-init.",
-                start,
-            ]
-        case .found(true):
-            return [
-                stop, run("cp -a \(database) \(kept)"), "Remove \"server\" from /etc/rancher/\(program)/config.yaml.",
-                run("\(program) server --cluster-reset")
-                    + " It drops the last requests of the log that are not marked as committed.", start, further,
-            ]
-        case .found(false):
-            return [
-                stop, run("\(restore) --latest --initial-cluster \(MemberChoice.list([facts.own]))"), start, further,
-            ]
-        default: return [start]
+    func steps(of server: RancherServer, for choice: NodeChoice) async -> [String] {
+        var nodes: [KubernetesNode]?
+        if let group = choice.group {
+            nodes = try? await evidence.survey.readKubernetes(in: group) { try await $0.nodes() }
         }
+        let restore: ShellCommand =
+            "lodestone restore member \(base) --\(server.program) \(command.node.storage.accessArguments) --member \(name)"
+        return RancherSteps(
+            server: server, own: facts.own, restore: restore, elsewhere: elsewhere,
+            lacksFiles: evidence.preparation.writer != nil, nodes: nodes, now: .now
+        ).steps(for: choice)
+    }
+
+    /// What is left to do on a node of kubeadm whose member serves.
+    func followUp(in group: ServingGroup, on machine: NodeFiles, hasActed: Bool) async -> [String] {
+        let steps: [String] = await KubeadmSurvey(
+            machine: machine, own: facts.own,
+            remembered: facts.disk.members + facts.remembered + evidence.preparation.savedMembers,
+            sets: evidence.storage?.sets ?? []
+        ).steps(in: group, by: evidence.survey, hasActed: hasActed)
+        return steps.isEmpty ? [] : ["Kubernetes needs these steps, when its API server answers:"] + steps
     }
 }

@@ -36,12 +36,6 @@ package struct ServiceUnit: Sendable {
     ///   - dropIn: The drop-in, possibly empty, that gets a new flag if no file of variables can take it.
     package func start(environmentFiles: [SettingsFile], dropIn: SettingsFile) -> EtcdStart? {
         let environment: [String: TracedText] = environment(with: environmentFiles)
-        var line: [TracedText] = words(settings["ExecStart"]?.suffix(1) ?? [], .command)
-        guard var program = line.first?.letters[...] else { return nil }
-        let prefixes: String = TracedText(program.take { "-+!:@".unicodeScalars.contains($0) }).string
-        // With "@", the second word is only the name of the process.
-        line.removeFirst(min(line.count, prefixes.contains("@") ? 2 : 1))
-        if !prefixes.contains(":") { line = line.flatMap { UnitSyntax.expanded($0, with: environment) } }
         // Another file may be shared with other services, or be written again at each start.
         let own: [SettingsFile] = environmentFiles.filter { file in
             let hasFlags: Bool = EnvironmentFile.variables(file).keys.contains { $0.hasPrefix("ETCD_") }
@@ -49,9 +43,28 @@ package struct ServiceUnit: Sendable {
                 && !self.environmentFiles.contains { $0.hasPrefix("/run/") && file.path.hasSuffix($0) }
         }
         return EtcdStart(
-            words: [TracedText(program)] + line, environment: environment,
+            words: command(with: environment), environment: environment,
             additions: own.reversed().map(FlagAddition.line) + [.environment(in: dropIn)]
         ).unwrapped
+    }
+
+    /// The program and its arguments, whichever program it is.
+    package func commandLine(environmentFiles: [SettingsFile]) -> [String] {
+        command(with: environment(with: environmentFiles)).map(\.string)
+    }
+
+    package func variables(environmentFiles: [SettingsFile]) -> [String: String] {
+        environment(with: environmentFiles).mapValues(\.string)
+    }
+
+    private func command(with environment: [String: TracedText]) -> [TracedText] {
+        var line: [TracedText] = words(settings["ExecStart"]?.suffix(1) ?? [], .command)
+        guard var program = line.first?.letters[...] else { return [] }
+        let prefixes: String = TracedText(program.take { "-+!:@".unicodeScalars.contains($0) }).string
+        // With "@", the second word is only the name of the process.
+        line.removeFirst(min(line.count, prefixes.contains("@") ? 2 : 1))
+        if !prefixes.contains(":") { line = line.flatMap { UnitSyntax.expanded($0, with: environment) } }
+        return [TracedText(program)] + line
     }
 
     /// The variables; those of files override `Environment=`, wherever the lines stand.

@@ -183,7 +183,7 @@ package struct NodeFileCollector {
         for file in settings.files { try add(layout.nodePath(file)) }
         try addFiles(namedBy: StaticPod.flags(in: settings.apiServerArguments.map { "--\($0)" })) { $0 }
         for name in ["name", "config"] { try add("\(directory)\(RancherServer.etcdDirectory)/\(name)") }
-        try add(NodeLayout.nodePassword)
+        for path in [NodeLayout.nodePassword, NodeLayout.nodeID] { try add(path) }
         try add(settings["private-registry"]?.text ?? "/etc/rancher/\(layout.distribution)/registries.yaml")
         set.omitted.append("the program \(layout.distribution), and the flags of its service")
     }

@@ -32,11 +32,7 @@ package struct EtcdUnit {
 
     /// The command and the variables; nil if the unit does not exist, is masked, or starts another program.
     func launch() throws(NodeFailure) -> EtcdLaunch? {
-        let paths: [String] = try paths()
-        guard let source = paths.first else { return nil }
-        let unit: ServiceUnit = ServiceUnit(name: name, host: NodeFiles.hostName, files: try existing(paths))
-        var variables: [SettingsFile] = []
-        for pattern in unit.environmentFiles { variables += try existing(try matches(of: files.path(pattern))) }
+        guard let (unit, paths, variables) = try read(), let source = paths.first else { return nil }
         let dropIn: String = files.path("\(Self.directories[0])/\(name).d/lodestone.conf")
         guard
             let start = unit.start(
@@ -46,6 +42,16 @@ package struct EtcdUnit {
             source: source, start: start, directory: unit.directory, files: files,
             starter: .service(unit: name, program: start.program, user: unit.user),
             settingsFiles: paths + variables.map(\.path))
+    }
+
+    /// The unit, its files and its files of variables; nil if it does not exist or is masked.
+    func read() throws(NodeFailure) -> (unit: ServiceUnit, paths: [String], variables: [SettingsFile])? {
+        let paths: [String] = try paths()
+        guard !paths.isEmpty else { return nil }
+        let unit: ServiceUnit = ServiceUnit(name: name, host: NodeFiles.hostName, files: try existing(paths))
+        var variables: [SettingsFile] = []
+        for pattern in unit.environmentFiles { variables += try existing(try matches(of: files.path(pattern))) }
+        return (unit, paths, variables)
     }
 
     /// The usual unit, and those with a similar name that an administrator has written or enabled.

@@ -30,6 +30,8 @@ package struct NodeLayout: Sendable {
         } + ["\(kubernetes)/kubelet-config.yaml", "\(kubernetes)/kubelet.env", "/etc/systemd/system/kubelet.service"]
     /// With this password, k3s and RKE2 accept a node under its former name.
     static let nodePassword: String = "/etc/rancher/node/password"
+    /// With `with-node-id`, this is the end of the Node's name.
+    static let nodeID: String = "/etc/rancher/node/id"
 
     var isRancher: Bool { !isKubeadm && distribution != Self.systemd }
     package var isKubeadm: Bool { distribution == "kubeadm" }
@@ -39,7 +41,10 @@ package struct NodeLayout: Sendable {
         let usual: [String] =
             !isRancher
             ? [Self.kubernetes] + Self.servicePlaces + Self.kubeletSettings
-            : ["/etc/rancher/\(distribution)", "/var/lib/rancher/\(distribution)/server", Self.nodePassword]
+            : [
+                "/etc/rancher/\(distribution)", "/var/lib/rancher/\(distribution)/server", Self.nodePassword,
+                Self.nodeID,
+            ]
         return paths.filter { path in
             !NodeFileSet.isPlain(path)
                 || !(usual + allowed + [Self.ownDirectory]).contains {

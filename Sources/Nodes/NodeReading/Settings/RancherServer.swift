@@ -11,6 +11,12 @@ package struct RancherServer: Sendable, Equatable {
     package let program: String
     /// The directory `server` on this machine.
     package let directory: String
+    /// Nil if they cannot be read.
+    package let settings: RancherSettings?
+    /// The files that a removal of the member or an unfinished reset has left.
+    package let marks: [String]
+    /// Whether the node has the password with which it got its name.
+    package let hasNodePassword: Bool
     /// The file from which the server takes its token.
     private let tokenFile: String
     /// The key that belongs to this token; nil if the file is missing, or cannot be read.
@@ -28,6 +34,10 @@ package struct RancherServer: Sendable, Equatable {
     /// Finds the token; that of the settings has priority over the file which the server writes.
     init(program: String, directory: String, settings: RancherSettings?, files: NodeFiles) {
         (self.program, self.directory) = (program, directory)
+        self.settings = settings
+        marks = ["\(directory)\(Self.etcdDirectory)/\(Self.tombstone)", "\(directory)/db/reset-flag"].filter(
+            files.exists)
+        hasNodePassword = files.exists(files.path(NodeLayout.nodePassword))
         let token: String?
         if settings?["token-file"] == nil, let given = settings?["token"] {
             (tokenFile, token) = (given.file, given.text)
@@ -71,7 +81,7 @@ package struct RancherServer: Sendable, Equatable {
     }
 
     private var name: String { program == "k3s" ? "k3s" : "RKE2" }
-    package var service: String { program == "k3s" ? "k3s" : "rke2-server" }
+    package var service: String { settings?.service?.name ?? RancherService.usualName(of: program) }
 
     /// The keys whose data the server can decrypt; it encrypts that of old releases, which used no token, again.
     var readableKeys: [String] { tokenKey.map { [$0, Self.key(of: "")] } ?? [] }
@@ -117,7 +127,12 @@ package struct RancherServer: Sendable, Equatable {
 
     /// How to stop etcd; RKE2's etcd is a Pod, which outlives the service.
     package var stopping: String {
-        program == "k3s" ? "run systemctl stop k3s" : "run rke2-killall.sh, because etcd outlives the service"
+        guard program != "k3s" else { return "run \(ShellCommand(arguments: ["systemctl", "stop", service]))" }
+        // The script is beside the program, and finds the Pods by their directory, which it does not read from the settings.
+        let folder: String = NodeFiles.directory(of: settings?.service?.program ?? "")
+        let data: [String] = settings?["data-dir"].map { ["env", "RKE2_DATA_DIR=\($0.text)"] } ?? []
+        let script: ShellCommand = "\(data) \(folder.isEmpty ? "" : folder + "/")rke2-killall.sh"
+        return "run \(script), because etcd outlives the service"
     }
 
     /// The steps after a restore of the data directory.

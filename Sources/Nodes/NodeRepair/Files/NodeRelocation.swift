@@ -67,8 +67,8 @@ struct NodeRelocation: Sendable {
         if let names { pairs.append(("hostname-override=\(names.former)", "hostname-override=\(names.new)")) }
         return text.utf8.split(separator: 10, omittingEmptySubsequences: false).map { bytes in
             var line: String = String(decoding: bytes, as: UTF8.self)
-            for (old, new) in pairs where Self.places(of: new, in: line).isEmpty {
-                for place in Self.places(of: old, in: line).reversed() { line.replaceSubrange(place, with: new) }
+            for (old, new) in pairs where HostText.places(of: new, in: line).isEmpty {
+                for place in HostText.places(of: old, in: line).reversed() { line.replaceSubrange(place, with: new) }
             }
             return line
         }.joined(separator: "\n")
@@ -84,13 +84,12 @@ struct NodeRelocation: Sendable {
             let certificate = CertificateChain(file.text)?.first,
             let key = key(of: certificate, among: files)
         else { return [] }
-        let flags: [String] = files.filter { NodeLayout.kubeletSettings.contains($0.path) }.flatMap {
-            $0.text.split { $0.isWhitespace || $0 == "\"" }
-        }.map(String.init)
+        var set: NodeFileSet = NodeFileSet()
+        set.files = files
         let issued: IssuedCertificate = try CertificateAuthority(
             certificatePEM: certificate.pem, privateKeyPEM: key.text
         ).issueClientCertificate(
-            commonName: "system:node:\((StaticPod.flags(in: flags)["hostname-override"] ?? host).lowercased())",
+            commonName: "system:node:\(KubeletSettings(.saved(set, at: ""), host: host).name)",
             organizations: ["system:nodes"], lifetime: lifetime)
         let cluster: Value = ["server": .string(server), "certificate-authority": .string(file.path)]
         let user: Value = [
@@ -115,7 +114,7 @@ struct NodeRelocation: Sendable {
 
     static let kubeletConfiguration: String = "\(NodeLayout.kubernetes)/kubelet.conf"
     static let kubeletCertificate: (file: String, link: String) = (
-        "/var/lib/kubelet/pki/kubelet-client-recovered.pem", "/var/lib/kubelet/pki/kubelet-client-current.pem"
+        "/var/lib/kubelet/pki/kubelet-client-recovered.pem", KubeletSettings.certificate
     )
 
     private func authority(of certificate: Certificate) -> CertificateAuthority? {
@@ -131,16 +130,6 @@ struct NodeRelocation: Sendable {
 
     private static func key(of certificate: Certificate, among files: [NodeFileSet.Entry]) -> NodeFileSet.Entry? {
         files.first { (try? certificate.belongs(toPrivateKeyPEM: $0.text)) == true }
-    }
-
-    /// Where a host stands by itself, and not as a part of a longer one.
-    private static func places(of host: String, in line: String) -> [Range<String.Index>] {
-        line.ranges(of: host).filter { place in
-            let (before, after): (Character, Character) = (
-                line[..<place.lowerBound].last ?? " ", line[place.upperBound...].first ?? " "
-            )
-            return after != "-" && ![before, after].contains { $0.isLetter || $0.isNumber || $0 == "." }
-        }
     }
 }
 
