@@ -240,7 +240,7 @@ let package = Package(
         tests(
             of: "NodeRepair",
             [
-                "Model", "System", "Crypto", "Transport", "Etcd", "Archive", "Diagnosis", "NodeReading", "Kubernetes",
+                "Model", "System", "Crypto", "Transport", "Etcd", "Archive", "Diagnosis", "NodeReading",
                 "TestSupport",
             ]),
         tests(of: "EtcdSettings", ["Manifests"]),

@@ -2,7 +2,7 @@ import Glibc
 import TestSupport
 import Testing
 
-/// `lodestone recover` on three control-plane nodes; `Tests/Rigs/Nodes/stories.sh` has the stories.
+/// `lodestone recover` on three control-plane nodes; `Tests/Rigs/Nodes` has the stories.
 @Suite(
     .serialized,
     .enabled(
@@ -19,14 +19,26 @@ struct NodeNightTests {
         "nodes_return erased_node all_lost_at_new_addresses",
         "killed_command users",
     ]
-    static let nights: [String] = Soak.isLong ? allNights : ["broken_member"]
-    static let layouts: [String] = Soak.isLong ? ["kubeadm", "kubespray"] : ["kubeadm"]
+    static let kubeadmNights: [String] = [
+        "first_day",
+        "node_deleted kubeadm_goes_on two_nodes_lost kubeadm_goes_on",
+        "endpoint_moves kubeadm_goes_on",
+    ]
+    /// etcd 3.5.1 to 3.5.19 keeps a member that kubeadm has promoted as a learner in its database.
+    static let oldNights: [String] = ["broken_member erased_node two_nodes_lost all_lost kubeadm_goes_on"]
 
-    @Test("One command on each affected node repairs the cluster, and no write is lost", arguments: nights, layouts)
-    func night(stories: String, layout: String) async throws {
+    static let longNights: [(String, String, String)] =
+        ["kubeadm", "kubespray"].flatMap { layout in
+            allNights.map { ($0, layout, $0 == "all_lost_a_year_later" ? "3.5.16" : "3.5.30") }
+        } + kubeadmNights.map { ($0, "kubeadm", "3.5.30") } + oldNights.map { ($0, "kubeadm", "3.5.16") }
+    static let nights: [(String, String, String)] = Soak.isLong ? longNights : [("broken_member", "kubeadm", "3.5.16")]
+
+    @Test("One command on each affected node repairs the cluster, and no write is lost", arguments: nights)
+    func night(stories: String, layout: String, first: String) async throws {
         let companions = "\(Project.root)/.build-companions"
-        let first = stories == "all_lost_a_year_later" ? "3.5.16" : "3.5.30"
         let environment: [String: String] = [
+            // cp1 needs an API server for the joins anyway, so the short night starts no second one.
+            "NODES_API_SERVERS": Soak.isLong ? "2" : "1",
             "PATH": "/usr/bin:/bin", "NODES_LAYOUT": layout, "NODES_SEED": "\(TestSeed.of(layout) % 32768)",
             "NODES_ETCD": "\(companions)/etcd-\(first)", "NODES_NEXT_ETCD": "\(companions)/etcd-3.5.30",
         ]

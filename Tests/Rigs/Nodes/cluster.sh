@@ -11,9 +11,10 @@ ssl=/etc/ssl/etcd/ssl
 data=/var/lib/etcd
 # The seconds until a new certificate expires, if not a year.
 validity=
-# The address that the API servers of kubeadm share; a single node has none.
+# The address that the API servers of kubeadm share. Several nodes get a load balancer unless it is set.
 endpoint=
-controller_options=
+feature_gates=
+controller_options=()
 
 member() { if [ "$layout" = kubeadm ]; then echo "cp$1"; else echo "etcd$1"; fi; }
 
@@ -39,7 +40,7 @@ END
 
 kubeadm_settings() {
     echo "controlPlaneEndpoint: '$endpoint'"
-    echo "featureGates: {${NODES_FEATURE_GATES:-}}"
+    echo "featureGates: {$feature_gates}"
     echo "etcd: {local: {imageTag: $version-0, extraArgs: [{name: heartbeat-interval, value: '300'},
         {name: election-timeout, value: '3000'}]}}"
 }
@@ -93,9 +94,7 @@ kubeadm_join() { # N N-OF-A-MEMBER
 
 kubeadm_cluster() { # SIZE
     local n
-    if [ "$1" != 1 ] && [ "${NODES_ENDPOINT:-}" = cp1 ]; then
-        endpoint=${address[1]}:6443
-    elif [ "$1" != 1 ]; then
+    if [ "$1" != 1 ] && [ -z "$endpoint" ]; then
         endpoint=10.0.0.1:6443
         python3 -B "$rig/stand-ins/balancer.py" "$scratch/addresses" >"$scratch/balancer.log" 2>&1 &
     fi
@@ -172,11 +171,10 @@ END
 }
 
 install_controller() {
-    echo "LODESTONE_OPTIONS=\"$controller_options\"" | install -Dm 644 /dev/stdin "$scratch/cp1/etc/lodestone/controller.env"
-    on 1 ./install controller
+    on 1 ./install controller "${controller_options[@]}"
 }
 
-# The two commands of the README, on cp1.
+# The two commands of the README, on cp1, with a directory in place of the bucket.
 protect() { # [OPTION OF THE IMPORT]...
     install_controller
     on 1 install -d -o lodestone -m 700 /mnt/vault

@@ -66,6 +66,7 @@ story_broken_member() {
     break_data 3
     undisturbed 1 2 recover 3
     keeps_damaged_data 3
+    equal "the steps that are left" "$(grep '^[0-9]*\. ' said)" ''
 }
 
 story_broken_leader() {
@@ -101,7 +102,7 @@ story_erased_node() {
 # If a node of Kubespray was never linked, only its former address shows which member it had.
 recover_moved() {
     local name=()
-    [ "$layout" = kubeadm ] || [ -n "$controller_options" ] || name=(--member "$(member "$1")")
+    [ "$layout" = kubeadm ] || [ "${#controller_options[@]}" != 0 ] || name=(--member "$(member "$1")")
     recover "$1" prod "${storage[@]}" "${name[@]}"
 }
 
@@ -198,15 +199,19 @@ story_all_lost_at_new_addresses() { lose_all 10.0.0.2; }
 
 # Until this story, the controller listens on loopback, and the storage has only the files of cp1.
 story_link_nodes() {
-    local n command
-    controller_options='--listen 0.0.0.0:7420'
+    controller_options=(--listen 0.0.0.0:7420)
     install_controller
     on 1 lodestone import prod --kubeadm >import.log
+    paste_invitations import.log
+    await_files
+}
+
+paste_invitations() { # OUTPUT-OF-THE-IMPORT
+    local n command
     for n in 2 3; do
-        command=$(grep "node join .*--member $(member "$n") " import.log)
+        command=$(grep "node join .*--member $(member "$n") " "$1")
         on "$n" sh -c "$command"
     done
-    await_files
 }
 
 # The timers run, and a backup gets what they have sent.

@@ -1,5 +1,7 @@
-"""What a kubelet does at the API server, as far as kubeadm needs it: it gets its certificate, and registers its Node and
-the mirrors of its static Pods. It sends no heartbeats and no status of Pods."""
+"""What a kubelet does at the API server, as far as kubeadm needs it.
+
+It gets its certificate, and registers its Node and the mirrors of its static Pods. It sends no heartbeats.
+"""
 import base64
 import hashlib
 import json
@@ -55,7 +57,7 @@ def read(section, field):
 
 
 def connect(kubeconfig):
-    """kubeadm gives a kubelet the API server of its own machine. Where that has no image, the shared endpoint stands in."""
+    """kubeadm gives a kubelet the API server of its machine. Where that has no image, the endpoint stands in."""
     client = Client(kubeconfig)
     if not list(Path('/run/images').glob('kube-apiserver:*')):
         client.server = Client(Path('/etc/kubernetes/admin.conf')).server
