@@ -25,6 +25,10 @@ extension EtcdCluster {
                 let wanted = MemberSettings(of: spec)
                 status.members[index].settings?.takeOptions(of: wanted)
             }
+            // These members serve no client and restart together, so a corrected flag reaches all of them at once.
+            if spec.restore?.migrationRef != nil, status.restore?.hasFailedStart == true {
+                status.members[index].settings?.args = MemberSettings(of: spec).args
+            }
             guard !member.peerURL.isEmpty, member.settings == nil else { continue }
             var settings = MemberSettings(of: spec)
             if EtcdVersion(member.version) != nil { settings.version = member.version }

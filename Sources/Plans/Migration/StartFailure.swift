@@ -15,9 +15,8 @@ struct StartFailure: Sendable, Equatable {
         let cause: String?
         if let restore = status.restore, restore.phase != .succeeded {
             // The message of the restore changes with each new attempt.
-            let isStarting: Bool = [.starting, .opening].contains(restore.phase) && !restore.isOpen
-            let hasFailed: Bool = restore.failures > 0 && restore.seeding == migration.status.seeding
-            cause = isStarting && hasFailed ? status.lastOperation?.description : nil
+            let hasFailed: Bool = restore.hasFailedStart && restore.seeding == migration.status.seeding
+            cause = hasFailed ? status.lastOperation?.description : nil
         } else {
             let ended: MemberStatus? = status.members.first { [.failed, .backingOff].contains($0.phase) }
             let isNew: Bool = migration.status.phase == .preflight && status.clusterID.isEmpty

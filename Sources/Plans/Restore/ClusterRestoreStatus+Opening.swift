@@ -2,6 +2,9 @@ package import Model
 
 /// How clients reach a restored cluster without a second start of its members.
 extension ClusterRestoreStatus {
+    /// Whether the members have their data, and an attempt to start them has failed.
+    var hasFailedStart: Bool { [.starting, .opening].contains(phase) && !isOpen && failures > 0 }
+
     /// Whether the members can serve clients as they run while they are verified.
     ///
     /// With users, compaction by etcd or data in memory, they need other settings first. A recovered cluster keeps its

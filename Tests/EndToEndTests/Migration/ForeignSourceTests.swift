@@ -58,6 +58,7 @@ struct ForeignSourceTests {
         try await ControllerFixture.run { fixture, _ in
             try await fixture.apply(ControllerFixture.manifest("orders", size: 1))
             try await fixture.waitForCluster("orders")
+            // The destination gets this flag only at its final addresses, when it has long formed a cluster.
             try await fixture.apply(
                 """
                 apiVersion: lodestone.dev/v1alpha1
@@ -67,6 +68,7 @@ struct ForeignSourceTests {
                   sourceRef: {name: orders}
                   destinationRef: {name: next}
                   destination: {size: 1, args: {max-txn-ops: many}}
+                  cutover: {mode: Automatic}
                 """)
             try await eventually("the report names the cause", timeout: .seconds(60)) {
                 let text = try await fixture.lodestone("report", "-o", "json").output
@@ -74,7 +76,7 @@ struct ForeignSourceTests {
             }
             try await fixture.patch(EtcdCluster.self, "next", ["spec": ["args": ["max-txn-ops": "200"]]])
             try await eventually("the migration continues", timeout: .seconds(90)) {
-                try await fixture.record(EtcdMigration.self, "move")?.status.phase == .ready
+                try await fixture.record(EtcdMigration.self, "move")?.status.phase == .completed
             }
         }
     }
