@@ -21,6 +21,7 @@ struct EditingTests {
         ("initial-cluster", "a", "ETCD_INITIAL_CLUSTER='x,\n  y'\n", "ETCD_INITIAL_CLUSTER='a'\n"),
         ("name", "b", "ETCD_NAME=x\nETCD_NAME=a", "ETCD_NAME=x\nETCD_NAME=b"),
         ("name", "b", "ETCD_NAME=\"\"", "ETCD_NAME=\"b\""),
+        ("name", "b", "\u{FEFF}ETCD_NAME=a", "ETCD_NAME=b"),
         ("name", "b", "ETCD_NAME=\n", "ETCD_NAME=b\n"),
         ("name", "b c;é", "ETCD_NAME=a\n", "ETCD_NAME='b c;é'\n"),
         ("name", "b", "A=1\nETCD_NAME=a # why\n", "A=1\n# why\nETCD_NAME=b\n"),
@@ -124,6 +125,7 @@ struct EditingTests {
             "name", "b", "command:\n    - etcd # why\n    image: i\n",
             "command:\n    - etcd # why\n    - --name=b\n    image: i\n"
         ),
+        ("name", "b", "args:\r    - --debug\r", "args:\r    - --debug\n    - --name=b\r"),
         ("name", "b", "command: [\"etcd\"] # why", "command: [\"etcd\", \"--name=b\"] # why"),
         (
             "initial-cluster", list, "command: [etcd, --initial-cluster=x]",

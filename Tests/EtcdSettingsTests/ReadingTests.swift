@@ -109,6 +109,7 @@ struct ReadingTests {
         ("{\n\t\"name\": \"a\",\n\t\"max-wals\": 5\n}", ["name": "a", "max-wals": "5"]),
         ("# nothing", [:]),
         ("name: [", nil),
+        ("ETCD_NAME=a", nil),
     ]
 
     @Test("A configuration file is read as etcd reads it", arguments: configurations)

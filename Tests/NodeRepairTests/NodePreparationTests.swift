@@ -72,7 +72,7 @@ struct NodePreparationTests {
         #expect(node.flags["force-new-cluster"] != "true" && node.flags["discovery-srv"] == nil)
         #expect(node.dataDirectory == "/nowhere/d" && node.endpoints == ["http://a:1"])
         for (path, text) in texts where text.contains("# mine") {
-            #expect(try edited.read(files.path(path)).starts(with: "# mine".utf8))
+            #expect(try edited.read(files.path(path)).starts(with: text.utf8.prefix(9)))
         }
         #expect(throws: NodeFailure.self) { try editor.edited(["initial-cluster": "b\nExecStart=/bin/false"]) }
     }

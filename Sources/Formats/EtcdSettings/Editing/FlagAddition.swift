@@ -49,7 +49,7 @@ struct FlagAddition: Sendable {
     }
 
     /// An element after the last one of a list, in the style of that one.
-    static func item(after last: YAMLScalar) -> FlagAddition {
+    static func item(after last: WrittenScalar) -> FlagAddition {
         let span: FileSpan = last.alias ?? last.span
         let form: Form = .item(quote: span.quote)
         let dash: Substring = span.lead.text.drop { $0 == " " }

@@ -10,7 +10,7 @@ struct FlagSetting: Sendable {
         /// The word `--name` of a boolean. etcd does not start if a stray value follows it.
         case bare(TracedText, stray: TracedText?)
         /// `name: value`.
-        case entry(YAMLScalar)
+        case entry(WrittenScalar)
         /// `name: [a, b]`.
         case list(FileSpan)
     }
@@ -74,7 +74,7 @@ struct FlagSetting: Sendable {
         return [Splice(span: first.lead.start, text: remark.text + remark.file.newline)]
     }
 
-    private static func edits(of scalar: YAMLScalar, setting name: String, to new: String) -> [[Splice]] {
+    private static func edits(of scalar: WrittenScalar, setting name: String, to new: String) -> [[Splice]] {
         let span: FileSpan = scalar.alias ?? scalar.span
         let spellings: [String] = Spelling.ofEntry(new, for: name, quote: span.quote)
         guard scalar.isBlock, scalar.alias == nil else {

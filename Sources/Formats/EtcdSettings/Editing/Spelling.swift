@@ -13,7 +13,7 @@ enum Spelling {
         let single: String = "'\(value.replacing("'", with: "''"))'"
         let double: String = "\"\(value.replacing("\"", with: "\\\""))\""
         guard quote != "\"" else { return [double] }
-        return quote.isEmpty && YAMLScalar.meaning(ofPlain: value) == .text ? [value, single] : [single]
+        return quote.isEmpty && WrittenScalar.meaning(ofPlain: value) == .text ? [value, single] : [single]
     }
 
     /// The spellings for etcd's configuration file, which rejects a boolean or a number in quotes.

@@ -44,7 +44,7 @@ package enum ConfigurationFile {
     }
 
     private static func setting(_ name: String, _ tree: YAMLTree, in file: SettingsFile) -> FlagSetting? {
-        if let scalar = YAMLScalar(tree, in: file) {
+        if let scalar = WrittenScalar(tree, in: file) {
             return FlagSetting(value: TracedText(value(of: scalar, for: name)), form: .entry(scalar))
         }
         guard case .list(let elements) = tree.content else { return nil }
@@ -53,7 +53,7 @@ package enum ConfigurationFile {
             form: .list(FileSpan(file: file, range: tree.alias ?? tree.range)))
     }
 
-    private static func value(of scalar: YAMLScalar, for name: String) -> String {
+    private static func value(of scalar: WrittenScalar, for name: String) -> String {
         let kind: EtcdFlags.Kind? = EtcdFlags.kind(of: name)
         // The file has nanoseconds where the flag needs a unit.
         func text(_ number: Int64) -> String { kind == .duration ? Duration.nanoseconds(number).goText : "\(number)" }

@@ -8,8 +8,8 @@ package enum PodContainer {
     package static func start(at index: Int, in manifest: SettingsFile) throws(YAMLError) -> EtcdStart {
         let container: YAMLTree? = try YAMLTree.document(in: manifest.text)?["spec"]?["containers"]?.elements
             .dropFirst(index).first
-        func text(_ tree: YAMLTree?) -> YAMLScalar? {
-            tree.flatMap { YAMLScalar($0, in: manifest) }.flatMap { $0.meaning == .text ? $0 : nil }
+        func text(_ tree: YAMLTree?) -> WrittenScalar? {
+            tree.flatMap { WrittenScalar($0, in: manifest) }.flatMap { $0.meaning == .text ? $0 : nil }
         }
         var environment: [String: TracedText] = [:]
         for variable in container?["env"]?.elements ?? [] {
@@ -19,8 +19,8 @@ package enum PodContainer {
                 text(variable["value"]).map { expanded($0.traced, with: environment) }
                 ?? (EtcdFlags.name(ofVariable: name).flatMap(EtcdFlags.kind) == nil ? nil : TracedText())
         }
-        let command: [YAMLScalar] = container?["command"]?.elements.compactMap(text) ?? []
-        let items: [YAMLScalar] = command + (container?["args"]?.elements.compactMap(text) ?? [])
+        let command: [WrittenScalar] = container?["command"]?.elements.compactMap(text) ?? []
+        let items: [WrittenScalar] = command + (container?["args"]?.elements.compactMap(text) ?? [])
         var words: [TracedText] = items.map { expanded($0.traced, with: environment) }
         // Without a command, the image names the program.
         if command.isEmpty, words.first?.string.hasPrefix("-") ?? true { words.insert(TracedText("etcd"), at: 0) }

@@ -29,11 +29,12 @@ package struct ServiceUnit: Sendable {
         texts("EnvironmentFile").map { String($0.trimmingPrefix("-")) }.filter { $0.hasPrefix("/") }
     }
 
-    /// How systemd starts etcd; nil if the unit starts another program.
+    /// How systemd starts etcd.
     ///
     /// - Parameters:
     ///   - environmentFiles: Those of ``environmentFiles`` that exist.
     ///   - dropIn: The drop-in, possibly empty, that gets a new flag if no file of variables can take it.
+    /// - Returns: Nil if the unit starts another program.
     package func start(environmentFiles: [SettingsFile], dropIn: SettingsFile) -> EtcdStart? {
         let environment: [String: TracedText] = environment(with: environmentFiles)
         // Another file may be shared with other services, or be written again at each start.

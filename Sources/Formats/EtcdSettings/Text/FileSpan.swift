@@ -12,7 +12,7 @@ struct FileSpan: Sendable, Equatable {
 
     /// The part of its first line that stands before it.
     var lead: FileSpan {
-        let first: Int = file.text[..<range.lowerBound].lastIndex(of: 10).map { $0 + 1 } ?? 0
+        let first: Int = file.text[..<range.lowerBound].lastIndex { $0 == 10 || $0 == 13 }.map { $0 + 1 } ?? 0
         return FileSpan(file: file, range: first..<range.lowerBound)
     }
 

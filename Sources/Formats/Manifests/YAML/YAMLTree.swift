@@ -33,7 +33,15 @@ package struct YAMLTree: Sendable {
         while true {
             switch try reader.parser.next().kind {
             case .streamEnd: return nil
-            case .documentStart: return try reader.tree(try reader.parser.next(), depth: 1)
+            case .documentStart:
+                let first: YAMLEvent = try reader.parser.next()
+                let tree: YAMLTree = try reader.tree(first, depth: 1)
+                guard tree.text?.isEmpty ?? true else {
+                    throw YAMLError(
+                        line: first.line,
+                        message: "the file has no fields; write a ':' and a normal space after each name")
+                }
+                return tree
             default: continue
             }
         }

@@ -1,7 +1,7 @@
 import Manifests
 
 /// A scalar of a YAML file as Go's parser reads it, which follows YAML 1.1: `yes` is true, and `010` is 8.
-struct YAMLScalar: Sendable {
+struct WrittenScalar: Sendable {
     enum Meaning: Equatable {
         case null
         case boolean(Bool)
