@@ -27,7 +27,8 @@ extension EtcdCluster {
             }
             // These members serve no client and restart together, so a corrected flag reaches all of them at once.
             if spec.restore?.migrationRef != nil, status.restore?.hasFailedStart == true {
-                status.members[index].settings?.args = MemberSettings(of: spec).args
+                let args: [String: String] = MemberSettings(of: spec).args
+                status.members[index].settings?.args = args
             }
             guard !member.peerURL.isEmpty, member.settings == nil else { continue }
             var settings = MemberSettings(of: spec)
