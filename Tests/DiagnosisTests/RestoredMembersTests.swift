@@ -91,7 +91,7 @@ struct RestoredMembersTests {
         do {
             result = MemberChoice.list(try situation.choice.voters())
         } catch {
-            result = "ask " + (error.description.split(separator: "--initial-cluster ").last ?? "").filter { $0 != "'" }
+            result = "ask " + (error.description.split(separator: "--initial-cluster ").last ?? "").filter { !"'`".contains($0) }
         }
         #expect(result.replacing("http://", with: "").replacing(":1", with: "") == situation.expected)
     }

@@ -171,7 +171,7 @@ package struct RestoredMembers: Sendable {
         return NodeFailure(
             "\(problem); nothing was restored\n"
                 + (isOpen ? "replace the words in capitals, and " : "check this list, and ")
-                + "run the command on each member with the same option:\n  \(option.line)")
+                + "run the command on each member with \(option)")
     }
 
     private static let noName: String = "NAME"
