@@ -100,7 +100,12 @@ public struct DataDirectoryRestore: Sendable {
         guard let members = RaftSnapshot(newestIn: directory)?.members,
             var content = try? SystemContent(of: DatabaseFile(path: "\(directory)/db"))
         else { return }
-        content.replaceMembers(with: members)
+        // The tool's raft snapshot has no names.
+        let named: [EtcdMember] = members.map { member in
+            let name: String? = spec.initialCluster.first { member.peerURLs.contains($0.url) }?.name
+            return EtcdMember(id: member.id, name: name ?? member.name, peerURLs: member.peerURLs)
+        }
+        content.replaceMembers(with: named)
         try content.write(into: "\(directory)/db")
     }
 
