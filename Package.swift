@@ -141,12 +141,12 @@ let package = Package(
         library("Plans", ["Model", "Inspectors"], plans),
 
         // The machines of members that another system runs. Only the commands import these modules.
-        library("Nodes/Diagnosis", ["Model", "Inspectors", "Transport", "Etcd", "Archive"], unoptimised),
+        library("Nodes/Diagnosis", ["Model", "Inspectors", "Transport", "Etcd", "Archive", "Hosts"], unoptimised),
         library(
             "Nodes/NodeReading",
             [
                 "Model", "System", "Threads", "Programs", "Crypto", "Manifests", "Transport", "Etcd", "Archive",
-                "Inspectors", "Diagnosis", "EtcdSettings", "Kubernetes",
+                "Inspectors", "Diagnosis", "Hosts", "EtcdSettings", "Kubernetes",
             ], unoptimised),
         library(
             "Nodes/NodeRepair",

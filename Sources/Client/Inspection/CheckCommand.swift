@@ -27,6 +27,10 @@ struct CheckCommand: Command {
 
         \(EtcdSearch.discussion)
 
+        On the machine of a member, run the command as root and without --endpoints. It then also diagnoses that node: it
+        reads the settings, the disk, the ports, the addresses, the certificates and etcd's log. The last part of the
+        output says why the member does not serve, or what will harm it at its next start.
+
         No call holds up a member's clients for longer than --hold-limit. The consistency check compares the number of keys
         and the hash of each member at one revision, one member after the other. Only small members compute the hash
         themselves; for others, the command reads a snapshot, which stops no write and gets more time than --timeout. If
@@ -72,12 +76,20 @@ struct CheckCommand: Command {
     var endsWithVerdict: Bool { true }
 
     func run(in session: Session) async throws -> ExitCode {
-        let members = try members.found(in: session, command: Self.name)
-        var target = try members.target(in: session, command: Self.name)
-        target.metricsURLs = members.metricsURLs(of: target.endpoints, isOnNode: true)
-        target.holdLimit = holdLimit
         let engine = HTTPEngine()
         defer { engine.shutdown() }
+        let members: MemberOptions
+        var target: ClusterTarget
+        do {
+            members = try self.members.found(in: session, command: Self.name)
+            target = try members.target(in: session, command: Self.name)
+        } catch  where !(error is UsageError) {
+            // The certificate that this command lacks may be the reason why etcd does not serve.
+            try await diagnoseAlone(engine, in: session)
+            throw error
+        }
+        target.metricsURLs = members.metricsURLs(of: target.endpoints, isOnNode: true)
+        target.holdLimit = holdLimit
         let finder = MemberFinder(engine: engine)
         var report = CheckReport(time: session.now().wholeSeconds, endpoints: target.endpoints)
         // The members are probed in any case: the report always lists them.
@@ -88,24 +100,14 @@ struct CheckCommand: Command {
             target.endpointMap.merge(published.map) { given, _ in given }
             seen = await HealthObserver(finder: finder).observe(target, named: "check", timeout: patience)
         }
-        if seen.clusterIDs.isEmpty, self.members.endpoints.isEmpty, let node = members.installed,
-            let data = node.dataDirectory
-        {
-            var survey: PeerSurvey = PeerSurvey(engine: engine, credentials: target.credentials)
-            survey.identify(as: node, in: NodeFiles())
-            let known: [EtcdMember] =
-                (MemberDisk(data, logDirectory: node.logDirectory).stored?.members ?? []) + node.initialMembers
-                + NodeLink.all(in: NodeFiles()).flatMap(\.members)
-            let peers: [String] = await survey.ask(known).filter { $0.cluster != nil }.compactMap(
-                \.member.clientURLs.first
-            ).filter { !target.endpoints.contains($0) }
-            if !peers.isEmpty {
-                try session.console.note(
-                    "the member of this node does not answer, so its peers are asked; `lodestone recover` repairs it")
-                target.endpoints += peers
-                seen = await HealthObserver(finder: finder).observe(target, named: "check", timeout: patience)
-            }
+        var node: NodeCheck? = NodeCheck(self.members, found: members, engine, in: session)
+        try await node?.look()
+        if let wider = node?.completing(target, isReached: !seen.clusterIDs.isEmpty), wider != target {
+            target = wider
+            seen = await HealthObserver(finder: finder).observe(target, named: "check", timeout: patience)
         }
+        // The log and the process belong to the moment of the answers, which the checkup would leave behind.
+        let diagnosis: NodeDiagnosis? = isWanted(.health) ? try await node?.diagnose() : nil
         report.add(seen)
         target.metricsURLs = members.metricsURLs(of: seen.members.map(\.endpoint), isOnNode: true)
         // The checkup reports a database near its quota too.
@@ -149,14 +151,26 @@ struct CheckCommand: Command {
                 in: session, makesBackups: false)
         }
         try Task.checkCancellation()
-        if output.isDocument {
-            try session.console.write(output.text(of: report.encoded))
-        } else {
-            for line in report.lines(session.console.paint, at: session.now()) { try session.console.print(line) }
-        }
+        if let diagnosis, let node { report.add(diagnosis, of: node.member) }
+        try show(report, in: session)
         if !report.isReached { return .unreachable }
         let isBad = threshold.severity.map { report.hasFindings(from: $0) } ?? false
         return isBad ? .findings : .success
+    }
+
+    /// Prints the diagnosis of this machine without any inspection, if it has found something.
+    private func diagnoseAlone(_ engine: HTTPEngine, in session: Session) async throws {
+        guard var node = NodeCheck(members, found: nil, engine, in: session) else { return }
+        try await node.look()
+        guard let diagnosis = try await node.diagnose(), !diagnosis.findings.isEmpty else { return }
+        var report: CheckReport = CheckReport(time: session.now().wholeSeconds, endpoints: [])
+        report.add(diagnosis, of: node.member)
+        try show(report, in: session)
+    }
+
+    private func show(_ report: CheckReport, in session: Session) throws {
+        guard !output.isDocument else { return try session.console.write(output.text(of: report.encoded)) }
+        for line in report.lines(session.console.paint, at: session.now()) { try session.console.print(line) }
     }
 
     private func isWanted(_ type: InspectionType) -> Bool { only.map { $0.type == type } ?? true }

@@ -1,12 +1,16 @@
+import Diagnosis
+import Etcd
 import Inspectors
 import Model
 import Report
+import Transport
 
 struct CheckReport: Structure {
     var time = Timestamp(secondsSinceEpoch: 0)
     var endpoints: [String] = []
     var members: [MemberReport] = []
     var inspections: [CheckedInspection] = []
+    var node: DiagnosedNode?
 
     init() {}
 
@@ -20,6 +24,7 @@ struct CheckReport: Structure {
         Field("endpoints", \.endpoints, "The endpoints from which the members were found."),
         Field("members", \.members, "The members, each queried directly."),
         Field("inspections", \.inspections, "The results of the inspections."),
+        Field("node", \.node, "The diagnosis of this machine; missing if the command has not found a member on it."),
     ]
 
     /// Whether at least one member answered.
@@ -46,28 +51,65 @@ struct CheckReport: Structure {
         (inspections[last].keyspace, inspections[last].writes) = (keyspace, writes)
     }
 
+    /// Adds the diagnosis after all inspections, whose remedies for its causes then lead to it.
+    mutating func add(_ diagnosis: NodeDiagnosis, of member: EtcdMember) {
+        node = DiagnosedNode(member: member.name, diagnosis.judgement)
+        let names: [String] = [member.name, member.id.text] + Endpoint.urls(member.clientURLs) + endpoints.prefix(1)
+        for index in inspections.indices {
+            inspections[index].findings = inspections[index].findings.map { diagnosis.explaining($0, ownNames: names) }
+        }
+    }
+
     /// Whether a result or a finding reaches a severity.
     func hasFindings(from severity: Severity) -> Bool {
-        inspections.contains { inspection in
-            inspection.verdict.severity.map { $0 >= severity } ?? false
-                || inspection.findings.contains { $0.severity >= severity }
-        }
+        let verdicts: [Verdict] = inspections.map(\.verdict) + [node?.verdict].compactMap(\.self)
+        let findings: [Finding] = inspections.flatMap(\.findings) + (node?.findings ?? [])
+        return (verdicts.compactMap(\.severity) + findings.map(\.severity)).contains { $0 >= severity }
     }
 
     func lines(_ paint: Paint, at now: Timestamp) -> [String] {
         let text = ClusterText(paint: paint, now: now)
-        let all =
-            [text.members(members)]
-            + inspections.map { inspection -> [String] in
-                let head =
-                    "\(paint(.bold, inspection.type.rawValue))  "
-                    + "\(paint(inspection.verdict.style, inspection.verdict.rawValue))  "
-                    + inspection.message.printable
-                let findings = text.findings(Symptoms.explaining(inspection.findings.map { ReportedFinding($0) }))
-                return [head] + (inspection.table(paint) + findings + inspection.details(paint)).map { "  \($0)" }
-            }
+        func head(_ title: String, _ verdict: Verdict, _ message: String) -> String {
+            "\(paint(.bold, title))  \(paint(verdict.style, verdict.rawValue))  \(message.printable)"
+        }
+        var all: [[String]] = members.isEmpty && inspections.isEmpty ? [] : [text.members(members)]
+        for inspection in inspections {
+            let findings = text.findings(Symptoms.explaining(inspection.findings.map { ReportedFinding($0) }))
+            let body: [String] = inspection.table(paint) + findings + inspection.details(paint)
+            all.append(
+                [head(inspection.type.rawValue, inspection.verdict, inspection.message)] + body.map { "  \($0)" })
+        }
+        // The causes come last, where they stay on the screen.
+        if let node {
+            let findings: [String] = text.findings(node.findings.map { ReportedFinding($0) })
+            all.append([head("Node", node.verdict, node.message)] + findings.map { "  \($0)" })
+        }
         return Array(all.joined(separator: [""]))
     }
+}
+
+/// The diagnosis of the machine on which `lodestone check` runs.
+struct DiagnosedNode: Structure {
+    var member: String = ""
+    var verdict: Verdict = .unknown
+    var message: String = ""
+    var findings: [Finding] = []
+
+    init() {}
+
+    init(member: String, _ judgement: Judgement) {
+        self.member = member
+        verdict = judgement.verdict
+        message = judgement.message
+        findings = judgement.findings
+    }
+
+    static let fields: [Field<DiagnosedNode>] = [
+        Field("member", \.member, "The name of this machine's member."),
+        Field("verdict", \.verdict, "The result."),
+        Field("message", \.message, "The result in one sentence."),
+        Field("findings", \.findings, "The causes, most severe first."),
+    ]
 }
 
 /// The result of one inspection of `lodestone check`.

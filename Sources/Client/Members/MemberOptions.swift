@@ -142,8 +142,7 @@ public struct MemberOptions: Sendable {
     }
 
     private mutating func search(_ machine: NodeFiles, in session: Session) throws {
-        let users: [Int] = [Int(getuid()), session.environment["SUDO_UID"].flatMap { Int($0) }].compactMap(\.self)
-        guard var etcd = try EtcdSearch(files: machine, users: users).find() else { return }
+        guard var etcd = try EtcdSearch(files: machine, users: Self.users(in: session)).find() else { return }
         try complete(from: etcd)
         if session.environment[Self.passwordVariable] == nil { password = session.environment["ETCDCTL_PASSWORD"] }
         (etcd.endpoints, etcd.authority) = (endpoints, authority)
@@ -151,6 +150,44 @@ public struct MemberOptions: Sendable {
         try session.console.note(
             "using the etcd of \(etcd.file.inert), with its data in \(etcd.dataDirectory?.inert ?? ""): \(etcd.options)"
         )
+    }
+
+    /// The options that name the user, for a printed command.
+    var loginArguments: [String] {
+        let values: [(name: String, value: String?)] = [
+            ("user", user), ("password-file", passwordFile), ("cert", certificate), ("key", key),
+        ]
+        return values.flatMap { name, value in value.map { ["--\(name)", $0] } ?? [] }
+    }
+
+    /// The member of this machine as its files describe it, or else as it runs; nil if the options lead elsewhere.
+    ///
+    /// The files come first, because they decide about the next start.
+    func ownMember(in session: Session) -> NodeDescription? {
+        guard !distribution.isGiven else {
+            return (try? distribution.read(in: session)).flatMap { $0.dataDirectory == nil ? nil : $0 }
+        }
+        guard let machine = session.machine else { return nil }
+        let described: NodeDescription? = try? NodeReader(files: machine).read()
+        let running: [EtcdProcess] = EtcdProcess.all(in: machine)
+        // A package often installs a service that is not used.
+        let isUsed: Bool =
+            described.map { node in
+                node.distribution != NodeLayout.systemd || running.isEmpty || running.contains { $0.runs(node) }
+            } ?? false
+        let own: NodeDescription? =
+            isUsed ? described : try? EtcdSearch(files: machine, users: Self.users(in: session)).find()
+        var named: MemberOptions = self
+        var variables: EtcdctlVariables = EtcdctlVariables(session.environment)
+        try? variables.complete(&named)
+        return own.flatMap {
+            $0.dataDirectory != nil && (named.endpoints.isEmpty || $0.isReached(at: named.endpoints)) ? $0 : nil
+        }
+    }
+
+    /// The users whose processes count.
+    private static func users(in session: Session) -> [Int] {
+        [Int(getuid()), session.environment["SUDO_UID"].flatMap { Int($0) }].compactMap(\.self)
     }
 
     /// Where the files of this node are; nil if the options name no member on it.

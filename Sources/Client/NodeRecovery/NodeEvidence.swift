@@ -12,12 +12,12 @@ import Transport
 
 /// Gathers the facts for a recovery on this node; it changes nothing.
 struct NodeEvidence {
-    let preparation: NodePreparation
+    private(set) var preparation: NodePreparation
     let storage: RecoveryStorage?
     let controller: RecoveryRecord?
     /// The name of the record; nil if nothing shows it.
     let cluster: String?
-    private(set) var survey: PeerSurvey
+    private(set) var nodeSurvey: NodeSurvey
     private let storageProblem: String?
     /// The link of this node, as it is or as it will be restored.
     private let link: NodeLink?
@@ -63,18 +63,44 @@ struct NodeEvidence {
         }
         (self.storage, self.controller, cluster, storageProblem) = (storage, controller, name, problem)
         do {
-            let sets: [NodeFileSet] = storage?.sets ?? []
-            preparation = try NodePreparation(
-                on: machine, sets: sets,
-                linked: sets.flatMap { NodeLink.all(in: .saved($0, at: "")) }.flatMap(\.members),
-                version: storage?.plan.backup.etcdVersion,
-                NodePreparation.Wish(member: options.member, address: options.address, files: options.files))
+            preparation = try Self.prepare(machine, storage, options)
         } catch {
             throw problem.map {
                 CommandFailure("this node has no files of etcd, and the backups cannot be read: \($0)")
             } ?? error
         }
         link = command.link(in: preparation.files)
+        let credentials: EtcdCredentials? = try options.access.credentials(in: session, command: RecoverCommand.name)
+        for case let file? in [options.access.certificate, options.access.key] {
+            _ = try InputFile.text(session.path(file))
+        }
+        nodeSurvey = Self.survey(
+            of: preparation, on: machine, link, PeerSurvey(engine: engine, credentials: credentials), options, session)
+    }
+
+    /// The same after the files of the node have changed.
+    func rereading(_ machine: NodeFiles) throws -> NodeEvidence {
+        var next: NodeEvidence = self
+        next.preparation = try Self.prepare(machine, storage, options)
+        next.nodeSurvey = Self.survey(of: next.preparation, on: machine, link, survey, options, session)
+        return next
+    }
+
+    private static func prepare(_ machine: NodeFiles, _ storage: RecoveryStorage?, _ options: NodeRecoveryOptions)
+        throws
+        -> NodePreparation
+    {
+        let sets: [NodeFileSet] = storage?.sets ?? []
+        return try NodePreparation(
+            on: machine, sets: sets, linked: sets.flatMap { NodeLink.all(in: .saved($0, at: "")) }.flatMap(\.members),
+            version: storage?.plan.backup.etcdVersion,
+            NodePreparation.Wish(member: options.member, address: options.address, files: options.files))
+    }
+
+    private static func survey(
+        of preparation: NodePreparation, on machine: NodeFiles, _ link: NodeLink?, _ peers: PeerSurvey,
+        _ options: NodeRecoveryOptions, _ session: Session
+    ) -> NodeSurvey {
         var node: NodeDescription = preparation.node
         if let certificate = link?.certificates["tls.crt"], let key = link?.certificates["tls.key"],
             [certificate, key].allSatisfy(preparation.files.exists)
@@ -83,12 +109,13 @@ struct NodeEvidence {
         }
         if let certificate = options.access.certificate, let key = options.access.key {
             node.client = NodeDescription.KeyPair(certificate: session.path(certificate), key: session.path(key))
-            for file in [certificate, key] { _ = try InputFile.text(session.path(file)) }
         }
-        survey = PeerSurvey(
-            engine: engine, credentials: try options.access.credentials(in: session, command: RecoverCommand.name))
-        survey.identify(as: node, in: preparation.files)
+        return NodeSurvey(
+            node: node, files: preparation.files, written: preparation.writer == nil ? nil : machine, peers: peers,
+            environment: session.environment)
     }
+
+    var survey: PeerSurvey { nodeSurvey.peers }
 
     /// Looks until the answers are steady: an election or a start takes some seconds.
     func look(hasFailedToStart: Bool) async throws -> NodeFacts {
@@ -111,6 +138,15 @@ struct NodeEvidence {
         return facts
     }
 
+    /// The causes; a start that is known to fail then counts as tried.
+    func diagnose(_ facts: inout NodeFacts, _ commands: NodeDiagnosis.Commands) async throws -> NodeDiagnosis {
+        var machine: MachineFacts = try await nodeSurvey.machine(beside: facts, at: session.now())
+        machine.etcdVersion = storage?.plan.backup.etcdVersion
+        let diagnosis: NodeDiagnosis = NodeDiagnosis(facts, machine, commands)
+        facts.hasFailedToStart = facts.hasFailedToStart || diagnosis.needsNewData
+        return diagnosis
+    }
+
     private static func isUnsteady(_ facts: NodeFacts) -> Bool {
         switch NodeChoice(facts) {
         case .refuse(.noLeader), .refuse(.needed), .refuse(.silentBeside): true
@@ -123,9 +159,7 @@ struct NodeEvidence {
     /// Asks the members; the storage was read before, so it is never ahead of a cluster that has its data.
     func lookOnce() async throws -> NodeFacts {
         let node: NodeDescription = preparation.node
-        let (disk, notes): (MemberDisk, [RecoveryNote]) = (
-            MemberDisk(node.dataDirectory ?? "", logDirectory: node.logDirectory), storage?.notes ?? []
-        )
+        let notes: [RecoveryNote] = storage?.notes ?? []
         var facts: NodeFacts = NodeFacts(own: node.member, stored: storage?.stored, storageProblem: storageProblem)
         facts.recorded = controller.flatMap { ClusterID(text: $0.record.wantedClusterID) }
         facts.left = (controller?.record.formerClusterIDs ?? []).compactMap { ClusterID(text: $0) }
@@ -137,41 +171,15 @@ struct NodeEvidence {
         facts.successors = notes.filter { $0.peerURLs != node.member.peerURLs }.map {
             NodeFacts.Successor(cluster: ClusterID(text: $0.clusterID) ?? 0, member: $0.member)
         }
-        facts.disk = NodeFacts.Disk(identity: disk.identity, members: disk.stored?.members ?? [], text: "in use")
-        if facts.disk.identity == nil || !InputFile.exists(disk.database) {
-            (facts.disk.isDeleted, facts.disk.text) = (true, "deleted while etcd runs")
-        }
-        // The service that a package has started on a new machine has only a cluster of its own.
-        let isOfPackage: Bool =
-            node.member.peerURLs != [EtcdMember.defaultPeerURL]
-            && facts.disk.members.map(\.peerURLs) == [[EtcdMember.defaultPeerURL]]
-            && preparation.writer != nil
-        if isOfPackage { facts.disk = NodeFacts.Disk(text: "only the data of a new installation") }
-
         let noted: [EtcdMember] = notes.map {
             EtcdMember(name: $0.member, peerURLs: $0.peerURLs, clientURLs: $0.clientURLs)
         }
         let servers: [EtcdMember] = (node.endpoints + [options.join].compactMap(\.self)).map {
             EtcdMember(clientURLs: [$0])
         }
-        // The flags of a member that has founded the cluster do not name those that have joined it.
-        let logged: [EtcdMember] =
-            disk.stored?.members.isEmpty ?? true
-            ? try await BlockingTask.run { LoggedMembers(files: disk.logFiles).members } : []
-        let known: [[EtcdMember]] = [
-            [facts.own], facts.disk.members, facts.remembered, noted, preparation.savedMembers,
-            preparation.writer == nil ? node.initialMembers : [], logged, servers,
-        ]
-        facts.sightings = await survey.ask(known.flatMap(\.self))
+        try await nodeSurvey.look(&facts, further: facts.remembered + noted + preparation.savedMembers + servers)
         if let url = options.join { facts.chosen = await survey.ask(EtcdMember(clientURLs: [url])).member }
-        if !isOfPackage, facts.ownSighting?.serves != true {
-            facts.disk = try await BlockingTask.run { NodeFacts.Disk(reading: disk) }
-        }
-        // A member that catches up has passed the answers from before the disk was read.
-        if facts.peers.contains(where: { $0.serves && $0.revision ?? .max < facts.disk.revision ?? 0 }) {
-            facts.sightings = await survey.ask(known.flatMap(\.self))
-        }
-        if NodeChoice(facts).group == nil, let controller, controller.cluster == disk.identity?.cluster {
+        if NodeChoice(facts).group == nil, let controller, controller.cluster == facts.disk.identity?.cluster {
             facts.outvoted = controller.record.status.doubtedMembers.filter { $0.isOutvoted && $0.endTime == nil }.map(
                 \.name)
         }

@@ -15,6 +15,8 @@ struct NodeRecovery {
     private let evidence: NodeEvidence
     private let starter: MemberStarter
     private let session: Session
+    /// The cures that this run has performed.
+    private var cured: [NodeCure] = []
 
     private var preparation: NodePreparation { evidence.preparation }
 
@@ -29,12 +31,31 @@ struct NodeRecovery {
         let evidence: NodeEvidence = try await NodeEvidence(command, on: machine, engine, in: session)
         let lock: FileLock? = command.isDryRun ? nil : try lock(machine)
         defer { withExtendedLifetime(lock) {} }
-        let starter: MemberStarter = MemberStarter(
-            node: evidence.preparation.node, machine: machine, environment: session.environment,
-            deadline: .now + command.timeout,
-            time: session.now(), note: { try session.console.note($0) })
-        return try await NodeRecovery(command: command, evidence: evidence, starter: starter, session: session).run(
-            hasFailedToStart: false)
+        let recovery: NodeRecovery = NodeRecovery(
+            command, evidence, on: machine, until: .now + command.timeout, at: session.now(), in: session)
+        return try await recovery.run(hasFailedToStart: false)
+    }
+
+    private init(
+        _ command: RecoverCommand, _ evidence: NodeEvidence, on machine: NodeFiles,
+        until deadline: ContinuousClock.Instant,
+        at time: Timestamp, in session: Session
+    ) {
+        self.command = command
+        self.evidence = evidence
+        self.session = session
+        starter = MemberStarter(
+            node: evidence.preparation.node, machine: machine, environment: session.environment, deadline: deadline,
+            time: time, note: { try session.console.note($0) })
+    }
+
+    /// The same recovery after the files of the node have changed.
+    private func rereading() throws -> NodeRecovery {
+        var next: NodeRecovery = NodeRecovery(
+            command, try evidence.rereading(starter.machine), on: starter.machine, until: starter.deadline,
+            at: starter.time, in: session)
+        next.cured = cured
+        return next
     }
 
     private static func lock(_ machine: NodeFiles) throws -> FileLock {
@@ -50,6 +71,12 @@ struct NodeRecovery {
 
     private func run(hasFailedToStart: Bool) async throws -> ExitCode {
         var facts: NodeFacts = try await evidence.look(hasFailedToStart: hasFailedToStart)
+        var diagnosis: NodeDiagnosis = try await evidence.diagnose(&facts, text(facts).commands)
+        guard diagnosis.cures.isEmpty else { return try await cure(diagnosis, facts) }
+        guard diagnosis.obstacles.isEmpty else {
+            try show(text(facts).rows(with: diagnosis) + text(facts).rows(for: []))
+            throw CommandFailure(text(facts).text(of: diagnosis.obstacles))
+        }
         if case .found = NodeChoice(facts), let storage = evidence.storage {
             try session.console.note("no majority answers; checking that the storage gets no new changes")
             guard try await !storage.keepsGrowing(facts) else {
@@ -60,29 +87,26 @@ struct NodeRecovery {
                 )
             }
             facts = try await evidence.look(hasFailedToStart: hasFailedToStart)
+            diagnosis = try await evidence.diagnose(&facts, text(facts).commands)
         }
         if case .found = NodeChoice(facts), !facts.sightings.contains(where: \.serves) {
             try await requireSilenceAtController()
         }
-        let (choice, text): (NodeChoice, NodeRecoveryText) = (
-            NodeChoice(facts), NodeRecoveryText(command: command, evidence: evidence, facts: facts)
-        )
-        try show(text.rows(for: choice))
+        let choice: NodeChoice = NodeChoice(facts)
+        let text: NodeRecoveryText = text(facts)
+        try show(text.rows(with: diagnosis) + text.rows(for: choice))
         if case .refuse(let refusal) = choice { throw CommandFailure(text.text(of: refusal)) }
-        if case .nothing(let group) = choice { return try await conclude(group, facts, hasActed: false) }
+        if case .nothing(let group) = choice {
+            return try await conclude(group, facts, hasActed: false, isSound: diagnosis.judgement.verdict == .healthy)
+        }
         if let server = preparation.node.server {
             for (number, step) in zip(1..., await text.steps(of: server, for: choice)) { try say("\(number). \(step)") }
             throw CommandFailure(
                 "\(server.program) manages its members itself, so nothing was changed; follow the steps above")
         }
-        try requireFit(facts)
+        try requireFit(choice, facts, diagnosis)
         guard !command.isDryRun else { return .success }
-        if !command.isApproved {
-            guard try session.console.ask("Continue?", to: "recover") else {
-                throw CommandFailure("nothing was changed")
-            }
-            try await requireSame(as: facts)
-        }
+        try await requireApproval(facts)
         let kept: [String]
         do {
             kept = try await perform(choice, facts)
@@ -91,11 +115,53 @@ struct NodeRecovery {
             return try await run(hasFailedToStart: true)
         }
         if !kept.isEmpty { try say("The former data is in \(kept.listed).") }
-        facts.sightings = await evidence.survey.ask([facts.own] + facts.peers.map(\.member))
+        if choice == .start, preparation.writer != nil { try await rereading().movePeerURL() }
+        await evidence.nodeSurvey.lookAgain(&facts, at: facts.peers.map(\.member))
         guard let group = ServingGroup.all(among: facts.sightings).first(where: { $0.isServed(by: facts.own) }) else {
             throw CommandFailure("\(facts.own.name.inert) has served, but serves no longer; run the command again")
         }
         return try await conclude(group, facts, hasActed: true)
+    }
+
+    private func text(_ facts: NodeFacts) -> NodeRecoveryText {
+        NodeRecoveryText(command: command, evidence: evidence, facts: facts)
+    }
+
+    private func requireApproval(_ facts: NodeFacts) async throws {
+        guard !command.isApproved else { return }
+        guard try session.console.ask("Continue?", to: "recover") else {
+            throw CommandFailure(cured.isEmpty ? "nothing was changed" : "nothing more was changed")
+        }
+        try await requireSame(as: facts)
+    }
+
+    /// Removes the causes that need no new data, and begins again.
+    private func cure(_ diagnosis: NodeDiagnosis, _ facts: NodeFacts) async throws -> ExitCode {
+        try show(text(facts).rows(with: diagnosis) + text(facts).rows(for: diagnosis.cures))
+        if let repeated = diagnosis.cures.first(where: cured.contains) {
+            throw CommandFailure("this step has had no effect: \(repeated.step)")
+        }
+        for case .setFlags(let flags, _) in diagnosis.cures {
+            _ = try FlagEditor(node: preparation.node, files: preparation.files).edited(flags)
+        }
+        guard !command.isDryRun else { return .success }
+        try await requireApproval(facts)
+        for cure in diagnosis.cures {
+            try await MemberCure(facts: facts, starter: starter, survey: evidence.nodeSurvey).perform(cure)
+            try session.console.note("done: \(cure.step)")
+        }
+        var next: NodeRecovery = try rereading()
+        next.cured += diagnosis.cures
+        return try await next.run(hasFailedToStart: false)
+    }
+
+    /// A member that the majority needs can change its peer URL only when it serves at its new address.
+    private func movePeerURL() async throws {
+        var facts: NodeFacts = try await evidence.lookOnce()
+        for cure in try await evidence.diagnose(&facts, text(facts).commands).cures {
+            guard case .updatePeerURLs = cure else { continue }
+            try await MemberCure(facts: facts, starter: starter, survey: evidence.nodeSurvey).perform(cure)
+        }
     }
 
     /// The controller may reach the members that this node does not reach, also if nothing is written.
@@ -118,15 +184,14 @@ struct NodeRecovery {
     }
 
     /// Fails before any change if the member could not start afterwards.
-    private func requireFit(_ facts: NodeFacts) throws {
-        try starter.requireMachine(version: evidence.storage?.plan.backup.etcdVersion)
+    private func requireFit(_ choice: NodeChoice, _ facts: NodeFacts, _ diagnosis: NodeDiagnosis) throws {
+        if case .promote = choice { return }
+        guard choice != .start else { return }
+        guard !diagnosis.lacksRoom else {
+            throw CommandFailure("nothing was changed, because the disk has no room for new data; free space first")
+        }
         let editor: FlagEditor = FlagEditor(node: preparation.node, files: preparation.files)
         _ = try editor.edited(editor.joining([facts.own, EtcdMember(name: "other", peerURLs: ["http://other:1"])]))
-        if let file = preparation.node.namedFiles.values.sorted().first(where: { !preparation.files.exists($0) }) {
-            throw CommandFailure(
-                "etcd needs \(file.inert), which does not exist; restore it, or name backups with the files of this node: --from LOCATION --key-file FILE"
-            )
-        }
     }
 
     /// The answer to the question may have taken long.
@@ -146,7 +211,7 @@ struct NodeRecovery {
     private func perform(_ choice: NodeChoice, _ facts: NodeFacts) async throws -> [String] {
         func rejoin(_ group: ServingGroup) -> MemberRejoin {
             MemberRejoin(
-                group: group, preparation: preparation, starter: starter, survey: evidence.survey,
+                own: facts.own, group: group, preparation: preparation, starter: starter, survey: evidence.survey,
                 outvoted: facts.outvoted)
         }
         var kept: [String] = []
@@ -162,20 +227,26 @@ struct NodeRecovery {
         case .start:
             try await starter.stop()
             try preparation.write(at: starter.time)
+            // Files from a backup or for a new address were not cured.
+            if preparation.node.flags["force-new-cluster"] == "true" {
+                try await starter.set(["force-new-cluster": "false"])
+            }
             kept = try HeldData(of: starter).release()
             try await starter.start()
         }
         let end: ContinuousClock.Instant = .now + .seconds(180)
         try await starter.wait(for: "the member serves", patience: .seconds(choice == .start ? 60 : 240)) {
             guard choice != .start || .now < end else { throw NodeFailure("the member finds no majority") }
-            return await evidence.survey.ask(facts.own).serves
+            return await evidence.nodeSurvey.serves()
         }
         return kept
     }
 
     /// Says what serves and what is left to do, and lets the record follow.
-    private func conclude(_ group: ServingGroup, _ facts: NodeFacts, hasActed: Bool) async throws -> ExitCode {
-        let text: NodeRecoveryText = NodeRecoveryText(command: command, evidence: evidence, facts: facts)
+    private func conclude(_ group: ServingGroup, _ facts: NodeFacts, hasActed: Bool, isSound: Bool = true) async throws
+        -> ExitCode
+    {
+        let text: NodeRecoveryText = text(facts)
         let apart: [PeerSighting] = facts.peers.filter {
             $0.cluster != group.cluster || $0.serves && !group.isServed(by: $0.member)
         }
@@ -184,12 +255,11 @@ struct NodeRecovery {
             "\(facts.own.name) serves\(group.revision.map { " revision \($0)" } ?? "") in cluster \(group.cluster), which has "
             + (group.members.count == 1
                 ? "no other member." : "the members \(group.members.map(\.label).sorted().listed).")
-        try say(
-            (hasActed
-                ? ""
-                : apart.isEmpty && down.isEmpty && preparation.writer == nil
-                    ? "nothing is wrong: " : "nothing is wrong with this member: ")
-                + state)
+        let isWhole: Bool = apart.isEmpty && down.isEmpty && preparation.writer == nil
+        let verdict: String =
+            !isSound
+            ? "this member needs no repair: " : isWhole ? "nothing is wrong: " : "nothing is wrong with this member: "
+        try say((hasActed || !cured.isEmpty ? "" : verdict) + state)
         if !hasActed, let writer = preparation.writer {
             try session.warnOnce(
                 "this node lacks \(writer.plan.writes.count) files of the backup; write them with `lodestone restore member --only-node-files`"
@@ -245,7 +315,7 @@ struct NodeRecovery {
 
     private func say(_ sentence: String) throws { try session.console.state(sentence, besides: command.output) }
 
-    private func show(_ rows: [(title: String, lines: [String])]) throws {
+    private func show(_ rows: [NodeRecoveryText.Row]) throws {
         guard !command.output.isDocument else {
             var document: Value = [:]
             for row in rows { document[row.title.lowercased()] = row.lines.encoded }

@@ -54,11 +54,7 @@ struct NodeRecoveryOptions: Sendable {
 
     /// The options that the same command needs on every node.
     var sharedArguments: [String] {
-        storage.accessArguments
-            + Self.arguments([
-                ("user", access.user), ("password-file", access.passwordFile), ("cert", access.certificate),
-                ("key", access.key),
-            ])
+        storage.accessArguments + access.loginArguments
     }
 
     /// The options that concern only this node.

@@ -8,6 +8,8 @@ import NodeRepair
 
 /// What a recovery on a node has found, plans and refuses, as text.
 struct NodeRecoveryText {
+    typealias Row = (title: String, lines: [String])
+
     let command: RecoverCommand
     let evidence: NodeEvidence
     let facts: NodeFacts
@@ -26,6 +28,12 @@ struct NodeRecoveryText {
     /// The command for another node.
     var elsewhere: ShellCommand { "lodestone recover \(base) \(command.node.sharedArguments) --here" }
 
+    /// The commands for remedies.
+    var commands: NodeDiagnosis.Commands {
+        NodeDiagnosis.Commands(
+            recover: again { _ in }, recoverElsewhere: elsewhere, namesUser: command.node.access.user != nil)
+    }
+
     /// This command line with a change.
     private func again(_ change: (inout NodeRecoveryOptions) -> Void) -> ShellCommand {
         var options: NodeRecoveryOptions = command.node
@@ -33,8 +41,8 @@ struct NodeRecoveryText {
         return "\(elsewhere) \(options.ownArguments)"
     }
 
-    /// The rows of the findings and of the plan.
-    func rows(for choice: NodeChoice) -> [(title: String, lines: [String])] {
+    /// The rows of what was found.
+    func rows(with diagnosis: NodeDiagnosis) -> [Row] {
         let members: [String] = facts.sightings.map { seen in
             let revision: String = seen.revision.map { ", revision \($0)" } ?? ""
             let state: String =
@@ -51,21 +59,47 @@ struct NodeRecoveryText {
             }
             ?? facts.storageProblem.map { "cannot be read: \($0)" }
             ?? "not asked; name it with --from LOCATION --key-file FILE"
-        let steps: [String] = steps(of: choice)
+        // The plan or the error says what to do about the other causes.
+        let findings: [String] = diagnosis.causes.flatMap { cause in
+            ["\(cause.finding.code.rawValue): \(cause.finding.message)"]
+                + (cause.treatment == .advice ? ["Remedy: \(cause.finding.remedy)"] : [])
+        }
         return [
             ("Node", ["\(name), described by \(node.file)"]), ("Members", members),
             ("Disk", ["\(node.dataDirectory ?? ""): \(facts.disk.text)"]),
-            ("Storage", [stored] + [evidence.storage?.plan.warning].compactMap(\.self)),
+            ("Storage", [stored] + [evidence.storage?.plan.warning].compactMap(\.self)), ("Findings", findings),
+        ]
+    }
+
+    /// The rows of a plan.
+    func rows(for choice: NodeChoice) -> [Row] {
+        let steps: [String] = steps(of: choice)
+        return [
             ("Plan", steps.isEmpty || node.server != nil ? [] : evidence.preparation.notes + steps),
             ("Loss", loss(of: choice)),
         ]
+    }
+
+    /// The rows of a plan that keeps the data; an empty one if there are no cures.
+    func rows(for cures: [NodeCure]) -> [Row] {
+        [
+            ("Plan", cures.isEmpty ? [] : cures.map(\.step) + ["Look at the node again."]),
+            ("Loss", cures.isEmpty ? [] : ["none"]),
+        ]
+    }
+
+    /// Why nothing can be done yet, and what to do.
+    func text(of obstacles: [Finding]) -> String {
+        (["nothing was changed, because no repair of the data removes this:"]
+            + obstacles.map { "\($0.code.rawValue): \($0.remedy)" }).joined(separator: "\n")
     }
 
     private func steps(of choice: NodeChoice) -> [String] {
         let stop: String = "Stop etcd on this node if it runs, and keep any data as member\(FormerFile.mark)TIME."
         switch choice {
         case .nothing, .refuse: return []
-        case .start: return ["Start etcd with its present data."]
+        case .start:
+            return ["Start etcd with its present data\(command.node.address == nil ? "" : ", at its new peer URL")."]
         case .promote: return ["Wait until the learner \(name) has caught up, and promote it."]
         case .join(let group, let former):
             return (former.isEmpty ? [] : ["Remove \(former.map(\.label).listed) from cluster \(group.cluster)."])

@@ -47,11 +47,11 @@ package enum NodeChoice: Sendable, Equatable {
         let all: [ServingGroup] = ServingGroup.all(among: facts.sightings)
         // A cluster that is only this member has nothing from which to replace it.
         let right: [ServingGroup] = all.filter { group in
-            Self.isRight(group, facts) && !(facts.replaces && group.members.allSatisfy(facts.own.hasAddress))
+            Self.isRight(group, facts) && !(facts.replaces && group.members.allSatisfy(facts.own.matches))
         }
         let hidden: PeerSighting? = facts.sightings.first { seen in
             seen.distrust != nil
-                && (seen.member.hasAddress(of: facts.own)
+                && (seen.member.matches(facts.own)
                     ? !facts.replaces : right.isEmpty && !facts.isGone(seen.member))
         }
         if let hidden {
@@ -61,7 +61,7 @@ package enum NodeChoice: Sendable, Equatable {
         } else if let group = right.first {
             self = Self.choose(beside: group, facts)
         } else if let other = all.first(where: {
-            !$0.sightings.allSatisfy { $0.member.hasAddress(of: facts.own) ? facts.replaces : facts.isGone($0.member) }
+            !$0.sightings.allSatisfy { $0.member.matches(facts.own) ? facts.replaces : facts.isGone($0.member) }
         }) {
             self = .refuse(.otherCluster(other))
         } else {
@@ -145,25 +145,43 @@ package enum NodeChoice: Sendable, Equatable {
         if let twin = alive.first(where: { $0.name == own.name && group.lists($0) }) {
             return .refuse(.nameInUse(twin))
         }
-        let former: [EtcdMember] = group.members.filter { $0.hasAddress(of: own) || $0.name == own.name }
+        let former: [EtcdMember] = formerMembers(in: group, facts)
         let gone: [EtcdMember] = group.members.filter {
-            facts.isGone($0) && !former.contains($0) && !alive.contains(where: $0.hasAddress)
+            facts.isGone($0) && !former.contains($0) && !alive.contains(where: $0.matches)
         }
         let left: Int = group.members.count { !$0.isLearner && !(gone + former).contains($0) }
         if serves, (group.sightings.count - 1) * 2 <= left { return .refuse(.needed) }
         // etcd adds no member while another one is out of reach.
         let silent: [EtcdMember] = group.members.filter {
-            !$0.isLearner && !(gone + former + alive).contains(where: $0.hasAddress)
+            !$0.isLearner && !(gone + former + alive).contains(where: $0.matches)
         }
-        guard silent.isEmpty else {
-            let isStopped: Bool =
-                facts.disk.isWhole && facts.ownSighting == nil
-                && former.contains { $0.id == facts.disk.identity?.member }
-            return isStopped && !facts.hasFailedToStart && !facts.replaces
-                ? .start : .refuse(.silentBeside(silent.map(\.label)))
-        }
+        if startIsEnough(beside: group, facts), gone.isEmpty || !silent.isEmpty { return .start }
+        guard silent.isEmpty else { return .refuse(.silentBeside(silent.map(\.label))) }
         if own.peerURLs == [EtcdMember.defaultPeerURL], !group.lists(own) { return .refuse(.noPeerURL) }
         return .join(group, removing: gone + former)
+    }
+
+    /// The entries that a new member on this node replaces.
+    ///
+    /// Only a node without any of them goes by its name, and only if no other member has that name too.
+    private static func formerMembers(in group: ServingGroup, _ facts: NodeFacts) -> [EtcdMember] {
+        let own: [EtcdMember] = group.members.filter(facts.own.matches)
+        let named: [EtcdMember] = group.members.filter { $0.name == facts.own.name }
+        return own.isEmpty && named.count == 1 ? named : own
+    }
+
+    /// Whether the member is a stopped voter of the serving cluster, with whole data that knows that cluster.
+    private static func startIsEnough(beside group: ServingGroup, _ facts: NodeFacts) -> Bool {
+        let disk: NodeFacts.Disk = facts.disk
+        let isVoter: Bool = group.members.contains {
+            $0.id == disk.identity?.member && $0.matches(facts.own) && !$0.isLearner
+        }
+        // A member that has started empty can have its former ID.
+        let knowsCluster: Bool =
+            disk.identity?.cluster == group.cluster && (!disk.isBlank || group.revision == 1)
+            && group.sightings.contains { seen in disk.members.contains { $0.id == seen.member.id } }
+        let isGivenUp: Bool = facts.replaces || facts.hasFailedToStart || facts.outvoted.contains(facts.own.name)
+        return facts.ownSighting == nil && disk.isWhole && isVoter && knowsCluster && !isGivenUp
     }
 
     private static func chooseWithoutMajority(_ facts: NodeFacts) -> NodeChoice {
@@ -188,8 +206,8 @@ package enum NodeChoice: Sendable, Equatable {
         }
 
         let voters: [EtcdMember] = disk.members.filter { !$0.isLearner }
-        let helping: Int = peers.count { $0.cluster == id && voters.contains(where: $0.member.hasAddress) }
-        if isUsable, disk.isWhole, voters.contains(where: facts.own.hasAddress), (helping + 1) * 2 > voters.count {
+        let helping: Int = peers.count { $0.cluster == id && voters.contains(where: $0.member.matches) }
+        if isUsable, disk.isWhole, voters.contains(where: facts.own.matches), (helping + 1) * 2 > voters.count {
             if facts.ownSighting == nil, !facts.hasFailedToStart,
                 fromDisk || peers.contains(where: { $0.revision ?? .max >= facts.stored?.revision ?? 0 })
             {
@@ -220,7 +238,7 @@ package enum NodeChoice: Sendable, Equatable {
 
         let expected: [EtcdMember] = disk.members + (fromDisk ? [] : facts.remembered) + peers.flatMap(\.members)
         let present: [EtcdMember] = facts.peers.map(\.member) + [facts.own]
-        let silent: [String] = expected.filter { !facts.isGone($0) && !present.contains(where: $0.hasAddress) }.map(
+        let silent: [String] = expected.filter { !facts.isGone($0) && !present.contains(where: $0.matches) }.map(
             \.label)
         return silent.isEmpty ? .found(fromDisk: fromDisk) : .refuse(.silent(Set(silent).sorted()))
     }

@@ -2,6 +2,14 @@ import Model
 import Transport
 
 extension Endpoint {
+    /// The addresses with which a socket listens at all others.
+    static let wildcards: [String] = ["0.0.0.0", "::"]
+
+    package var isWildcard: Bool { Self.wildcards.contains(host) }
+
+    /// Whether the host is an address, and not a name.
+    package var isNumeric: Bool { host.contains(":") || host.allSatisfy { $0.isNumber || $0 == "." } }
+
     /// Whether the address leads to the machine that connects to it.
     package var isOnLoopback: Bool { host.hasPrefix("127.") || host == "::1" || host == "localhost" }
 

@@ -8,6 +8,8 @@ package struct NodeFacts: Sendable {
         /// Nil without a readable write-ahead log.
         package var identity: RaftIdentity?
         package var members: [EtcdMember] = []
+        /// The members that only the database remembers.
+        package var leftovers: [EtcdMember] = []
         /// The revision of the database; nil if it is missing or damaged.
         package var revision: Int64?
         /// The number of requests that only the write-ahead log has.
@@ -62,6 +64,7 @@ package struct NodeFacts: Sendable {
         }
     }
 
+    /// The member as its files describe it, with the ID of its data.
     package var own: EtcdMember
     package var sightings: [PeerSighting] = []
     package var disk: Disk = Disk()
@@ -96,11 +99,21 @@ package struct NodeFacts: Sendable {
         self.storageProblem = storageProblem
     }
 
-    package var ownSighting: PeerSighting? { sightings.first { $0.cluster != nil && $0.member.hasAddress(of: own) } }
+    package var ownSighting: PeerSighting? { sightings.first { $0.cluster != nil && $0.member.matches(own) } }
     /// The other members that answer.
-    package var peers: [PeerSighting] { sightings.filter { $0.cluster != nil && !$0.member.hasAddress(of: own) } }
+    package var peers: [PeerSighting] { sightings.filter { $0.cluster != nil && !$0.member.matches(own) } }
 
-    func isGone(_ member: EtcdMember) -> Bool { gone.contains(member.label) }
+    /// The serving members of the cluster that this node's data belongs to; without data, of any cluster.
+    package var ownGroup: ServingGroup? {
+        let all: [ServingGroup] = ServingGroup.all(among: sightings)
+        let cluster: ClusterID? = ownSighting?.cluster ?? disk.identity?.cluster
+        return all.first { $0.isServed(by: own) } ?? all.first { $0.cluster == cluster ?? $0.cluster }
+    }
+
+    /// Whether the user has named a member as lost, by its name or its ID.
+    func isGone(_ member: EtcdMember) -> Bool {
+        gone.contains(member.label) || member.id != 0 && gone.contains(member.id.text)
+    }
 
     /// The known clusters from whose data one was restored step by step, oldest first, and then that cluster.
     package func lineage(of cluster: ClusterID) -> [ClusterID] {

@@ -17,6 +17,18 @@ package struct PeerSighting: Sendable, Equatable {
     package var alarms: [String] = []
     /// Why TLS has failed; such a member is alive, and may serve.
     package var distrust: String?
+    /// Why its peer port has not answered.
+    package var peerPortFailure: String?
+    /// How far its clock is ahead of this machine's.
+    package var clockOffset: Duration?
+    /// Whether it refuses a client that names no user.
+    package var demandsUser: Bool = false
+    /// The words with which it has refused the user that was named.
+    package var refusedLogin: String?
+    /// Whether the member of this node answers only at the URLs at which it listens, and not at the advertised ones.
+    package var isOnlyLocal: Bool = false
+    /// Whether the member of this node answers at the peer URL that the list of members has for it.
+    package var isAtListedPeerURL: Bool = false
 
     package init(
         member: EtcdMember, cluster: ClusterID? = nil, members: [EtcdMember] = [], revision: Int64? = nil,
@@ -30,9 +42,11 @@ package struct PeerSighting: Sendable, Equatable {
         self.distrust = distrust
     }
 
+    /// Whether an etcd is known to run there.
+    var isAlive: Bool { cluster != nil || distrust != nil }
     package var serves: Bool { servingURL != nil }
 
-    package func lists(_ other: EtcdMember) -> Bool { members.contains(where: other.hasAddress) }
+    package func lists(_ other: EtcdMember) -> Bool { members.contains(where: other.matches) }
 }
 
 extension EtcdMember {
@@ -41,6 +55,11 @@ extension EtcdMember {
 
     /// The name; for a member that has never started, its ID or its address.
     package var label: String { !name.isEmpty ? name.inert : id != 0 ? id.text : (clientURLs + peerURLs).first ?? "" }
+
+    /// Whether two members are one by their ID, or else by their address.
+    ///
+    /// The address finds a member whose ID is unknown, and the member that a machine has in another cluster.
+    package func matches(_ other: EtcdMember) -> Bool { id != 0 && id == other.id || hasAddress(of: other) }
 
     /// Whether two members are at one address; client URLs count only if a peer URL is unknown.
     package func hasAddress(of other: EtcdMember) -> Bool {
@@ -77,6 +96,6 @@ package struct ServingGroup: Sendable, Equatable {
     package var names: [String] { sightings.map(\.member.label) }
     package var urls: [String] { sightings.compactMap(\.servingURL) }
 
-    package func lists(_ member: EtcdMember) -> Bool { members.contains(where: member.hasAddress) }
-    package func isServed(by member: EtcdMember) -> Bool { sightings.contains { $0.member.hasAddress(of: member) } }
+    package func lists(_ member: EtcdMember) -> Bool { members.contains(where: member.matches) }
+    package func isServed(by member: EtcdMember) -> Bool { sightings.contains { $0.member.matches(member) } }
 }

@@ -4,7 +4,7 @@ import Model
 /// The certificates of a PEM text, without a private key that the text may contain too.
 package struct CertificateChain: Sendable {
     package let first: Certificate
-    private let all: [Certificate]
+    let all: [Certificate]
 
     /// Reads a text; nil if it has no certificate.
     package init?(_ text: String?) {

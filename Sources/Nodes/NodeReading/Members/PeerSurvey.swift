@@ -18,6 +18,11 @@ package struct PeerSurvey: Sendable {
         self.credentials = credentials
     }
 
+    /// The URLs at which the member of this node listens, for a machine on which the advertised ones fail.
+    private var local: (peer: [String], client: [String]) = ([], [])
+    /// The name in the certificate at each of those that is not advertised.
+    private var serverNames: [String: String] = [:]
+
     private static let patience: Duration = .seconds(5)
 
     /// Takes the certificates of a node; for a missing one, an authority whose key is there issues one for an hour.
@@ -47,11 +52,31 @@ package struct PeerSurvey: Sendable {
             named["peer-client-key-file"] ?? named["peer-key-file"])
         // With this flag, the members do not verify each other either.
         peerTLS.skipsVerification = named["peer-cert-file"] == nil && node.flags["peer-auto-tls"] == "true"
+        let urls: MemberURLs = MemberURLs(flags: node.flags)
+        local.peer = reach(urls.listenPeer, advertisedAs: urls.advertisedPeer)
+        local.client = reach(urls.listenClient, advertisedAs: urls.advertisedClient)
+    }
+
+    /// The URLs at which the member of this node may answer clients, the advertised ones first.
+    package func clientURLs(of own: EtcdMember) -> [String] { (own.clientURLs + local.client).distinct }
+
+    private mutating func reach(_ listening: [Endpoint], advertisedAs advertised: [Endpoint]) -> [String] {
+        listening.map { own in
+            let url: String = own.isWildcard ? "\(own.scheme.rawValue)://127.0.0.1:\(own.port)" : own.url
+            if !advertised.contains(where: { $0.url == url }) { serverNames[url] = advertised.first?.host }
+            return url
+        }
+    }
+
+    private func endpoint(_ url: String, _ tls: TLSOptions) throws(EndpointError) -> Endpoint {
+        var tls: TLSOptions = tls
+        tls.serverName = serverNames[url]
+        return try Endpoint(url: url, tls: url.hasPrefix("https://") ? tls : nil)
     }
 
     package func client(at url: String, isAnonymous: Bool = false) throws(EndpointError) -> EtcdClient {
         EtcdClient(
-            engine: engine, endpoint: try Endpoint(url: url, tls: url.hasPrefix("https://") ? clientTLS : nil),
+            engine: engine, endpoint: try endpoint(url, clientTLS),
             credentials: isAnonymous ? nil : credentials, timeout: Self.patience)
     }
 
@@ -90,16 +115,24 @@ package struct PeerSurvey: Sendable {
         return seen
     }
 
-    private func askOnce(_ member: EtcdMember) async -> PeerSighting {
+    /// Asks the member of this node where it listens; the caller knows that it runs with the data of this ID.
+    func askLocally(_ own: EtcdMember, as id: MemberID) async -> PeerSighting {
+        var member: EtcdMember = own
+        member.id = id
+        return await askOnce(member, isLocal: true)
+    }
+
+    private func askOnce(_ member: EtcdMember, isLocal: Bool = false) async -> PeerSighting {
         var seen: PeerSighting = PeerSighting(member: member)
-        for url in member.peerURLs where seen.cluster == nil { await askPeerPort(url, &seen) }
-        for url in (member.clientURLs + seen.member.clientURLs).distinct where !seen.serves {
+        let peerURLs: [String] = isLocal ? local.peer : member.peerURLs
+        for url in peerURLs where seen.cluster == nil { await askPeerPort(url, as: isLocal ? member.id : nil, &seen) }
+        for url in isLocal ? local.client : (member.clientURLs + seen.member.clientURLs).distinct where !seen.serves {
             await askClientPort(url, &seen)
         }
         if seen.serves { seen.distrust = nil }
         // The hash reads the whole database, which harms no client of a member that does not serve.
         if seen.cluster != nil, !seen.serves, seen.revision == nil, seen.distrust == nil,
-            let url = member.peerURLs.first,
+            let url = peerURLs.first,
             let answer = try? await page(
                 HTTPClientRequest(path: "/members/hashkv", body: Array(#"{"revision":0}"#.utf8), timeout: .seconds(30)),
                 at: url)
@@ -111,25 +144,32 @@ package struct PeerSurvey: Sendable {
 
     private func page(_ request: HTTPClientRequest, at url: String) async throws -> HTTPClientResponse {
         let client: HTTPClient = HTTPClient(
-            engine: engine, endpoint: try Endpoint(url: url, tls: url.hasPrefix("https://") ? peerTLS : nil))
+            engine: engine, endpoint: try endpoint(url, peerTLS))
         defer { client.close() }
         return try await client.send(request)
     }
 
-    private func askPeerPort(_ url: String, _ seen: inout PeerSighting) async {
+    private func askPeerPort(_ url: String, as known: MemberID?, _ seen: inout PeerSighting) async {
         do {
             let answer: HTTPClientResponse = try await page(
                 HTTPClientRequest(path: "/members", timeout: Self.patience), at: url)
             guard let id = answer.header("x-etcd-cluster-id").flatMap({ ClusterID(text: $0) }),
                 let members = PeerMemberList.members(in: answer.text)
-            else { return }
+            else { return seen.peerPortFailure = "\(url) answers, but not as the peer port of an etcd" }
             // The etcd of an interrupted recovery is no member.
             guard !TailReplay.isReplay(members) else { return }
             (seen.cluster, seen.members, seen.distrust) = (id, members, nil)
-            seen.member.id = 0
-            if let own = members.first(where: seen.member.hasAddress) { seen.member = own }
+            seen.peerPortFailure = nil
+            seen.clockOffset = answer.header("date").flatMap(EtcdV2Clock.moment).map { $0 - .now }
+            // The page does not say who has sent it. Members that only the database remembers can have the same address.
+            let here: [EtcdMember] = members.filter { $0.id == known || $0.hasAddress(of: seen.member) }
+            let own: EtcdMember? = here.first { $0.id == known ?? seen.member.id } ?? here.first
+            seen.member.id = known ?? 0
+            if let own { seen.member = own }
         } catch {
-            if let error = error as? HTTPClientError, error.isUntrusted { seen.distrust = error.description }
+            guard let error = error as? HTTPClientError else { return }
+            seen.peerPortFailure = error.description
+            if error.isUntrusted { seen.distrust = error.description }
         }
     }
 
@@ -140,6 +180,7 @@ package struct PeerSurvey: Sendable {
             _ = try await anonymous.latestRevision()
         } catch {
             if error.code == .untrusted { seen.distrust = error.description }
+            seen.demandsUser = error.isDenial
             // etcd checks the user only after a majority has confirmed the read.
             guard error.isDenial || error.code == .corrupt else {
                 guard seen.cluster == nil,
@@ -149,6 +190,7 @@ package struct PeerSurvey: Sendable {
                 return
             }
         }
+        if credentials != nil { seen.refusedLogin = await refusal(of: client) }
         // Later releases give status and list only to a user; the peer port then has to do.
         if let list = try? await client.memberList(linearizable: false), !take(list, into: &seen) { return }
         guard seen.cluster != nil else {
@@ -159,10 +201,20 @@ package struct PeerSurvey: Sendable {
         (seen.servingURL, seen.revision, seen.isLeader) = (url, status?.header.revision, status?.isLeader ?? false)
     }
 
+    private func refusal(of client: EtcdClient) async -> String? {
+        do {
+            _ = try await client.latestRevision()
+            return nil
+        } catch {
+            return error.code == .wrongPassword ? error.message : nil
+        }
+    }
+
     /// Takes a list unless another member has sent it, as at a client URL on loopback.
     private func take(_ list: EtcdMemberList, into seen: inout PeerSighting) -> Bool {
         guard let own = list.members.first(where: { $0.id == list.header.memberID }),
             seen.member.peerURLs.isEmpty || own.hasAddress(of: seen.member)
+                || seen.cluster != nil && own.id == seen.member.id
         else { return false }
         (seen.cluster, seen.members, seen.member) = (list.header.clusterID, list.members, own)
         return true

@@ -10,7 +10,7 @@ package struct DataDirectorySearch {
         self.files = files
     }
 
-    private static let usual: [String] = ["/var/lib/etcd", "/var/lib/etcd/default", "/var/lib/etcd/default.etcd"]
+    static let usual: [String] = ["/var/lib/etcd", "/var/lib/etcd/default", "/var/lib/etcd/default.etcd"]
 
     /// Whether a directory has the data of a member.
     package static func hasData(_ directory: String) -> Bool { InputFile.exists("\(directory)/member/snap") }

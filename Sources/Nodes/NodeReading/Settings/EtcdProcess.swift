@@ -12,6 +12,9 @@ package struct EtcdProcess: Sendable {
     private let variables: [String: String]?
     private let files: NodeFiles
 
+    /// The place of the database in a data directory.
+    static let databasePath: String = "/member/snap/db"
+
     /// The members on this machine, without those that Lodestone has started.
     package static func all(in files: NodeFiles) -> [EtcdProcess] {
         // Without /proc, the files of the service remain.
@@ -72,6 +75,21 @@ package struct EtcdProcess: Sendable {
         }
     }
 
+    /// Whether it is the etcd of a member; one without that data is known by its service, or by its name and its ports.
+    package func runs(_ node: NodeDescription) -> Bool {
+        if serves(node.dataDirectory ?? "") { return true }
+        if case .service(let name, _, _) = node.starter, unit == name { return true }
+        let own: [String: String] = (try? launch().flags().values) ?? flags
+        return !hasOwnNetwork
+            && ["name", "listen-peer-urls"].allSatisfy { node.flags[$0] != nil && own[$0] == node.flags[$0] }
+    }
+
+    /// The path of the database that it has open; nil if it has none, or one that was deleted or renamed.
+    var openDatabase: String? {
+        ((try? File.entries(of: "\(directory)/fd")) ?? []).compactMap { File.target(ofLink: "\(directory)/fd/\($0)") }
+            .first { $0.hasSuffix(Self.databasePath) }
+    }
+
     /// How it was started; without the right to read its environment, the files of its service stand in for that.
     func launch() throws(NodeFailure) -> EtcdLaunch {
         var service: EtcdLaunch?
@@ -92,18 +110,9 @@ package struct EtcdProcess: Sendable {
     ///
     /// A file that this command cannot reach passes, and fails later with its own error.
     private func mayRead(_ file: String) -> Bool {
-        guard owner != 0, let resolved = realpath(file, nil) else { return true }
-        defer { free(resolved) }
-        let (user, groups): (Int?, [Int]) = (owner, status("Gid") + status("Groups"))
-        var (path, right): (String, mode_t) = (String(cString: resolved), S_IROTH)
-        while path.count > files.root.count {
-            var found: stat = stat()
-            guard stat(path, &found) == 0 else { return false }
-            let shift: mode_t = Int(found.st_uid) == user ? 6 : groups.contains(Int(found.st_gid)) ? 3 : 0
-            guard found.st_mode & (right << shift) != 0 else { return false }
-            (path, right) = (NodeFiles.directory(of: path), S_IXOTH)
-        }
-        return true
+        guard let path = FileAccess.resolved(file) else { return true }
+        let rights: FileAccess = FileAccess(user: owner, groups: status("Gid") + status("Groups"))
+        return rights.allows(S_IROTH, at: path) && rights.closedDirectories(above: path, below: files.root).isEmpty
     }
 
     /// `Spawn` sets the variable.
@@ -114,8 +123,12 @@ package struct EtcdProcess: Sendable {
     }
 
     /// The service of the system to which it belongs.
-    private var unit: String? {
-        groups.first { $0.first == "system.slice" }?.first { $0.hasSuffix(".service") }.map(String.init)
+    private var unit: String? { Self.unit(inGroups: lines("cgroup").joined(separator: "\n")) }
+
+    /// The service of the system in the file `cgroup` of a process.
+    static func unit(inGroups text: String) -> String? {
+        let groups: [ArraySlice<Substring>] = text.split(separator: "\n").map { $0.split(separator: "/").dropFirst() }
+        return groups.first { $0.first == "system.slice" }?.first { $0.hasSuffix(".service") }.map(String.init)
     }
 
     /// The paths of its control groups, in parts.

@@ -1,4 +1,4 @@
-package import Diagnosis
+import Diagnosis
 import Glibc
 import Crypto
 import Etcd
@@ -41,46 +41,6 @@ package struct MemberStarter {
         return FileOwner(argument: user)
     }
 
-    private var whereToLook: String {
-        guard case .service(let unit, _, _) = node.starter else {
-            return "see `crictl ps -a --name etcd` and `journalctl -u kubelet`"
-        }
-        return "see `journalctl -u \(unit)`"
-    }
-
-    /// Fails if the machine lacks what no backup contains.
-    package func requireMachine(version: String?) throws(NodeFailure) {
-        func points(_ file: String) -> [Substring] {
-            String(decoding: (try? machine.bytes(machine.path(file))) ?? [], as: UTF8.self).split(
-                whereSeparator: \.isNewline
-            )
-            .filter { !String($0).trimmed.hasPrefix("#") }.compactMap {
-                $0.split(whereSeparator: \.isWhitespace).dropFirst().first
-            }
-        }
-        let mounted: [[Substring]] = points("/proc/self/mounts").map { $0.split(separator: "/") }
-        for point in points("/etc/fstab") where !mounted.isEmpty {
-            let names: [Substring] = point.split(separator: "/")
-            guard !names.isEmpty, data.split(separator: "/").starts(with: names), !mounted.contains(names),
-                File.target(ofLink: String(point)) == nil
-            else { continue }
-            throw NodeFailure(
-                "the disk at \(String(point).inert) is not mounted, and may have the data of etcd; mount it, or remove it from /etc/fstab"
-            )
-        }
-        guard case .service(_, let program, let user) = node.starter else { return }
-        if program.hasPrefix("/"), !InputFile.exists(machine.path(program)) {
-            throw NodeFailure(
-                "\(program.inert) does not exist; install etcd\(version.map { " \($0.inert)" } ?? "") there, and run the command again"
-            )
-        }
-        if let user, owner == nil {
-            throw NodeFailure(
-                "the user of the service does not exist; run \(ShellCommand(arguments: ["useradd", "--system", user])), and then this command again"
-            )
-        }
-    }
-
     /// Returns when no etcd uses the data, and none is started again.
     package func stop() async throws {
         if case .service(let unit, _, _) = node.starter {
@@ -98,10 +58,10 @@ package struct MemberStarter {
         while free < (node.starter == .staticPod ? 6 : 1) {
             guard .now < start + .seconds(120) else {
                 throw NodeFailure(
-                    "etcd still uses \(data.inert); \(whereToLook), stop it, and run the command again")
+                    "etcd still uses \(data.inert); stop it, and run the command again")
             }
             try await Task.sleep(for: .milliseconds(500))
-            let running: [EtcdProcess] = processes
+            let running: [EtcdProcess] = EtcdProcess.all(in: machine).filter { $0.runs(node) }
             // A kubelet that has reached no API server since its start does not end a Pod whose manifest is gone.
             for process in running where .now > start + .seconds(3) {
                 kill(pid_t(process.id), .now > start + .seconds(20) ? SIGKILL : SIGTERM)
@@ -110,15 +70,10 @@ package struct MemberStarter {
         }
     }
 
-    /// The etcd of this member; one whose data was deleted is known by its name and its address.
-    private var processes: [EtcdProcess] {
-        EtcdProcess.all(in: machine).filter { process in
-            process.serves(data)
-                || !process.hasOwnNetwork
-                    && ["name", "listen-peer-urls"].allSatisfy {
-                        node.flags[$0] != nil && process.flags[$0] == node.flags[$0]
-                    }
-        }
+    /// Sets flags for the next start of a service; a static Pod restarts with them.
+    package func set(_ flags: [String: String]) async throws {
+        try editor().write(flags, at: time)
+        if case .service = node.starter { try await systemctl("daemon-reload") }
     }
 
     /// Makes the stopped member belong to these members.
@@ -164,12 +119,13 @@ package struct MemberStarter {
             last = .now
             guard idle < patience else {
                 throw NodeFailure(
-                    "etcd does not start or does not stay up; \(whereToLook), remove the cause, and run the command again"
+                    "etcd does not start or does not stay up; run `lodestone check` for the cause, remove it, and run the command again"
                 )
             }
             guard last < deadline else {
                 throw NodeFailure(
-                    "the time ended before \(goal); \(whereToLook); to continue, run the command again", kind: .timedOut
+                    "the time ended before \(goal); `lodestone check` shows the cause; to continue, run the command again",
+                    kind: .timedOut
                 )
             }
         }

@@ -1,0 +1,229 @@
+import Etcd
+import Hosts
+import Inspectors
+import Model
+import Transport
+
+extension FindingCode {
+    /// The data of a node's member is missing or damaged.
+    static let memberDataLost: FindingCode = "MemberDataLost"
+    /// A member is in another cluster than the members that list its address.
+    static let memberOfOtherCluster: FindingCode = "MemberOfOtherCluster"
+    /// The list of members has a peer URL at which the member does not listen.
+    static let peerURLStale: FindingCode = "PeerURLStale"
+    /// A member has joined as a learner, and was not promoted.
+    static let learnerNotPromoted: FindingCode = "LearnerNotPromoted"
+    /// A database remembers members that raft does not have, as after a restore with etcd 3.4.
+    static let membersLeftOver: FindingCode = "MembersLeftOver"
+}
+
+/// Finds the causes in the data of a node's member, and in the lists of members.
+struct MembershipCauses {
+    let node: NodeSituation
+
+    /// The reasons for which etcd rejects its own data.
+    private static let damage: [ExitReason?] = [.databaseCorrupt, .logCorrupt, .inconsistentData]
+    /// What etcd logs when members of another cluster call it.
+    private static let callsOfStrangers: [String] = ["cluster ID mismatch", "failed to find remote peer in cluster"]
+
+    private var facts: NodeFacts { node.facts }
+    private var keepsData: Remedy { "Its present data is kept beside the new one." }
+
+    var all: [NodeCause] {
+        if let own = removed ?? lostData { return [own] }
+        return [otherCluster ?? strangers, stalePeerURL, leftovers, neverStarted].compactMap(\.self) + learners
+    }
+
+    // MARK: This member
+
+    private var removed: NodeCause? {
+        let peer: PeerSighting? = facts.peers.first { $0.serves && $0.cluster == node.cluster }
+        let isUnlisted: Bool =
+            peer.map { peer in
+                facts.own.id != 0 && !peer.members.contains { $0.id == facts.own.id }
+                    && facts.disk.members.contains { $0.id == peer.member.id }
+            } ?? false
+        guard !node.serves, isUnlisted || !node.runs && node.exitReason == .removedFromCluster else { return nil }
+        let evidence: String = isUnlisted ? ": \(peer?.member.label ?? "") no longer lists \(facts.own.id)" : ""
+        return node.cause(
+            .memberRemoved, .critical, "\(node.name) was removed from its cluster\(evidence)\(node.lastWords)",
+            remedy: "If the node should be a member, run \(node.recover()). \(keepsData)", .newData)
+    }
+
+    private var lostData: NodeCause? {
+        let disk: NodeFacts.Disk = facts.disk
+        let directory: String = node.machine.dataDirectory
+        if node.serves {
+            guard disk.isDeleted else { return nil }
+            return node.cause(
+                .memberDataLost, .critical, "etcd serves, but its files in \(directory) were deleted or moved",
+                remedy: "Do not restart etcd. Run \(node.recover()).", .newData)
+        }
+        // The files of an etcd that works change while they are read.
+        let mayWrite: Bool = node.runs && facts.sightings.contains { $0.member.matches(facts.own) && $0.isAlive }
+        let isDamaged: Bool = !mayWrite && !disk.isWhole || !node.runs && Self.damage.contains(node.exitReason)
+        let isEmptied: Bool = disk.isBlank && node.entry?.isLearner != true && (node.group?.revision ?? 0) > 1
+        guard isDamaged || isEmptied || disk.identity == nil else { return nil }
+        if disk.identity == nil,
+            let added = node.listed.first(where: { $0.name.isEmpty && $0.hasAddress(of: facts.own) })
+        {
+            return node.cause(
+                .memberNeverStarted, .critical,
+                "this node was added as member \(added.id), and has never started\(node.lastWords)",
+                remedy: "Run \(node.recover()); it gives etcd the present list of members.", .newData)
+        }
+        let backups: Remedy =
+            node.group != nil || facts.stored != nil
+            ? "" : " If no other member has the data, add --from LOCATION --key-file FILE for your backups."
+        return node.cause(
+            .memberDataLost, .critical,
+            "the data in \(directory) is missing or damaged: \(isEmptied ? "it has no keys" : disk.text)\(node.lastWords)",
+            remedy: "Do not start etcd on an empty directory. Run \(node.recover()).\(backups)", .newData)
+    }
+
+    /// A member that starts empty, or with --force-new-cluster, can keep the ID of a cluster that it has left.
+    private var otherCluster: NodeCause? {
+        guard let cluster = node.cluster else { return nil }
+        let own: [EtcdMember] = facts.ownSighting?.members ?? facts.disk.members
+        let apart: [PeerSighting] = facts.peers.filter { peer in
+            let isListed: Bool = own.contains(where: peer.member.matches)
+            guard peer.cluster == cluster else { return isListed || peer.lists(facts.own) }
+            return node.serves && isListed != peer.lists(facts.own)
+        }
+        guard let first = apart.first, let other = first.cluster else { return nil }
+        let names: [String] = apart.map(\.member.label)
+        let message: String =
+            other == cluster
+            ? "\(node.name) and \(names.listed) have the cluster ID \(cluster), but are separate clusters"
+            : "\(node.name) is in cluster \(cluster), but \(names.listed) in cluster \(other)"
+        let isOutnumbered: Bool = apart.count(where: \.serves) >= (node.group?.sightings.count ?? 0)
+        let isBehind: Bool = apart.contains { $0.revision ?? 0 > facts.ownSighting?.revision ?? 0 }
+        let isAlone: Bool = node.group?.sightings.count ?? 0 <= 1
+        guard !node.serves || isOutnumbered || isAlone && isBehind else {
+            return NodeCause(
+                Finding(
+                    .memberOfOtherCluster, .critical, members: names, message,
+                    remedy: "Run \(node.recoverElsewhere) as root on \(names.listed)."), .advice)
+        }
+        return node.cause(
+            .memberOfOtherCluster, .critical, message,
+            remedy: "Run \(node.recover()); it compares both before it changes anything. \(keepsData)", .repair)
+    }
+
+    /// The first node of kubeadm knows no other member after it has started empty, but those still call it.
+    private var strangers: NodeCause? {
+        let warnings: [String] = node.machine.lastWords?.warnings ?? []
+        guard node.runs, let warning = warnings.last(where: { Self.callsOfStrangers.contains(where: $0.contains) })
+        else { return nil }
+        let isAlone: Bool = node.listed.count == 1
+        // A member that has just joined is unknown to the others for a moment.
+        guard isAlone || warning.contains(Self.callsOfStrangers[0]) && !node.serves else { return nil }
+        return node.cause(
+            .memberOfOtherCluster, .warning,
+            "members of another cluster call \(node.name); etcd logs \"\(warning)\"",
+            remedy: """
+                Run `lodestone check` as root on the other nodes. If they have the right data, run \
+                \(node.recover(["--join", "URL"])) here, with the client URL of one of them.
+                """, .repair)
+    }
+
+    /// etcd takes its peer URLs from its flags only at its first start.
+    private var stalePeerURL: NodeCause? {
+        guard let entry = node.entry, node.runs || node.machine.isPlanned && node.group != nil else { return nil }
+        let listed: [Endpoint] = entry.peerURLs.compactMap { try? Endpoint(url: $0) }
+        let wanted: [Endpoint] = node.urls.advertisedPeer
+        let isHidden: Bool = listed.allSatisfy(\.isOnLoopback) && wanted.contains { !$0.isOnLoopback }
+        let works: Bool =
+            facts.ownSighting?.isAtListedPeerURL == true || listed.contains { node.leads($0, to: node.urls.listenPeer) }
+        // A URL of another machine can be that of a NAT, unless the flags have replaced it.
+        let isReplaced: Bool = !wanted.isEmpty && Set(listed.map(\.url)).isDisjoint(with: wanted.map(\.url))
+        let isOfMachine: Bool = listed.flatMap(node.addresses).contains {
+            !HostName.isLoopback($0) && node.machine.addresses.contains($0)
+        }
+        let isDefault: Bool = entry.peerURLs == [EtcdMember.defaultPeerURL]
+        guard !listed.isEmpty, isHidden || !works && (isReplaced || isOfMachine || isDefault) else { return nil }
+        let usable: [Endpoint] = wanted.isEmpty ? node.urls.listenPeer.filter { !$0.isWildcard } : wanted
+        let urls: [String] = usable.filter { node.leads($0, to: node.urls.listenPeer) }.map(\.url)
+        let message: String =
+            "the list of members has the peer URL \(entry.peerURLs.listed) for \(node.name), but etcd listens at "
+            + "\(node.urls.listenPeer.map(\.url).listed); other members cannot call it"
+        guard !urls.isEmpty, node.group != nil else {
+            return node.cause(
+                .peerURLStale, node.serves ? .warning : .critical, message,
+                remedy: "Add \(entry.peerURLs.listed) to --listen-peer-urls in \(node.settings), and \(node.start).",
+                .advice)
+        }
+        return node.cause(
+            .peerURLStale, .warning, message,
+            remedy: node.machine.starter == .unknown
+                ? "Run `etcdctl member update \(entry.id) --peer-urls=\(urls.joined(separator: ","))` with the options for your cluster."
+                : "Run \(node.recover()); it changes the peer URL to \(urls.listed).",
+            .cure(.updatePeerURLs(of: entry.id, to: urls)))
+    }
+
+    // MARK: All members
+
+    private var leftovers: NodeCause? {
+        let all: [EtcdMember] = facts.disk.leftovers
+        guard !all.isEmpty else { return nil }
+        let listed: [EtcdMember] = all.filter { leftover in node.listed.contains { $0.id == leftover.id } }
+        guard !listed.isEmpty else {
+            return node.cause(
+                .membersLeftOver, .warning,
+                "the database remembers the former \(Self.members(all)), which etcd 3.6 will list again",
+                remedy:
+                    "Upgrade all members to etcd 3.5.26 or a later 3.5, which removes them, before you upgrade to 3.6.",
+                .advice)
+        }
+        return node.cause(
+            .membersLeftOver, .warning,
+            "etcd lists the former \(Self.members(listed)), which only its database remembers, and raft does not have",
+            remedy: "Run \(node.recover()) to remove them; no running member changes.",
+            node.group == nil ? .advice : .cure(.remove(listed)))
+    }
+
+    private var neverStarted: NodeCause? {
+        let added: [EtcdMember] = node.listed.filter { member in
+            member.name.isEmpty && !member.matches(facts.own) && !facts.peers.contains { $0.member.matches(member) }
+        }
+        guard !added.isEmpty else { return nil }
+        let ids: [String] = added.map(\.id.text)
+        let message: String =
+            "\(Self.members(added)) at \(added.flatMap(\.peerURLs).listed) was added and has never started"
+        let start: Remedy = "If that node should join, run \(node.recoverElsewhere) as root there."
+        let giveUp: ShellCommand = node.recover(["--gone", ids.joined(separator: ",")])
+        guard node.group != nil else {
+            return NodeCause(
+                Finding(
+                    .memberNeverStarted, .critical, members: ids, "\(message); without it, there is no quorum",
+                    remedy: """
+                        If that node should join, start its etcd with --initial-cluster-state=existing. Otherwise run \
+                        \(giveUp), which starts the cluster again from this disk.
+                        """), .repair)
+        }
+        let named: [EtcdMember] = added.filter(facts.isGone)
+        return NodeCause(
+            Finding(
+                .memberNeverStarted, .warning, members: ids, message,
+                remedy: "\(start) Otherwise remove it with \(giveUp)."), named.isEmpty ? .advice : .cure(.remove(named))
+        )
+    }
+
+    private var learners: [NodeCause] {
+        node.listed.filter(\.isLearner).compactMap { learner in
+            let isOwn: Bool = learner.id == facts.own.id
+            guard isOwn ? node.runs : !learner.name.isEmpty else { return nil }
+            let promote: Remedy = isOwn ? "\(node.recover())" : "\(node.recoverElsewhere) as root on \(learner.label)"
+            return NodeCause(
+                Finding(
+                    .learnerNotPromoted, .warning, members: [learner.label],
+                    "\(learner.label) is a learner that was not promoted: it has no vote, and refuses most requests",
+                    remedy: "Unless it is joining right now or should stay a learner, promote it: run \(promote)."),
+                isOwn ? .repair : .advice)
+        }
+    }
+
+    private static func members(_ members: [EtcdMember]) -> String {
+        "\(members.count == 1 ? "member" : "members") \(members.map(\.id.text).listed)"
+    }
+}

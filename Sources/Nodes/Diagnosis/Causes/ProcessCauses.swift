@@ -1,0 +1,155 @@
+import Etcd
+import Hosts
+import Inspectors
+import Model
+
+extension FindingCode {
+    /// The etcd of a node does not run or is suspended, and nothing is known that prevents its start.
+    static let memberStopped: FindingCode = "MemberStopped"
+    /// The etcd of a node ends by itself; the finding quotes its last words.
+    static let memberEnds: FindingCode = "MemberEnds"
+}
+
+/// Says what is known about a member that does not serve, where no other cause explains it.
+struct ProcessCauses {
+    let node: NodeSituation
+    /// The causes that were found before.
+    let known: [NodeCause]
+
+    private var facts: NodeFacts { node.facts }
+
+    var all: [NodeCause] {
+        if node.serves { return [refusedLogin].compactMap(\.self) }
+        return [node.runs ? suspended ?? unasked ?? withoutMajority : ended ?? stopped].compactMap(\.self)
+    }
+
+    private var refusedLogin: NodeCause? {
+        facts.ownSighting?.refusedLogin.map { words in
+            let certificate: Remedy =
+                words.contains("no password user")
+                ? " A user without a password needs --cert and --key, with its name as the common name." : ""
+            return node.cause(
+                .accessRefused, .critical, "\(node.name) serves, but refuses the login: \(words)",
+                remedy:
+                    "Name a user with the role root and its password: --user NAME --password-file FILE.\(certificate)",
+                .advice)
+        }
+    }
+
+    // MARK: etcd does not run
+
+    private var ended: NodeCause? {
+        guard let reason = node.exitReason else { return nil }
+        let steps: Remedy
+        switch reason {
+        case .invalidFlag: steps = "Correct that setting in \(node.settings)."
+        case .invalidDowngrade: steps = "Give the member the newer etcd again, in \(node.settings)."
+        case .diskFailure: steps = "Run `dmesg --level=err,warn`, and repair or replace the disk."
+        case .fileTooLarge: steps = "Raise LimitFSIZE= of the service."
+        case .tooManyOpenFiles: steps = "Raise LimitNOFILE= of the service."
+        case .permissionDenied:
+            steps =
+                "Allow etcd to use that file or port; SELinux, AppArmor and the sandbox of a unit can forbid it too."
+        case .outOfMemory, .memoryLimit:
+            steps =
+                "Give the machine, the service or the Pod more memory; `dmesg --level=err,warn` shows which lacked it."
+        case .unexplained, .panicked: return unexplained(isPanic: reason == .panicked)
+        // The facts show that these are over, or a start shows more than its log.
+        case .portInUse, .diskFull, .terminated, .killed, .peersUnreachable, .membershipMismatch, .alreadyBootstrapped,
+            .databaseCorrupt, .logCorrupt, .inconsistentData, .removedFromCluster:
+            return nil
+        }
+        return node.hindrance(.memberEnds, reason.explanation, steps: steps)
+    }
+
+    /// A panic mostly comes from the data. Any other failure would probably meet a new member too.
+    private func unexplained(isPanic: Bool) -> NodeCause {
+        let isReplaced: Bool = isPanic || facts.replaces
+        return node.cause(
+            .memberEnds, .critical, "Lodestone does not know why etcd ends\(node.lastWords)",
+            remedy: """
+                \(node.readLog) Remove the cause, and \(node.start). If the cause is in the data of this member, run \
+                \(node.recover(facts.replaces ? [] : ["--replace"])).
+                """, facts.hasFailedToStart && !isReplaced ? .obstacle : .repair)
+    }
+
+    private var stopped: NodeCause {
+        var message: String = "etcd does not run, and its data is whole"
+        if case .staticPod(let manifest, isParked: true) = node.machine.starter {
+            message += "; its manifest \(manifest) is outside the directory of the kubelet"
+        } else if let line = node.machine.lastWords?.starterLines.last {
+            message += "; \(node.isStaticPod ? "the kubelet" : "systemd") logs \"\(line)\""
+        } else if node.exitReason == nil {
+            message += "; no log shows why"
+        }
+        return node.cause(
+            .memberStopped, .critical, message + node.lastWords,
+            remedy: "To start it, \(node.start). If it does not stay up, run `lodestone check` again.", .repair)
+    }
+
+    // MARK: etcd runs
+
+    private var suspended: NodeCause? {
+        guard let process = node.machine.process, process.isSuspended else { return nil }
+        return node.cause(
+            .memberStopped, .critical, "etcd (process \(process.id)) is suspended",
+            remedy: "Run `kill -CONT \(process.id)`.", .repair)
+    }
+
+    /// A member that this command cannot ask may serve all others.
+    private var unasked: NodeCause? {
+        let own: PeerSighting? = facts.sightings.first { $0.member.matches(facts.own) }
+        if let problem = own?.distrust {
+            guard !known.contains(where: { [.certificateNotValid, .certificateUnfit].contains($0.finding.code) }) else {
+                return nil
+            }
+            return node.cause(
+                .accessRefused, .critical, "etcd runs and may serve, but this command cannot ask it: \(problem)",
+                remedy: "Name a client certificate that etcd accepts, with --cert and --key.", .advice)
+        }
+        guard facts.ownSighting == nil else { return nil }
+        let age: String = node.machine.process.map { " has run for \($0.age.ageText), but" } ?? ""
+        return node.cause(
+            .memberSilent, .critical, "etcd\(age) answers at none of its ports\(node.warnings)",
+            remedy:
+                "A large database takes minutes to start. \(node.readLog) Check the disk and the CPU load. If it hangs, \(node.start).",
+            .repair)
+    }
+
+    private var withoutMajority: NodeCause? {
+        guard !known.contains(where: { $0.treatment == .repair }) else { return nil }
+        if let group = node.group {
+            let isGivenUp: Bool = facts.replaces || facts.outvoted.contains(facts.own.name)
+            let isBlocked: Bool = !isGivenUp && facts.disk.isWhole && node.entry != nil
+            return node.cause(
+                .memberWithoutQuorum, .critical,
+                "etcd runs, but does not serve, although \(group.names.listed) \(group.names.count == 1 ? "does" : "do")\(node.warnings)",
+                remedy: """
+                    Allow the other members to reach \(facts.own.peerURLs.listed) in the firewalls. \(node.readLog) If the \
+                    cause is in the data of this member, run \(node.recover(facts.replaces ? [] : ["--replace"])).
+                    """, isBlocked ? .obstacle : .repair)
+        }
+        let voters: [EtcdMember] = node.listed.filter { !$0.isLearner }
+        let silent: [PeerSighting] = facts.sightings.filter { seen in
+            seen.cluster == nil && !seen.member.matches(facts.own) && voters.contains(where: seen.member.matches)
+        }
+        guard !silent.isEmpty else {
+            return node.cause(
+                .quorumLost, .critical,
+                "etcd runs and reaches all \(voters.count) voting members, but there is no quorum\(node.warnings)",
+                remedy: "Run `lodestone check` as root on each other node. \(node.readLog)", .repair)
+        }
+        let names: [String] = silent.map(\.member.label)
+        let reasons: [String] = silent.map { "\($0.member.label) (\($0.peerPortFailure ?? "no answer"))" }
+        // A member that refuses a certificate is alive.
+        let lost: [String] = silent.filter { $0.distrust == nil }.map(\.member.label)
+        let giveUp: Remedy =
+            lost.count < names.count
+            ? "" : " Only if they are lost for good, run \(node.recover(["--gone", lost.joined(separator: ",")]))."
+        return node.cause(
+            .quorumLost, .critical,
+            "etcd runs, but has no quorum; this machine does not reach \(reasons.listed), which may still run",
+            remedy: "Run `lodestone check` as root on \(names.listed), and check the network to them.\(giveUp)", .repair
+        )
+    }
+}

@@ -1,0 +1,102 @@
+import Etcd
+import Inspectors
+import Model
+
+extension FindingCode {
+    /// The program of etcd or the user of its service does not exist on a node.
+    static let serviceIncomplete: FindingCode = "ServiceIncomplete"
+    /// The settings of a member name another data directory than the one with its data.
+    static let dataDirectoryDiffers: FindingCode = "DataDirectoryDiffers"
+    /// The kubelet of a node has several manifests for etcd.
+    static let manifestsDuplicated: FindingCode = "ManifestsDuplicated"
+}
+
+/// Finds the settings that keep etcd from starting, or do harm at its next start.
+struct SettingsCauses {
+    let node: NodeSituation
+
+    private static let force: String = "force-new-cluster"
+
+    private var machine: MachineFacts { node.machine }
+
+    var all: [NodeCause] { lacks + [forced, dangerous, changedDirectory, misplacedData, copies].compactMap(\.self) }
+
+    private var lacks: [NodeCause] {
+        machine.lacks.compactMap { lack in
+            switch lack {
+            case .mount: nil
+            case .program(let path):
+                node.hindrance(
+                    .serviceIncomplete, "\(path) does not exist, or cannot be executed",
+                    steps: "Install \(machine.etcdVersion.map { "etcd \($0)" } ?? "the former version of etcd") there.")
+            case .user(let name):
+                node.hindrance(
+                    .serviceIncomplete, "the user \(name) of the service does not exist",
+                    steps: "Run `useradd --system \(name)`.")
+            }
+        }
+    }
+
+    private var forced: NodeCause? {
+        // A recovery that writes the files of the node turns the flag off in them.
+        guard machine.flags[Self.force] == "true", !machine.isPlanned else { return nil }
+        let others: [String] = (node.listed.isEmpty ? node.facts.disk.members : node.listed)
+            .filter { $0.id != node.facts.own.id }.map(\.label)
+        // The checkup reads the command line of the process, which only a restart changes.
+        let restarts: Bool = node.runs && (machine.process?.arguments[Self.force] != nil || node.isStaticPod)
+        let isCurable: Bool = node.isRepairable && (!restarts || node.mayRestart)
+        let remove: Remedy =
+            "Run \(node.recover())\(isCurable ? "" : " when all members serve"); it turns the flag off."
+        return node.cause(
+            .flagsDangerous, others.isEmpty ? .warning : .critical,
+            "--\(Self.force) is set in \(node.settings): the next start of etcd removes "
+                + (others.isEmpty ? "each member that has joined by then" : "\(others.listed) from the cluster"),
+            remedy: "Do not restart etcd or this machine. \(node.isRepairable ? remove : "Remove the flag first.")",
+            isCurable ? .cure(.setFlags([Self.force: "false"], restarts: restarts)) : .advice)
+    }
+
+    /// The checkup reports the flags on the command line.
+    private var dangerous: NodeCause? {
+        let hidden: [String] = DangerousFlags.all(in: machine.flags).filter { danger in
+            danger.flag != Self.force && machine.process?.arguments[danger.flag] != machine.flags[danger.flag]
+        }.map(\.reason)
+        guard node.serves, !hidden.isEmpty else { return nil }
+        return node.cause(
+            .flagsDangerous, .warning, hidden.joined(separator: "; "),
+            remedy: "Correct \(node.settings), and restart etcd while all other members serve.", .advice)
+    }
+
+    private var changedDirectory: NodeCause? {
+        guard let used = machine.process?.otherDataDirectory, !machine.isPlanned else { return nil }
+        return node.cause(
+            .dataDirectoryDiffers, .critical,
+            "etcd runs with the data in \(used), but its next start uses \(machine.dataDirectory)",
+            remedy: """
+                Do not restart etcd or this machine. Set the data directory in \(node.settings) back to \(used), unless \
+                you mean to use the other data.
+                """, .obstacle)
+    }
+
+    /// etcd starts empty after its directory has changed, or after a restore to the wrong level.
+    private var misplacedData: NodeCause? {
+        let isEmpty: Bool = node.facts.ownSighting?.revision ?? node.facts.disk.reach ?? 1 == 1
+        guard isEmpty, machine.process?.otherDataDirectory == nil,
+            let other = machine.otherData.max(by: { $0.value < $1.value })
+        else { return nil }
+        return node.cause(
+            .dataDirectoryDiffers, .warning,
+            "\(machine.dataDirectory) has no keys, but \(other.key) has the data of an etcd at revision \(other.value)",
+            remedy:
+                "If that is the data of \(node.name), stop etcd, set its data directory in \(node.settings) to \(other.key), and start it.",
+            .advice)
+    }
+
+    private var copies: NodeCause? {
+        guard !machine.manifestCopies.isEmpty else { return nil }
+        return node.cause(
+            .manifestsDuplicated, node.serves ? .warning : .critical,
+            "the kubelet also reads \(machine.manifestCopies.listed), and may start etcd with these settings",
+            remedy: "Run `mv --backup=numbered \(ShellCommand(arguments: machine.manifestCopies)) /root/`.",
+            node.serves ? .advice : .obstacle)
+    }
+}

@@ -1,0 +1,144 @@
+import Hosts
+package import Model
+
+/// The end of a member's log, divided into the runs of etcd.
+package struct EtcdLog: Sendable {
+    private struct Line {
+        let text: Substring
+        let time: Timestamp?
+
+        var isWarning: Bool {
+            [#""level":"warn""#, #""level":"error""#, " W | ", " E | ", "\twarn\t"].contains(where: text.contains)
+        }
+
+        /// Whether it cannot be the cause of an end, in a format whose levels `ExitClassifier` does not know.
+        var isHarmless: Bool {
+            [" I | ", " N | ", " D | ", " W | ", " INFO: ", "\tinfo\t", "[WARNING] "].contains(where: text.contains)
+                && !text.contains("signal") && !text.contains("permanently removed")
+        }
+    }
+
+    private let command: ShellCommand
+    private var runs: [[Line]] = [[]]
+    private var starterLines: [String] = []
+
+    /// Warnings that are older say nothing about the present.
+    private static let recent: Duration = .seconds(60)
+    /// The first line of each start, with zap and with the logger of etcd 3.4.
+    private static let starts: [String] = [#""msg":"Running: ""#, "etcd Version: "]
+    private static let stops: [String] = ["received signal; shutting down", "signal, shutting down"]
+
+    /// `command` shows the log to a person.
+    package init(command: ShellCommand) { self.command = command }
+
+    /// Adds lines as etcd writes them.
+    package mutating func add(plain text: String) {
+        for line in Self.lines(of: text) { add(line, at: nil) }
+    }
+
+    /// Adds the log of one container: lines of `TIME stderr F TEXT`, or Docker's JSON.
+    package mutating func add(container text: String) {
+        beginRun()
+        for line in Self.lines(of: text) {
+            let fields: [Substring] = line.split(separator: " ", maxSplits: 3, omittingEmptySubsequences: false)
+            if fields.count == 4, fields[1].hasPrefix("std") {
+                add(fields[3], at: Timestamp(String(fields[0])))
+            } else if line.hasPrefix(#"{"log":"#), let entry = try? Value(json: Array(line.utf8)) {
+                add((entry["log"]?.string ?? "").trimmed[...], at: entry["time"]?.string.flatMap { Timestamp($0) })
+            } else {
+                add(line, at: nil)
+            }
+        }
+    }
+
+    /// Adds the journal of a unit: lines of `SECONDS HOST PROGRAM[PID]: TEXT`.
+    ///
+    /// The unit of a server of k3s also has the lines of Kubernetes, of which only those that end it count.
+    package mutating func add(journal text: String, isOfServer: Bool = false) {
+        var writer: Substring = ""
+        for line in Self.lines(of: text) {
+            let fields: [Substring] = line.split(separator: " ", maxSplits: 3, omittingEmptySubsequences: false)
+            guard fields.count == 4, let seconds = Double(fields[0]), seconds.isFinite, fields[2].hasSuffix(":") else {
+                if !isOfServer { add(line.drop { $0 == " " }, at: nil) }
+                continue
+            }
+            let message: Substring = fields[3]
+            if fields[2].hasPrefix("systemd[") || fields[2].hasPrefix("(") {
+                addOfSystemd(message)
+            } else if !isOfServer || message.hasPrefix("{")
+                || ["panic:", "level=fatal"].contains(where: message.contains)
+            {
+                if fields[2] != writer { beginRun() }
+                writer = fields[2]
+                add(message, at: Timestamp(secondsSinceEpoch: Int64(max(0, min(seconds, 9e9)))))
+            }
+        }
+    }
+
+    /// Adds the journal of the kubelet, which says why it does not start a Pod, or does not run.
+    package mutating func add(kubelet text: String) {
+        let errors: [Substring] = Self.lines(of: text).suffix(200).filter { line in
+            line.contains("command failed") || line.contains("]: E") && line.contains("etcd")
+        }
+        starterLines += errors.suffix(1).map {
+            String(($0.split(separator: "] ", maxSplits: 1).last ?? $0).prefix(300))
+        }
+    }
+
+    /// The words of the last run that has ended, and the warnings of the present one.
+    package func lastWords(isRunning: Bool, at time: Timestamp) -> MachineFacts.LastWords {
+        var words: MachineFacts.LastWords = MachineFacts.LastWords(command: command)
+        let all: [[Line]] = runs.filter { !$0.isEmpty }
+        words.starterLines = starterLines.suffix(2)
+        // A process that has just started may not have written a line yet.
+        for run in all.suffix(isRunning ? 2 : 1).reversed() where words.lines.isEmpty {
+            (words.reason, words.lines) = Self.end(of: run)
+        }
+        guard isRunning else { return words }
+        let warnings: [Line] = (all.last ?? []).suffix(200).filter { line in
+            line.isWarning && line.time.map { time - $0 <= Self.recent } ?? true
+        }
+        let texts: [String] = warnings.reversed().map { String(ExitClassifier.readable($0.text).prefix(200)) }
+        words.warnings = texts.distinct.prefix(8).reversed()
+        return words
+    }
+
+    private static func end(of run: [Line]) -> (ExitReason, [String]) {
+        let lines: [Substring] = run.filter { !$0.isHarmless }.map(\.text)
+        // The stacks of a panic would push its message out of the lines that are judged.
+        let stacks: Int = lines.firstIndex { $0.hasPrefix("goroutine ") } ?? lines.count
+        let (reason, evidence): (ExitReason, [String]) = ExitClassifier.classify(.unknown, log: Array(lines[..<stacks]))
+        if let stop = lines.last(where: { stops.contains(where: $0.contains) }), reason != .removedFromCluster {
+            return (.terminated, [ExitClassifier.readable(stop)])
+        }
+        guard reason == .unexplained else { return (reason, evidence) }
+        // An error that etcd has survived is not its cause of death, and a kill leaves no line.
+        let isFinal: Bool =
+            lines.last.map { !$0.hasPrefix("{") && !$0.contains(" E | ") || $0.contains(#""level":"fatal""#) } ?? false
+        return (reason, isFinal ? evidence : [])
+    }
+
+    private mutating func addOfSystemd(_ message: Substring) {
+        if message.hasPrefix("Starting ") || message.hasPrefix("Stopping ") { starterLines = [] }
+        let isCause: Bool = ["Failed ", "status=", "OOM killer", "timed out", "repeated too quickly"].contains(
+            where: message.contains)
+        let isSummary: Bool = ["Failed with result", "Failed to start"].contains(where: message.contains)
+        if isCause, !isSummary || starterLines.isEmpty { starterLines.append(String(message.prefix(300))) }
+    }
+
+    private mutating func add(_ text: Substring, at time: Timestamp?) {
+        if Self.starts.contains(where: text.contains) { beginRun() }
+        if !text.isEmpty { runs[runs.count - 1].append(Line(text: text, time: time)) }
+    }
+
+    /// Lines before the first one of a start, such as those on variables, stay with it.
+    private mutating func beginRun() {
+        let last: [Line] = runs[runs.count - 1]
+        let isPreface: Bool = last.allSatisfy {
+            $0.text.contains("environment variable") && !$0.text.contains("shadowed")
+        }
+        if !isPreface { runs.append([]) }
+    }
+
+    private static func lines(of text: String) -> [Substring] { text.split(whereSeparator: \.isNewline) }
+}

@@ -1,0 +1,85 @@
+import Diagnosis
+import Glibc
+import Model
+import Programs
+// Some builds find the members of `stat` only here.
+import SwiftOverlayShims
+import System
+
+/// Reads the end of a member's log: from the journal, from the files of its Pod, or from the file that its flags name.
+struct LogReader {
+    let node: NodeDescription
+    let files: NodeFiles
+    /// The variables for journalctl.
+    let environment: [String: String]
+
+    /// A panic of etcd has some hundred lines.
+    private static let lines: Int = 1500
+    private static let bytes: Int = 768 << 10
+
+    /// Nil if the member has no log that this command can find.
+    func lastWords(of process: MachineFacts.Process?, at time: Timestamp) async -> MachineFacts.LastWords? {
+        var log: EtcdLog
+        if let file = namedFile {
+            log = EtcdLog(command: "tail -n 50 \(file)")
+            log.add(plain: Self.end(of: file))
+        } else if let newest = podFiles.last {
+            log = EtcdLog(command: "tail -n 50 \(newest)")
+            for file in podFiles.suffix(2) { log.add(container: Self.end(of: file)) }
+        } else if let unit {
+            log = EtcdLog(command: "journalctl --unit \(unit) --lines 50 --no-pager")
+            log.add(journal: await journal(of: unit), isOfServer: node.server != nil)
+        } else if node.starter == .staticPod {
+            log = EtcdLog(command: "journalctl --unit kubelet --lines 50 --no-pager")
+        } else {
+            return nil
+        }
+        if node.starter == .staticPod, process == nil { log.add(kubelet: await journal(of: "kubelet")) }
+        return log.lastWords(isRunning: process != nil, at: time)
+    }
+
+    private var unit: String? {
+        if case .service(let unit, _, _) = node.starter { unit } else { node.server?.service }
+    }
+
+    private var namedFile: String? {
+        guard case .service = node.starter else { return nil }
+        return NodeDescription.list(node.flags["log-outputs"]).first { $0.hasPrefix("/") && !$0.hasPrefix("/dev/") }
+            .map(files.path).flatMap { InputFile.exists($0) ? $0 : nil }
+    }
+
+    /// The kubelet writes a file for each start of a container, and a directory for each version of a manifest.
+    private var podFiles: [String] {
+        guard node.starter == .staticPod || node.server?.program == "rke2" else { return [] }
+        func entries(_ directory: String) -> [String] {
+            ((try? File.entries(of: directory)) ?? []).map { "\(directory)/\($0)" }
+        }
+        func changed(_ file: String) -> Double {
+            var status: stat = stat()
+            return stat(file, &status) == 0 ? Double(status.st_mtim.tv_sec) + Double(status.st_mtim.tv_nsec) / 1e9 : 0
+        }
+        let pods: [String] = entries(files.path("/var/log/pods")).filter { $0.contains("/kube-system_etcd-") }
+        return pods.flatMap { entries("\($0)/etcd") }.filter { $0.hasSuffix(".log") }
+            .map { (file: $0, time: changed($0)) }.sorted { $0.time < $1.time }.map(\.file)
+    }
+
+    /// Empty on a machine without a journal.
+    private func journal(of unit: String) async -> String {
+        let command: ShellCommand =
+            "journalctl --unit \(unit) --lines \(Self.lines) --no-pager --quiet --output short-unix"
+        let program: Subprocess = Subprocess(
+            "/bin/sh", ["-c", "\(command.line) 2>/dev/null | tail -c \(Self.bytes)"], environment: environment,
+            directory: "/")
+        return String(
+            decoding: (try? await program.output(input: .nothing, limit: .seconds(10)))?.output ?? [], as: UTF8.self)
+    }
+
+    private static func end(of file: String) -> String {
+        guard let descriptor = try? File.open(file, O_RDONLY | O_NONBLOCK) else { return "" }
+        defer { close(descriptor) }
+        let start: Int = max(0, (File.size(file) ?? 0) - bytes)
+        guard lseek(descriptor, off_t(start), SEEK_SET) >= 0, let read = try? File.read(descriptor, file, upTo: bytes)
+        else { return "" }
+        return String(decoding: start == 0 ? read[...] : read.drop { $0 != UInt8(ascii: "\n") }, as: UTF8.self)
+    }
+}

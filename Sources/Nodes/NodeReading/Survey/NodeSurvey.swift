@@ -1,0 +1,119 @@
+package import Diagnosis
+package import Etcd
+package import Model
+import System
+import Threads
+
+/// Gathers the facts of a node for `check` and `recover`: at the members, on the disk and on the machine.
+package struct NodeSurvey: Sendable {
+    package let node: NodeDescription
+    package let peers: PeerSurvey
+    private let files: NodeFiles
+    private let machine: MachineReader
+
+    /// Describes a survey.
+    ///
+    /// - Parameters:
+    ///   - node: The member as it will be started.
+    ///   - files: The files of the machine, with those that are planned.
+    ///   - written: The files as they are now; nil if none are planned.
+    ///   - peers: Asks the members; it gets the certificates of the node.
+    ///   - environment: The variables for journalctl.
+    package init(
+        node: NodeDescription, files: NodeFiles, written: NodeFiles? = nil, peers: PeerSurvey,
+        environment: [String: String]
+    ) {
+        var peers: PeerSurvey = peers
+        peers.identify(as: node, in: files)
+        self.node = node
+        self.files = files
+        self.peers = peers
+        machine = MachineReader(
+            node: node, files: files, installed: written.flatMap { try? NodeReader(files: $0).read() },
+            isPlanned: written != nil, environment: environment)
+    }
+
+    private var disk: MemberDisk { MemberDisk(node.dataDirectory ?? "", logDirectory: node.logDirectory) }
+
+    /// Adds the answers of the members and the state of the disk; `further` members are asked besides the node's own.
+    package func look(_ facts: inout NodeFacts, further: [EtcdMember]) async throws {
+        let disk: MemberDisk = disk
+        let stored: StoredMembers? = try await BlockingTask.run { disk.stored }
+        facts.disk = NodeFacts.Disk(identity: disk.identity, members: stored?.members ?? [], text: "in use")
+        if facts.disk.identity == nil || !InputFile.exists(disk.database) {
+            facts.disk.isDeleted = true
+            facts.disk.text = "deleted while etcd runs"
+        }
+        // The service that a package has started on a new machine has only a cluster of its own.
+        let isOfPackage: Bool =
+            machine.isPlanned && node.member.peerURLs != [EtcdMember.defaultPeerURL]
+            && facts.disk.members.map(\.peerURLs) == [[EtcdMember.defaultPeerURL]]
+        if isOfPackage { facts.disk = NodeFacts.Disk(text: "only the data of a new installation") }
+        // The flags of a member that has founded the cluster do not name those that have joined it.
+        let logged: [EtcdMember] =
+            stored?.members.isEmpty ?? true
+            ? try await BlockingTask.run { LoggedMembers(files: disk.logFiles).members } : []
+        let known: [EtcdMember] = facts.disk.members + further + (machine.isPlanned ? [] : node.initialMembers) + logged
+        let id: MemberID? = facts.disk.identity?.member
+        await sight(known, as: id, &facts)
+        if !isOfPackage, facts.ownSighting?.serves != true {
+            facts.disk = try await BlockingTask.run { NodeFacts.Disk(reading: disk) }
+        }
+        if !isOfPackage, stored?.isInDoubt == false { facts.disk.leftovers = stored?.leftovers ?? [] }
+        // A member that catches up has passed the answers from before the disk was read.
+        if facts.peers.contains(where: { $0.serves && $0.revision ?? .max < facts.disk.revision ?? 0 }) {
+            await sight(known, as: id, &facts)
+        }
+    }
+
+    /// Asks the members again, after the data of this node has changed.
+    package func lookAgain(_ facts: inout NodeFacts, at members: [EtcdMember]) async {
+        await sight(members, as: disk.identity?.member, &facts)
+    }
+
+    /// Whether the member of this node serves.
+    package func serves() async -> Bool {
+        if await peers.ask(node.member).serves { return true }
+        guard let id = disk.identity?.member, holdsData else { return false }
+        return await peers.askLocally(node.member, as: id).serves
+    }
+
+    package func machine(beside facts: NodeFacts, at time: Timestamp) async throws -> MachineFacts {
+        try await machine.read(beside: facts, at: time)
+    }
+
+    /// Whether an etcd has the database open; it has opened its ports before, so these lead to it.
+    private var holdsData: Bool { EtcdProcess.all(in: files).contains { $0.serves(node.dataDirectory ?? "") } }
+
+    /// The member of this node is the one with the ID of its data, whatever its addresses are.
+    private func sight(_ known: [EtcdMember], as id: MemberID?, _ facts: inout NodeFacts) async {
+        facts.own = node.member
+        facts.sightings = await peers.ask([facts.own] + known)
+        guard let id else { return }
+        let advertised: PeerSighting? = facts.ownSighting
+        let listed: PeerSighting? = facts.sightings.first { $0.cluster != nil && $0.member.id == id }
+        guard holdsData else {
+            // If another machine answers with this ID, the disk is a copy.
+            if listed?.member.hasAddress(of: facts.own) ?? true { facts.own.id = id }
+            return
+        }
+        facts.own.id = id
+        var own: PeerSighting? = advertised?.serves == true ? advertised : nil
+        if own == nil, case let local = await peers.askLocally(node.member, as: id), local.cluster != nil {
+            own = local
+            own?.isOnlyLocal = advertised == nil
+            if !local.serves { own?.distrust = local.distrust ?? advertised?.distrust }
+        }
+        guard var own else { return }
+        own.isAtListedPeerURL = listed.map { $0.peerPortFailure == nil } ?? false
+        let others: [PeerSighting] = facts.sightings.filter { !$0.member.matches(facts.own) }
+        // Only the member's own list names the others, if its files do not.
+        let unasked: [EtcdMember] = own.members.filter { member in
+            !member.matches(facts.own) && !others.contains { $0.member.matches(member) }
+        }
+        let further: [PeerSighting] = await peers.ask(unasked).filter { seen in
+            unasked.contains(where: seen.member.matches)
+        }
+        facts.sightings = (others + further + [own]).sorted { $0.member.label < $1.member.label }
+    }
+}
