@@ -23,15 +23,15 @@ story_first_day() {
     for n in 1 2 3; do eventually has_current_files "$n"; done
 }
 
-# The newest backup gives an empty disk all files of the node, except the credentials of its kubelet.
+# The newest backup gives a disk with only the data of etcd all files of the node, except the credentials of its kubelet.
 has_current_files() {
-    rm -rf cp1/srv/empty
-    on 1 lodestone restore member prod --kubeadm --only-node-files --member "cp$1" --root /srv/empty "${storage[@]}" &&
-        diff -rq -x kubelet.conf -x tmp -x manifests -x '*.yaml' "cp$1/etc/kubernetes" cp1/srv/empty/etc/kubernetes &&
-        diff -rq -x etcd.yaml "cp$1/etc/kubernetes/manifests" cp1/srv/empty/etc/kubernetes/manifests &&
-        cmp "cp$1/etc/kubernetes/manifests/etcd.yaml" "$(find cp1/srv/empty -name etcd.yaml)" &&
-        cmp "cp$1/etc/kubernetes/enc.yaml" cp1/srv/empty/etc/kubernetes/enc.yaml &&
-        diff -rq -x pki "cp$1/var/lib/kubelet" cp1/srv/empty/var/lib/kubelet
+    local disk=cp1/srv/trial
+    rm -rf $disk
+    mkdir -p $disk/var/lib
+    cp -a "cp$1$data" $disk/var/lib/
+    on 1 lodestone restore member prod --kubeadm --only-node-files --member "cp$1" --root /srv/trial "${storage[@]}" &&
+        diff -rq -x kubelet.conf "cp$1/etc/kubernetes" $disk/etc/kubernetes &&
+        diff -rq -x pki "cp$1/var/lib/kubelet" $disk/var/lib/kubelet
 }
 
 # Types the commands of the numbered steps in `said`, each on the nodes that its step names.
