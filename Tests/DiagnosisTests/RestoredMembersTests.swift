@@ -91,7 +91,8 @@ struct RestoredMembersTests {
         do {
             result = MemberChoice.list(try situation.choice.voters())
         } catch {
-            result = "ask " + (error.description.split(separator: "--initial-cluster ").last ?? "").filter { !"'`".contains($0) }
+            let option = error.description.split(separator: "--initial-cluster ").last ?? ""
+            result = "ask " + option.filter { !"'`".contains($0) }
         }
         #expect(result.replacing("http://", with: "").replacing(":1", with: "") == situation.expected)
     }

@@ -40,7 +40,7 @@ package struct LoggedMembers: Sendable {
         /// The raft index of the last entry.
         private(set) var last: UInt64
         private(set) var committed: UInt64 = 0
-        private(set) var changes: [(index: UInt64, change: MemberChange)] = []
+        private(set) var changes: [(index: UInt64, change: MemberEntry)] = []
         var isWhole: Bool = true
 
         init(after base: UInt64) {
@@ -69,7 +69,7 @@ package struct LoggedMembers: Sendable {
             // An entry of a later leader replaces that with the same index, and all after it.
             if index <= last { changes.removeAll { $0.index >= index } }
             last = max(index, base)
-            if index > base, let change = MemberChange(record, type: numbers[0]) { changes.append((index, change)) }
+            if index > base, let change = MemberEntry(record, type: numbers[0]) { changes.append((index, change)) }
         }
     }
 }

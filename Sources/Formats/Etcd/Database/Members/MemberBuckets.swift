@@ -27,17 +27,3 @@ struct MemberBuckets {
         }
     }
 }
-
-extension SystemContent {
-    /// Makes these voters the only members that the database remembers.
-    package mutating func replaceMembers(with voters: [EtcdMember]) {
-        buckets["members"] = Dictionary(voters.map { (Array($0.id.text.utf8), $0.voterJSON) }) { $1 }
-        buckets["members_removed"] = [:]
-        // etcd recognizes a database of 3.4 by the absence of both keys.
-        guard ["term", "confState"].contains(where: { buckets["meta"]?[Array($0.utf8)] != nil }) else { return }
-        let configuration: Value = [
-            "voters": .array(voters.map { .numeral("\($0.id.rawValue)") }), "auto_leave": false,
-        ]
-        buckets["meta"]?[Array("confState".utf8)] = configuration.jsonBytes
-    }
-}

@@ -62,16 +62,3 @@ public struct StoredMembers: Sendable, Equatable {
         return result
     }
 }
-
-extension EtcdMember {
-    /// Takes a missing name and missing URLs from the member with the same ID.
-    package func completed(by others: [EtcdMember]) -> EtcdMember {
-        var member: EtcdMember = self
-        for other in others where other.id == id {
-            if member.name.isEmpty { member.name = other.name }
-            if member.peerURLs.isEmpty { member.peerURLs = other.peerURLs }
-            if member.clientURLs.isEmpty { member.clientURLs = other.clientURLs }
-        }
-        return member
-    }
-}

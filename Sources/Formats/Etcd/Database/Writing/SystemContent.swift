@@ -1,3 +1,5 @@
+import Model
+
 /// The small buckets of a database: members, users, alarms, and the positions of raft and compaction.
 ///
 /// A restore changes only these. Writing them into a file takes the same short time for any number of keys.
@@ -27,6 +29,18 @@ package struct SystemContent: Sendable, Equatable {
     /// Marks all history before a revision as compacted; etcd starts at that revision if no record has a higher one.
     package mutating func compact(at revision: Int64) {
         for key in Self.compactionKeys { buckets["meta"]?[key] = RecordRevision(main: revision, sub: 0).bytes }
+    }
+
+    /// Makes these voters the only members that the database remembers.
+    package mutating func replaceMembers(with voters: [EtcdMember]) {
+        buckets["members"] = Dictionary(voters.map { (Array($0.id.text.utf8), $0.voterJSON) }) { $1 }
+        buckets["members_removed"] = [:]
+        // etcd recognizes a database of 3.4 by the absence of both keys.
+        guard ["term", "confState"].contains(where: { buckets["meta"]?[Array($0.utf8)] != nil }) else { return }
+        let configuration: Value = [
+            "voters": .array(voters.map { .numeral("\($0.id.rawValue)") }), "auto_leave": false,
+        ]
+        buckets["meta"]?[Array("confState".utf8)] = configuration.jsonBytes
     }
 
     /// Takes the compact revisions of another database.

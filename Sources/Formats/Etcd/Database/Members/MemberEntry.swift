@@ -1,7 +1,7 @@
 import Model
 
 /// An entry of the write-ahead log that changes a member.
-struct MemberChange {
+struct MemberEntry {
     enum Kind {
         case addition, promotion, removal
         /// New peer URLs.
