@@ -65,17 +65,18 @@ story_node_deleted() {
     has_no_steps 2
 }
 
-# As kubeadm did until 1.33, it keeps the socket of the container runtime in an annotation.
+# As until 1.32, kubeadm keeps the socket of the container runtime in an annotation, and gives each kubelet the endpoint.
 before_endpoint_moves() {
     endpoint=10.0.0.11:6443
     api_servers=(1 2)
-    feature_gates='NodeLocalCRISocket: false'
+    feature_gates='NodeLocalCRISocket: false, ControlPlaneKubeletLocalMode: false'
 }
 
 # Without a load balancer, all of Kubernetes has the address of the first node.
 story_endpoint_moves() {
     local name n
     story_link_nodes
+    for n in 1 2 3; do eventually has_current_files "$n"; done
     kubectl 2 -n kube-system create configmap network --from-literal server=10.0.0.11
     kubectl 2 -n kube-system create configmap similar --from-literal server=10.0.0.110
     erase 1 10.0.0.21
