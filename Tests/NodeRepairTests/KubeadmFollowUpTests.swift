@@ -1,4 +1,5 @@
 import Archive
+import Crypto
 import Etcd
 import Model
 import TestSupport
@@ -46,6 +47,23 @@ struct KubeadmFollowUpTests {
     func marking(nodes: [KubernetesNode], texts: [String: String], expected: [String]) {
         let steps = KubeadmFollowUp(kubelet: KubeletSettings(Self.machine(texts), host: "CP1"), nodes: nodes).steps
         #expect(steps.count == expected.count && zip(steps, expected).allSatisfy { $0.contains($1) }, "\(steps)")
+    }
+
+    @Test("A Node at this address is called former only if a certificate names another one", arguments: [true, false])
+    func formerNode(hasCertificate: Bool) throws {
+        let issued = try CertificateAuthority(commonName: "kubernetes", lifetime: .seconds(3600))
+            .issueClientCertificate(
+                commonName: "system:node:new.example", organizations: ["system:nodes"], lifetime: .seconds(3600))
+        let texts = hasCertificate ? [KubeletSettings.certificate: issued.certificatePEM + issued.privateKeyPEM] : [:]
+        let former = KubernetesNode([
+            "metadata": ["name": "old", "labels": [Self.role: ""]], "status": ["addresses": [["address": "10.0.0.1"]]],
+        ])
+        let text = KubeadmFollowUp(
+            kubelet: KubeletSettings(Self.machine(texts), host: "new"), addresses: ["10.0.0.1"],
+            nodes: [former, Self.node("cp2")]
+        ).steps.joined()
+        #expect(text.contains("delete node old`") == hasCertificate && !text.contains("node cp2"), "\(text)")
+        #expect(text.contains("label --overwrite node \(hasCertificate ? "new.example" : "new") "), "\(text)")
     }
 
     private static func member(_ name: String, _ host: String) -> EtcdMember {

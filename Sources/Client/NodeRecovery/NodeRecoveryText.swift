@@ -248,7 +248,7 @@ struct NodeRecoveryText {
     func steps(of server: RancherServer, for choice: NodeChoice) async -> [String] {
         var nodes: [KubernetesNode]?
         if let group = choice.group {
-            nodes = try? await evidence.survey.readKubernetes(in: group) { try await $0.nodes() }
+            nodes = try? await StoredKubernetes.read(in: group, by: evidence.survey) { try await $0.nodes() }
         }
         let restore: ShellCommand =
             "lodestone restore member \(base) --\(server.program) \(command.node.storage.accessArguments) --member \(name)"

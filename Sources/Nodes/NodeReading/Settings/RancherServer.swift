@@ -110,7 +110,7 @@ package struct RancherServer: Sendable, Equatable {
             "\(directory.inert) has no files in \(emptyDirectories.joined(separator: ", ")); a release of \(name) from "
             + "before February 2026 then creates new certificate authorities, and agents cannot connect. Use a later "
             + "release, or write the backup with \"lodestone snapshot export\" and run \"\(program) server --cluster-reset "
-            + "--cluster-reset-restore-path FILE\""
+            + "--cluster-reset-restore-path FILE\" with the flags and variables of its service"
     }
 
     /// What users must keep besides a backup.

@@ -3,7 +3,7 @@ import Kubernetes
 import Model
 import NodeReading
 
-/// What is left to do after a repair, so that kubeadm can go on with the node.
+/// What is left to do after a repair, so that kubeadm can continue with the node.
 struct KubeadmFollowUp: Sendable {
     /// The things that still have the former address of a member.
     struct Move: Sendable {
@@ -36,7 +36,9 @@ struct KubeadmFollowUp: Sendable {
 
     private var name: String { kubelet.certifiedName ?? kubelet.name }
 
-    /// The steps in their order; none if nothing is left. The files come first, because kubectl needs one of them.
+    /// The steps in their order; none if nothing is left.
+    ///
+    /// The files come first, because kubectl needs one of them.
     var steps: [String] {
         moves.flatMap(ownFiles) + marks + formerNodes + moves.flatMap(objects) + moves.flatMap(otherNodes) + unseen
     }
@@ -55,7 +57,7 @@ struct KubeadmFollowUp: Sendable {
         if own?.isControlPlane != true {
             let labels: [String] = ["\(role)=", "node.kubernetes.io/exclude-from-external-load-balancers="]
             steps.append("Label the Node: \(Self.kubectl("label --overwrite node \(name) \(labels)")).")
-            // Where no other control-plane node has the taint, somebody has removed it on purpose.
+            // Where no other control-plane node has the taint, the user has removed it on purpose.
             let others: [KubernetesNode] = nodes.filter(\.isControlPlane)
             let wantsTaint: Bool = others.isEmpty || others.contains { $0.taints.contains(role) }
             if wantsTaint, own?.taints.contains(role) != true {

@@ -5,7 +5,7 @@ import Kubernetes
 import Model
 package import NodeReading
 
-/// Looks at a node of kubeadm whose member serves, and at Kubernetes' objects; it changes nothing.
+/// Inspects a node of kubeadm whose member serves, and Kubernetes' objects; it changes nothing.
 package struct KubeadmSurvey: Sendable {
     private let machine: NodeFiles
     private let own: EtcdMember
@@ -29,9 +29,9 @@ package struct KubeadmSurvey: Sendable {
         guard let server = (try? machine.document(manifest)).flatMap(StaticPod.init) else { return [] }
         var followUp: KubeadmFollowUp = KubeadmFollowUp(kubelet: KubeletSettings(machine, host: NodeFiles.hostName))
         var changes: [AddressChange] = AddressChange.all(from: remembered, to: group.members)
-        var search: KubernetesReader.Search = KubernetesReader.Search()
+        var search: StoredKubernetes.Search = StoredKubernetes.Search()
         do {
-            try await survey.readKubernetes(in: group, prefix: server.flags["etcd-prefix"]) { reader in
+            try await StoredKubernetes.read(in: group, by: survey, prefix: server.flags["etcd-prefix"]) { reader in
                 // Only kubeadm's own phases upload this, and they also mark the Nodes.
                 if try await reader.has(configMap: "kubeadm-config", in: "kube-system") {
                     followUp.nodes = try await reader.nodes()

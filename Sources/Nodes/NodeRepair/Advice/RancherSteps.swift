@@ -93,7 +93,7 @@ package struct RancherSteps {
         return "On a serving server, run \(remove). No Node is known whose deletion removes the member \(member.label)."
     }
 
-    /// The Node of a member. Its name is not certain from that of the member: `with-node-id` adds an ID to it.
+    /// The Node of a member; the member's name does not show it, because `with-node-id` adds an ID.
     private func node(of member: EtcdMember) -> String? {
         nodes?.first { $0.annotations["etcd.\(server.program).cattle.io/node-name"] == member.name }?.name
     }

@@ -1,10 +1,10 @@
 package import Diagnosis
-package import Etcd
+import Etcd
 package import Kubernetes
 import Model
 
 /// Reads objects of Kubernetes from etcd, because its API server may not run after a repair.
-package struct KubernetesReader: Sendable {
+package struct StoredKubernetes: Sendable {
     /// The result of a search for addresses.
     package struct Search: Sendable, Equatable {
         /// The objects that have each address.
@@ -24,10 +24,17 @@ package struct KubernetesReader: Sendable {
     ]
     private static let patience: Duration = .seconds(60)
 
-    /// `prefix` is the `--etcd-prefix` of kube-apiserver.
-    package init(_ client: EtcdClient, prefix: String? = nil) {
-        self.client = client
-        registry = "/" + (prefix ?? "registry").split(separator: "/").map { "\($0)/" }.joined()
+    /// Reads at a member that serves; `prefix` is the `--etcd-prefix` of kube-apiserver.
+    package static func read<Result>(
+        in group: ServingGroup, by survey: PeerSurvey, prefix: String? = nil,
+        _ body: (StoredKubernetes) async throws -> Result
+    ) async throws -> Result {
+        // A follower's work delays no write.
+        let url: String = group.sightings.first { !$0.isLeader }?.servingURL ?? group.urls[0]
+        let client: EtcdClient = try survey.client(at: url)
+        defer { client.close() }
+        let registry: String = "/" + (prefix ?? "registry").split(separator: "/").map { "\($0)/" }.joined()
+        return try await body(StoredKubernetes(client: client, registry: registry))
     }
 
     package func has(configMap name: String, in namespace: String) async throws -> Bool {
@@ -93,17 +100,5 @@ package struct KubernetesReader: Sendable {
                 try page.keyValues.forEach(body)
             }
         }
-    }
-}
-
-extension PeerSurvey {
-    /// Reads Kubernetes at a member that serves.
-    package func readKubernetes<Result>(
-        in group: ServingGroup, prefix: String? = nil, _ body: (KubernetesReader) async throws -> Result
-    ) async throws -> Result {
-        // A follower's work delays no write.
-        let client: EtcdClient = try client(at: group.sightings.first { !$0.isLeader }?.servingURL ?? group.urls[0])
-        defer { client.close() }
-        return try await body(KubernetesReader(client, prefix: prefix))
     }
 }
