@@ -235,7 +235,7 @@ let package = Package(
                 "Archive", "API", "Build", "Plans", "System", "TestSupport",
                 "Kubernetes", "KeyRestore", "Pods", "Diagnosis", "NodeReading", "NodeRepair",
             ]),
-        tests(of: "Diagnosis", ["Model", "Etcd", "Archive"]),
+        tests(of: "Diagnosis", ["Model", "Inspectors", "Hosts", "Etcd", "Archive"]),
         tests(of: "NodeReading", ["Model", "System", "Crypto", "Transport", "Etcd", "Diagnosis", "TestSupport"]),
         tests(
             of: "NodeRepair",

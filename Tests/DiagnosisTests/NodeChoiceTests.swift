@@ -65,12 +65,15 @@ struct NodeChoiceTests {
         #expect(choice(Self.seen("abc")) { $0.sightings[1].alarms = ["NOSPACE"] } == "alarm")
         #expect(choice(Self.seen("abc")) { $0.disk.isDeleted = true } == "join abc -a")
         #expect(choice(Self.seen("a", of: "a")) { $0.disk.isDeleted = true } == "onlyInMemory")
-        #expect(choice(Self.seen("bc")) == "join bc -a")
+        #expect(choice(Self.seen("bc")) == "start")
+        #expect(choice(Self.seen("bc")) { $0.hasFailedToStart = true } == "join bc -a")
+        #expect(choice(Self.seen("bc")) { $0.disk.isWhole = false } == "join bc -a")
+        #expect(choice(Self.seen("bc")) { $0.disk.members = Self.members("a") } == "join bc -a")
         #expect(choice(Self.seen("bc", nil)) == "untrusted")
         #expect(choice(Self.seen("bcd", of: "abcde")) == "start")
         #expect(choice(Self.seen("bcd", of: "abcde")) { $0.disk = .init() } == "silentBeside")
         #expect(choice(Self.seen("bc"), gone: "bc") { $0.disk = .init() } == "join bc -a")
-        #expect(choice(Self.seen("bc")) { $0.storageProblem = "down" } == "join bc -a")
+        #expect(choice(Self.seen("bc")) { $0.storageProblem = "down" } == "start")
         #expect(choice(Self.seen("bc", of: "bcd"), gone: "d") { $0.disk = .init() } == "join bc -d")
         #expect(choice(Self.seen("bc", of: "Abc"), Self.seen("A", of: "Abc", serves: false)) == "promote")
         #expect(choice(Self.seen("bc", of: "Abc")) == "join bc -a")
@@ -78,7 +81,19 @@ struct NodeChoiceTests {
         #expect(choice(Self.seen("abc")) { $0.outvoted = ["b"] } == "wrongMembers")
         #expect(choice(Self.seen("bc")) { $0.isDisputed = true } == "disputed")
         #expect(choice(Self.seen("ab")) { $0.replaces = true } == "needed")
-        #expect(choice(Self.seen("abc")) { $0.own.peerURLs = ["http://x:2380"] } == "nameInUse")
+        #expect(choice(Self.seen("abc")) { $0.own = EtcdMember(name: "a", peerURLs: ["http://x:2380"]) } == "nameInUse")
+    }
+
+    @Test("A member is the one with the ID of its data, whatever its address and its name are")
+    func identity() {
+        #expect(choice(Self.seen("abc")) { $0.own.peerURLs = ["http://x:2380"] } == "nothing")
+        #expect(choice(Self.seen("bc")) { $0.own.peerURLs = ["http://x:2380"] } == "start")
+        #expect(choice { $0.gone = ["62", "63"] } == "disk")
+        let twins = choice(Self.seen("bcd", of: "abcde"), gone: "") {
+            $0.disk = .init()
+            for index in $0.sightings.indices { $0.sightings[index].members[4].name = "a" }
+        }
+        #expect(twins == "silentBeside")
     }
 
     @Test("Without a majority, the newest data counts, and silence is not death")
@@ -90,7 +105,9 @@ struct NodeChoiceTests {
         #expect(choice(gone: "bc") { ($0.disk.revision, $0.disk.pending) = (88, 2) } == "disk")
         #expect(choice(gone: "bc") { $0.outvoted = ["a"] } == "storage")
         #expect(choice { $0.disk = .init() } == "silent bc")
-        #expect(choice(gone: "bc") { ($0.disk, $0.own.peerURLs) = (.init(), ["http://x:2380"]) } == "silent a")
+        #expect(
+            choice(gone: "bc") { ($0.disk, $0.own) = (.init(), EtcdMember(name: "a", peerURLs: ["http://x:2380"])) }
+                == "silent a")
         #expect(choice(gone: "bc") { ($0.disk, $0.stored) = (.init(), nil) } == "noData")
         #expect(choice(gone: "bc") { $0.storageProblem = "down" } == "unreadStorage")
         #expect(choice(gone: "bc") { $0.stored?.cluster = 8 } == "otherStorage")

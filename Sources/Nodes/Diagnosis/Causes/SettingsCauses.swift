@@ -96,7 +96,7 @@ struct SettingsCauses {
         return node.cause(
             .manifestsDuplicated, node.serves ? .warning : .critical,
             "the kubelet also reads \(machine.manifestCopies.listed), and may start etcd with these settings",
-            remedy: "Run `mv --backup=numbered \(ShellCommand(arguments: machine.manifestCopies)) /root/`.",
+            remedy: "Run `mv --backup=numbered \(ShellCommand(arguments: machine.manifestCopies)) /etc/kubernetes/`.",
             node.serves ? .advice : .obstacle)
     }
 }

@@ -37,7 +37,7 @@ struct MachineReader: Sendable {
         machine.isPlanned = isPlanned
         machine.manifestCopies = manifestCopies
         machine.addresses = OwnAddress.interfaces
-        machine.certificates = CertificateReader(node: node, files: files).all
+        machine.certificates = CertificateFileReader(node: node, files: files).all
         let processes: ProcessReader = ProcessReader(node: node, installed: installed, files: files)
         machine.listeners = processes.rivals
         machine.process = processes.own

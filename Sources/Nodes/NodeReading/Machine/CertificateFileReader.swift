@@ -4,7 +4,7 @@ import Model
 import Transport
 
 /// Reads the certificates that the flags of a member name, and the one with which a command asks it.
-struct CertificateReader {
+struct CertificateFileReader {
     private typealias Entry = MachineFacts.CertificateFile
 
     let node: NodeDescription

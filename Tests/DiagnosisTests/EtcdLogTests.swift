@@ -1,0 +1,68 @@
+import Hosts
+import Model
+import Testing
+
+@testable import Diagnosis
+
+struct EtcdLogTests {
+    private static let now = Timestamp(secondsSinceEpoch: 1_800_000_000)
+    private static let begin = #"{"level":"info","msg":"Running: ","args":["etcd"]}"#
+    private static let full = #"{"level":"fatal","msg":"failed to create WAL","error":"no space left on device"}"#
+    private static let stop = #"{"level":"info","msg":"received signal; shutting down"}"#
+    private static let slow = #"{"level":"warn","msg":"slow fdatasync"}"#
+
+    private func words(isRunning: Bool = false, _ add: (inout EtcdLog) -> Void) -> MachineFacts.LastWords {
+        var log = EtcdLog(command: "journalctl")
+        add(&log)
+        return log.lastWords(isRunning: isRunning, at: Self.now)
+    }
+
+    private func journal(_ lines: [(age: Int, writer: String, text: String)]) -> String {
+        lines.map { "\(1_800_000_000 - $0.age).123456 host \($0.writer): \($0.text)\n" }.joined()
+    }
+
+    @Test("Only the last run of a stopped etcd counts")
+    func lastRun() {
+        let stopped = words { $0.add(journal: journal([(9, "etcd[1]", Self.full), (8, "etcd[2]", Self.stop)])) }
+        #expect(stopped.reason == .terminated)
+        let failed = words { $0.add(plain: [Self.begin, Self.stop, Self.begin, Self.full].joined(separator: "\n")) }
+        #expect(failed.reason == .diskFull && failed.lines == ["failed to create WAL: no space left on device"])
+        let killed = words { $0.add(plain: [Self.full, Self.begin, Self.slow].joined(separator: "\n")) }
+        #expect(killed.lines == [])
+    }
+
+    @Test("An etcd that has just started again still has the words of its former run")
+    func restarted() {
+        let found = words(isRunning: true) {
+            $0.add(container: "2027-01-15T07:59:50.123456789Z stderr F \(Self.full)\n")
+            $0.add(container: "2027-01-15T07:59:59.123456789Z stderr F \(Self.slow)\n")
+        }
+        #expect(found.reason == .diskFull && found.warnings == ["slow fdatasync"])
+        #expect(words(isRunning: true) { $0.add(journal: journal([(900, "etcd[1]", Self.slow)])) }.warnings == [])
+    }
+
+    @Test("The stacks of a panic do not hide its message")
+    func panic() {
+        let lines = ["panic: something new", "goroutine 1 [running]:"] + Array(repeating: "\tserver.go:1", count: 600)
+        let found = words { $0.add(plain: lines.joined(separator: "\n")) }
+        #expect(found.reason == .panicked && found.lines == ["panic: something new"])
+    }
+
+    @Test("Warnings of etcd 3.4 and of the Kubernetes in k3s are no causes")
+    func harmless() {
+        let old = "2027-01-15 07:59:50.1 W | etcdserver: permission denied\n2027-01-15 07:59:51.1 C | etcdmain: odd\n"
+        #expect(words { $0.add(plain: old) }.lines == ["2027-01-15 07:59:51.1 C | etcdmain: odd"])
+        let server = journal([(1, "k3s[1]", "E0115 07:59:59 pod_workers.go:1] permission denied")])
+        #expect(words { $0.add(journal: server, isOfServer: true) }.lines == [])
+    }
+
+    @Test("systemd says why it could not start etcd")
+    func systemd() {
+        let text = journal([
+            (2, "(etcd)[5]", "etcd.service: Failed at step USER spawning /usr/bin/etcd: No such process"),
+            (1, "systemd[1]", "etcd.service: Failed with result 'exit-code'."),
+        ])
+        let found = words { $0.add(journal: text) }
+        #expect(found.starterLines == ["etcd.service: Failed at step USER spawning /usr/bin/etcd: No such process"])
+    }
+}

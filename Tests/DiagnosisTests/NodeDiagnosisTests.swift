@@ -1,0 +1,319 @@
+import Etcd
+import Hosts
+import Inspectors
+import Model
+import Testing
+
+@testable import Diagnosis
+
+/// The node `a` at 10.0.0.1 runs etcd as a service, with the members `b` and `c`; each test spoils something.
+struct NodeDiagnosisTests {
+    private struct Node {
+        static let cluster = ClusterID(7)
+        static let now = Timestamp(secondsSinceEpoch: 1_800_000_000)
+        static let members = ["a", "b", "c"].enumerated().map { index, name in
+            EtcdMember(
+                id: MemberID(UInt64(0xa + index)), name: name, peerURLs: ["http://10.0.0.\(index + 1):2380"],
+                clientURLs: ["http://10.0.0.\(index + 1):2379"])
+        }
+
+        var facts = NodeFacts(own: members[0])
+        var machine = MachineFacts(time: now, dataDirectory: "/data")
+
+        init() {
+            facts.disk = .init(
+                identity: RaftIdentity(member: 0xa, cluster: Self.cluster), members: Self.members, revision: 100,
+                isWhole: true)
+            facts.sightings = Self.members.map {
+                PeerSighting(
+                    member: $0, cluster: Self.cluster, members: Self.members, revision: 100,
+                    servingURL: $0.clientURLs[0])
+            }
+            machine.starter = .service("etcd.service")
+            machine.settingsFiles = ["/etc/etcd.env"]
+            for flag in ["listen-peer-urls", "initial-advertise-peer-urls"] {
+                machine.flags[flag] = "http://10.0.0.1:2380"
+            }
+            for flag in ["listen-client-urls", "advertise-client-urls"] { machine.flags[flag] = "http://10.0.0.1:2379" }
+            machine.addresses = ["127.0.0.1", "10.0.0.1"]
+            machine.process = .init(id: 40)
+            machine.volumes = [.init(directory: "/data", mountPoint: "/", available: .gibibytes(9))]
+        }
+
+        mutating func silence(_ indices: Int...) {
+            for index in indices { facts.sightings[index] = PeerSighting(member: Self.members[index]) }
+        }
+
+        mutating func end(_ reason: ExitReason = .terminated, _ line: String = "received signal") {
+            silence(0)
+            machine.process = nil
+            machine.lastWords = .init(command: "journalctl")
+            machine.lastWords?.reason = reason
+            machine.lastWords?.lines = [line]
+        }
+
+        mutating func loseQuorum() {
+            silence(1, 2)
+            facts.sightings[0].servingURL = nil
+        }
+
+        mutating func list(_ change: (inout [EtcdMember]) -> Void) {
+            for index in facts.sightings.indices where facts.sightings[index].cluster != nil {
+                change(&facts.sightings[index].members)
+            }
+        }
+
+        mutating func certificate(from start: Int64, to end: Int64) {
+            var file = MachineFacts.CertificateFile("/pki/peer.crt", .peer)
+            file.validity = (Self.now + .seconds(start))...(Self.now + .seconds(end))
+            machine.certificates = [file]
+        }
+    }
+
+    private func diagnosis(_ spoil: (inout Node) -> Void) -> NodeDiagnosis {
+        var node = Node()
+        spoil(&node)
+        return NodeDiagnosis(
+            node.facts, node.machine, .init(recover: "recover", recoverElsewhere: "recover", namesUser: false))
+    }
+
+    /// Each cause as `CODE treatment: commands`.
+    private func causes(_ spoil: (inout Node) -> Void) -> [String] {
+        diagnosis(spoil).causes.map { cause in
+            let commands = cause.finding.remedySteps.commands.map(\.line).filter { !$0.contains("daemon-reload") }
+            return "\(cause.finding.code.rawValue) \("\(cause.treatment)".prefix(while: \.isLetter)): "
+                + commands.joined(separator: "; ")
+        }
+    }
+
+    private let start = "systemctl start --no-block etcd.service"
+
+    @Test("Only a member that was seen to serve is healthy")
+    func verdicts() {
+        #expect(diagnosis { _ in }.judgement.verdict == .healthy)
+        #expect(causes { _ in } == [])
+        #expect(diagnosis { $0.end() }.judgement.verdict == .degraded)
+        #expect(diagnosis { $0.silence(0) }.judgement.verdict == .degraded)
+        #expect(causes { $0.end() } == ["MemberStopped repair: \(start); lodestone check"])
+    }
+
+    @Test("A full disk is an obstacle only if etcd cannot start on it")
+    func space() {
+        let measure = "du --one-file-system --max-depth=2 --human-readable /"
+        func full(_ node: inout Node, _ free: Int64) { node.machine.volumes[0].available = .mebibytes(free) }
+        #expect(causes { full(&$0, 30) } == ["NodeDiskFull advice: \(measure)"])
+        #expect(
+            causes {
+                $0.end(); full(&$0, 0)
+            } == ["NodeDiskFull obstacle: \(measure); \(start)"])
+        #expect(
+            diagnosis {
+                $0.end(.diskFull); full(&$0, 30)
+            }.obstacles.map(\.code) == [.nodeDiskFull])
+        #expect(
+            diagnosis {
+                $0.end(); $0.machine.volumes[0].hasFreeInodes = false
+            }.obstacles.count == 1)
+        let tight = diagnosis {
+            $0.end(); full(&$0, 30)
+        }
+        #expect(tight.obstacles == [] && tight.lacksRoom)
+        #expect(diagnosis { $0.end(.diskFull) }.findings.map(\.code) == [.memberStopped])
+    }
+
+    @Test("An unmounted disk is not lost data")
+    func mount() {
+        let found = causes {
+            $0.end(); $0.facts.disk = .init(); $0.machine.lacks = [.mount("/data")]
+        }
+        #expect(found == ["NodeDiskUnusable obstacle: mount /data; recover"])
+    }
+
+    @Test(
+        "A port is taken only at an address of the member",
+        arguments: [("0.0.0.0", true), ("10.0.0.1", true), ("127.0.0.1", false)])
+    func port(address: String, isTaken: Bool) {
+        var listener = MachineFacts.Listener(address: address, port: 2380)
+        listener.process = 77
+        let found = causes {
+            $0.end(.portInUse); $0.machine.listeners = [listener]
+        }
+        #expect((found == ["PortTaken obstacle: kill 77; \(start)"]) == isTaken)
+    }
+
+    @Test("A lost address leads to the present one, and a name on loopback is harmless")
+    func addresses() {
+        let moved = causes {
+            $0.end(.unexplained); $0.machine.addresses = ["127.0.0.1", "10.0.5.1"]
+        }
+        #expect(moved == ["AddressGone obstacle: \(start); recover --address 10.0.5.1"])
+        let debian = diagnosis {
+            $0.machine.flags["advertise-client-urls"] = "http://a:2379"
+            $0.machine.resolved = ["a": ["127.0.1.1"]]
+            $0.facts.sightings[0].isOnlyLocal = true
+        }
+        #expect(debian.findings.map(\.code) == [.nameResolvesWrongly] && debian.judgement.verdict == .healthy)
+    }
+
+    @Test(
+        "Certificates that have ended or not begun are told apart",
+        arguments: [(-90, -10, "expired at"), (10, 90, "valid only from")] as [(Int64, Int64, String)])
+    func certificates(from start: Int64, to end: Int64, words: String) {
+        let found = diagnosis {
+            $0.facts.sightings[0] = PeerSighting(member: Node.members[0], distrust: "TLS")
+            $0.certificate(from: start, to: end)
+        }
+        #expect(found.findings.count == 1 && found.obstacles.first?.message.contains(words) == true)
+        #expect(causes { $0.certificate(from: -10, to: 10) } == [])
+    }
+
+    @Test("A member that cannot be asked, or cannot be reached, is not called down")
+    func unknown() {
+        let unasked = diagnosis {
+            $0.facts.sightings[0] = PeerSighting(member: Node.members[0], distrust: "unknown CA")
+        }
+        #expect(
+            unasked.findings.map(\.message) == ["etcd runs and may serve, but this command cannot ask it: unknown CA"])
+        #expect(causes { $0.loseQuorum() } == ["QuorumLost repair: lodestone check; recover --gone b,c"])
+        #expect(
+            causes {
+                $0.loseQuorum(); $0.facts.sightings[1].distrust = "expired"
+            } == ["QuorumLost repair: lodestone check"])
+        #expect(diagnosis { $0.facts.sightings[0].refusedLogin = "failed" }.findings.map(\.code) == [.accessRefused])
+    }
+
+    @Test("An unknown cause quotes etcd, and replaces no whole data unasked")
+    func quoted() {
+        let first = diagnosis { $0.end(.unexplained, "something new") }
+        #expect(
+            first.findings.map(\.message) == [
+                #"Lodestone does not know why etcd ends; etcd has ended with "something new""#
+            ])
+        #expect(first.obstacles == [])
+        #expect(
+            diagnosis {
+                $0.end(.unexplained); $0.facts.hasFailedToStart = true
+            }.obstacles.count == 1)
+        #expect(diagnosis { $0.end(.invalidFlag) }.obstacles.map(\.code) == [.memberEnds])
+        #expect(diagnosis { $0.facts.sightings[0].servingURL = nil }.obstacles.map(\.code) == [.memberWithoutQuorum])
+    }
+
+    @Test("The moment between two failures is no running etcd")
+    func crashLoop() {
+        let found = diagnosis {
+            $0.end(.logCorrupt)
+            $0.machine.process = .init(id: 41)
+            $0.machine.process?.age = .seconds(1)
+        }
+        #expect(found.findings.map(\.code) == [.memberDataLost] && found.needsNewData)
+    }
+
+    @Test("No remedy starts etcd on an empty directory, or with --force-new-cluster")
+    func harmfulStart() {
+        #expect(
+            causes {
+                $0.end(); $0.facts.disk = .init()
+            } == ["MemberDataLost newData: recover"])
+        func force(_ node: inout Node) { node.machine.flags["force-new-cluster"] = "true" }
+        #expect(
+            causes {
+                $0.end(); force(&$0)
+            } == ["FlagsDangerous cure: recover", "MemberStopped repair: recover; lodestone check"])
+        #expect(diagnosis(force).cures == [.setFlags(["force-new-cluster": "false"], restarts: false)])
+        let pod = diagnosis {
+            force(&$0)
+            $0.machine.starter = .staticPod(manifest: "etcd.yaml", isParked: false)
+            $0.silence(2)
+        }
+        #expect(pod.cures == [] && pod.findings.first?.severity == .critical)
+    }
+
+    @Test("A stale peer URL is changed, unless it works")
+    func peerURL() {
+        func stale(_ node: inout Node) { node.list { $0[0].peerURLs = ["http://localhost:2380"] } }
+        #expect(diagnosis(stale).cures == [.updatePeerURLs(of: 0xa, to: ["http://10.0.0.1:2380"])])
+        #expect(
+            diagnosis {
+                stale(&$0); $0.loseQuorum()
+            }.cures == [])
+        let behindNAT = causes {
+            $0.list { $0[0].peerURLs = ["http://192.0.2.1:2380"] }
+            $0.facts.sightings[0].isAtListedPeerURL = true
+        }
+        #expect(behindNAT == [])
+    }
+
+    @Test("Removed members, other clusters and learners are told apart")
+    func membership() {
+        #expect(
+            causes {
+                $0.end(); $0.list { $0.removeFirst() }
+            } == ["MemberRemoved newData: recover"])
+        let alone = causes {
+            $0.facts.sightings[0].cluster = 8
+            $0.facts.sightings[0].members = [Node.members[0]]
+        }
+        #expect(alone == ["MemberOfOtherCluster repair: recover"])
+        #expect(diagnosis { $0.facts.sightings[2].cluster = 8 }.findings.map(\.members) == [["c"]])
+        let learner = causes {
+            $0.list { $0[0].isLearner = true }
+            $0.facts.sightings[0].servingURL = nil
+        }
+        #expect(learner == ["LearnerNotPromoted repair: recover"])
+        #expect(diagnosis { $0.list { $0[2].isLearner = true } }.findings.map(\.members) == [["c"]])
+    }
+
+    @Test("A member that never started is removed only on request, with a quorum, and with a user if etcd has some")
+    func neverStarted() {
+        let added = EtcdMember(id: 0xd, peerURLs: ["http://10.0.0.4:2380"])
+        func add(_ node: inout Node) { node.list { $0.append(added) } }
+        #expect(causes(add) == ["MemberNeverStarted advice: recover; recover --gone d"])
+        #expect(
+            diagnosis {
+                add(&$0); $0.facts.gone = ["d"]
+            }.cures == [.remove([added])])
+        #expect(
+            diagnosis {
+                add(&$0); $0.facts.gone = ["d"]; $0.loseQuorum()
+            }.cures == [])
+        #expect(
+            causes {
+                add(&$0); $0.facts.sightings[0].demandsUser = true
+            }[0].hasSuffix("--user root --password-file FILE"))
+    }
+
+    @Test("Members that only the database remembers are removed where etcd lists them")
+    func leftovers() {
+        let former = EtcdMember(id: 0xf, name: "b", peerURLs: Node.members[1].peerURLs)
+        #expect(causes { $0.facts.disk.leftovers = [former] } == ["MembersLeftOver advice: "])
+        #expect(
+            diagnosis {
+                $0.facts.disk.leftovers = [former]; $0.list { $0.append(former) }
+            }.cures == [.remove([former])])
+    }
+
+    @Test("Only live keys raise the quota, and only while all members serve")
+    func quota() {
+        func fill(_ node: inout Node, live: Int64) {
+            node.machine.databaseUse = .init(
+                quota: .mebibytes(100), fileSize: .mebibytes(100), liveSize: .mebibytes(live),
+                largestPrefix: "/registry/events/", largestShare: 99)
+        }
+        #expect(diagnosis { fill(&$0, live: 95) }.cures == [.raiseQuota(.mebibytes(200))])
+        #expect(
+            causes {
+                fill(&$0, live: 95); $0.silence(2)
+            } == ["QuotaFilledByKeys advice: recover"])
+        #expect(causes { fill(&$0, live: 20) } == [])
+    }
+
+    @Test("The symptom of this member leads to its cause, and that of another keeps its remedy")
+    func symptoms() {
+        let found = diagnosis { $0.end() }
+        let remedies = ["a", "b"].map {
+            found.explaining(Finding(.memberUnreachable, .warning, members: [$0], "", remedy: "Own."), ownNames: ["a"])
+                .remedy
+        }
+        #expect(remedies == ["Follow the remedy of this node's finding MemberStopped.", "Own."])
+    }
+}
