@@ -17,6 +17,9 @@ struct CheckCommand: Command {
     var scratch = "/var/tmp"
     var holdLimit: Duration = HoldRule.standardLimit
 
+    /// The time for each inspection if the member of this node has just been silent; the user waits for the cause.
+    private static let timeoutInOutage: Duration = .seconds(9)
+
     static let name = "check"
     static let summary = "Run all inspections on any etcd cluster, without a controller"
     static let discussion = """
@@ -48,7 +51,9 @@ struct CheckCommand: Command {
     static let options: [CommandOption<CheckCommand>] =
         (MemberOptions.options + [MemberOptions.metricsOption]).map { $0.within(\.members) } + [
             CommandOption("only", \.only, "Run only this inspection, or one check of the checkup, such as latency"),
-            CommandOption("timeout", \.timeout, "Maximum time for each check"),
+            CommandOption(
+                "timeout", \.timeout,
+                "Maximum time for each check; by default shorter if the member of this node does not serve"),
             CommandOption("hold-limit", \.holdLimit, "Longest time for which one call may hold up a member's clients"),
             CommandOption(
                 "scratch", \.scratch, placeholder: "DIRECTORY", "Directory for the temporary snapshots of members"),
@@ -92,6 +97,12 @@ struct CheckCommand: Command {
         target.holdLimit = holdLimit
         let finder = MemberFinder(engine: engine)
         var report = CheckReport(time: session.now().wholeSeconds, endpoints: target.endpoints)
+        var node: NodeCheck? = NodeCheck(self.members, found: members, engine, in: session)
+        try await node?.look()
+        let diagnosis: NodeDiagnosis? = isWanted(.health) ? try await node?.diagnose() : nil
+        target = node?.completing(target) ?? target
+        let isShort: Bool = node?.serves == false && !session.givenOptions.contains("timeout")
+        let timeout: Duration = isShort ? Self.timeoutInOutage : timeout
         // The members are probed in any case: the report always lists them.
         let patience: Duration = isWanted(.health) ? timeout : min(timeout, .seconds(5))
         var seen = await HealthObserver(finder: finder).observe(target, named: "check", timeout: patience)
@@ -100,14 +111,6 @@ struct CheckCommand: Command {
             target.endpointMap.merge(published.map) { given, _ in given }
             seen = await HealthObserver(finder: finder).observe(target, named: "check", timeout: patience)
         }
-        var node: NodeCheck? = NodeCheck(self.members, found: members, engine, in: session)
-        try await node?.look()
-        if let wider = node?.completing(target, isReached: !seen.clusterIDs.isEmpty), wider != target {
-            target = wider
-            seen = await HealthObserver(finder: finder).observe(target, named: "check", timeout: patience)
-        }
-        // The log and the process belong to the moment of the answers, which the checkup would leave behind.
-        let diagnosis: NodeDiagnosis? = isWanted(.health) ? try await node?.diagnose() : nil
         report.add(seen)
         target.metricsURLs = members.metricsURLs(of: seen.members.map(\.endpoint), isOnNode: true)
         // The checkup reports a database near its quota too.

@@ -46,14 +46,17 @@ struct NodeCheck {
         try await survey.look(&facts, further: NodeLink.all(in: NodeFiles()).flatMap(\.members) + servers)
     }
 
+    var serves: Bool { facts.ownSighting?.serves == true }
+
     /// The target with the ways that the survey has found: a local URL of the member, or else its peers.
-    func completing(_ target: ClusterTarget, isReached: Bool) -> ClusterTarget {
+    func completing(_ target: ClusterTarget) -> ClusterTarget {
         var target: ClusterTarget = target
         if let own = facts.ownSighting, own.isOnlyLocal, let local = own.servingURL {
             for url in own.member.clientURLs where target.endpointMap[url] == nil { target.endpointMap[url] = local }
             target.endpoints = target.endpoints.map { target.endpointMap[$0] ?? $0 }
-        } else if !isReached || facts.ownSighting?.member.isLearner == true {
-            target.endpoints = (target.endpoints + facts.peers.compactMap(\.member.clientURLs.first)).distinct
+        } else if !serves {
+            let peers: [PeerSighting] = facts.peers.filter { $0.serves || facts.ownSighting == nil }
+            target.endpoints = (target.endpoints + peers.compactMap(\.member.clientURLs.first)).distinct
         }
         return target
     }

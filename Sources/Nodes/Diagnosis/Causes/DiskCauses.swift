@@ -7,7 +7,7 @@ extension FindingCode {
     static let nodeDiskFull: FindingCode = "NodeDiskFull"
     /// The file system with the data of a node's member is not mounted, is read-only, or reports errors.
     static let nodeDiskUnusable: FindingCode = "NodeDiskUnusable"
-    /// The user of etcd's service may not use its data or one of its files.
+    /// The user of etcd's service may not use its data or one of its files, or another process has locked them.
     static let filesNotAccessible: FindingCode = "FilesNotAccessible"
     /// Live keys fill the quota of a member, so a compaction does not free enough space.
     static let quotaFilledByKeys: FindingCode = "QuotaFilledByKeys"
@@ -25,7 +25,8 @@ struct DiskCauses {
     var all: [NodeCause] {
         let mounts: [NodeCause] = unmounted
         guard mounts.isEmpty else { return mounts }
-        return machine.volumes.compactMap { unusable($0) ?? full($0) } + closed + [filledQuota].compactMap(\.self)
+        return machine.volumes.compactMap { unusable($0) ?? full($0) } + closed
+            + [locked, filledQuota ?? alarm].compactMap(\.self)
     }
 
     var lacksRoom: Bool { machine.volumes.contains { $0.available < Self.room || !$0.hasFreeInodes } }
@@ -42,7 +43,7 @@ struct DiskCauses {
             }
             return node.cause(
                 .nodeDiskUnusable, .critical, "\(message); etcd runs with other data below that mount point",
-                remedy: "Stop etcd, run `mount \(point)`, then \(node.recover()). \(orRemove)", .obstacle)
+                remedy: "Run `mount \(point)`. Then \(node.restart). \(orRemove)", .obstacle)
         }
     }
 
@@ -89,6 +90,25 @@ struct DiskCauses {
                 .filesNotAccessible, "the user \(user) may not use \(machine.closedPaths.map(\.path).listed)",
                 steps: "Run \(Remedy(inOrder: commands)).")
         ]
+    }
+
+    private var locked: NodeCause? {
+        machine.lockHolder.map { holder in
+            node.cause(
+                .filesNotAccessible, .critical,
+                "\(holder.program) (process \(holder.process)) has locked the database, and etcd waits for it",
+                remedy: "Wait until that program has ended, or run `kill \(holder.process)` if it hangs.", .obstacle)
+        }
+    }
+
+    /// The health inspection has the steps, which concern all members.
+    private var alarm: NodeCause? {
+        node.facts.ownSighting?.alarms.first.map { name in
+            node.cause(
+                name == "NOSPACE" ? .alarmNoSpace : .alarmCorrupt, .critical,
+                "\(node.name) answers reads, but the alarm \(name) stops all writes",
+                remedy: "Follow the remedy of this alarm in the health inspection of `lodestone check`.", .advice)
+        }
     }
 
     private var filledQuota: NodeCause? {

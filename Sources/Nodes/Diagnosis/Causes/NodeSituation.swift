@@ -97,7 +97,9 @@ struct NodeSituation {
     }
 
     /// The files that set the flags.
-    var settings: String { machine.settingsFiles.isEmpty ? "the command line of etcd" : machine.settingsFiles.listed }
+    var settings: String {
+        machine.settingsFiles.isEmpty ? "the command line of etcd" : machine.settingsFiles.joined(separator: " or ")
+    }
 
     /// The words with which etcd has ended, as the end of a message; empty if it runs, or was stopped.
     var lastWords: String {
@@ -125,9 +127,19 @@ struct NodeSituation {
         return isMissing ? ["--user", "root", "--password-file", "FILE"] : []
     }
 
+    /// The step that makes a running etcd open its files again.
+    var restart: Remedy {
+        switch machine.starter {
+        case .service(let unit), .server(let unit): "run `systemctl restart --no-block \(unit)`"
+        case .staticPod: machine.process.map { "run `kill \($0.id)`, so that the kubelet starts etcd again" } ?? start
+        case .unknown: "restart etcd"
+        }
+    }
+
     /// The step that starts etcd; `recover` looks first where a plain start could expel members or found a cluster.
     var start: Remedy {
-        let isPlain: Bool = facts.disk.isWhole && machine.flags["force-new-cluster"] != "true" && !machine.isPlanned
+        let isPlain: Bool =
+            (serves || facts.disk.isWhole) && machine.flags["force-new-cluster"] != "true" && !machine.isPlanned
         switch machine.starter {
         case .unknown: return "start etcd"
         case _ where !isPlain: return "run \(recover())"

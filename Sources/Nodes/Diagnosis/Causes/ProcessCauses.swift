@@ -75,16 +75,23 @@ struct ProcessCauses {
 
     private var stopped: NodeCause {
         var message: String = "etcd does not run, and its data is whole"
+        var first: Remedy = ""
         if case .staticPod(let manifest, isParked: true) = node.machine.starter {
             message += "; its manifest \(manifest) is outside the directory of the kubelet"
         } else if let line = node.machine.lastWords?.starterLines.last {
             message += "; \(node.isStaticPod ? "the kubelet" : "systemd") logs \"\(line)\""
-        } else if node.exitReason == nil {
-            message += "; no log shows why"
+            first =
+                line.contains("swap on")
+                ? "Run `swapoff -a`, and remove the swap from /etc/fstab. " : "Remove that cause if it lasts. "
+        } else {
+            message +=
+                node.exitReason == nil
+                ? "; no log shows why" : node.exitReason == .terminated ? "; it was asked to stop" : ""
         }
         return node.cause(
             .memberStopped, .critical, message + node.lastWords,
-            remedy: "To start it, \(node.start). If it does not stay up, run `lodestone check` again.", .repair)
+            remedy: "\(first)To start etcd, \(node.start). If it does not stay up, run `lodestone check` again.",
+            .repair)
     }
 
     // MARK: etcd runs
@@ -140,7 +147,8 @@ struct ProcessCauses {
                 remedy: "Run `lodestone check` as root on each other node. \(node.readLog)", .repair)
         }
         let names: [String] = silent.map(\.member.label)
-        let reasons: [String] = silent.map { "\($0.member.label) (\($0.peerPortFailure ?? "no answer"))" }
+        let reasons: [String] = Dictionary(grouping: silent) { $0.peerPortFailure ?? "no answer" }
+            .map { "\($0.value.map(\.member.label).listed) (\($0.key))" }.sorted()
         // A member that refuses a certificate is alive.
         let lost: [String] = silent.filter { $0.distrust == nil }.map(\.member.label)
         let giveUp: Remedy =
@@ -148,8 +156,10 @@ struct ProcessCauses {
             ? "" : " Only if they are lost for good, run \(node.recover(["--gone", lost.joined(separator: ",")]))."
         return node.cause(
             .quorumLost, .critical,
-            "etcd runs, but has no quorum; this machine does not reach \(reasons.listed), which may still run",
-            remedy: "Run `lodestone check` as root on \(names.listed), and check the network to them.\(giveUp)", .repair
-        )
+            "etcd runs, but has no quorum; this machine does not reach \(reasons.joined(separator: ", nor ")); \(names.listed) may still run",
+            remedy: """
+                Run `lodestone check` as root on \(names.listed). If etcd runs there, allow \
+                \(silent.flatMap(\.member.peerURLs).listed) in the firewalls.\(giveUp)
+                """, .repair)
     }
 }

@@ -67,20 +67,34 @@ struct SettingsCauses {
     }
 
     private var changedDirectory: NodeCause? {
-        guard let used = machine.process?.otherDataDirectory, !machine.isPlanned else { return nil }
+        guard let database = machine.process?.otherDatabase, !machine.isPlanned else { return nil }
+        let treatment: NodeCause.Treatment = node.facts.replaces ? .repair : .obstacle
+        let used: String = database.split(separator: "/").dropLast(3).map { "/\($0)" }.joined()
+        // The paths of a Pod are those inside it.
+        guard used != machine.dataDirectory, !node.isStaticPod || used != machine.flags["data-dir"] else {
+            // Files that are simply gone are lost data.
+            guard node.facts.disk.identity != nil, !node.facts.disk.isDeleted else { return nil }
+            return node.cause(
+                .dataDirectoryDiffers, .critical,
+                "etcd runs with other data than \(used) has now, as after a mount or a restore beneath it",
+                remedy: """
+                    To keep what it serves, save that first with "lodestone snapshot save". To use the data on the disk, \
+                    \(node.restart).
+                    """, treatment)
+        }
         return node.cause(
             .dataDirectoryDiffers, .critical,
             "etcd runs with the data in \(used), but its next start uses \(machine.dataDirectory)",
             remedy: """
                 Do not restart etcd or this machine. Set the data directory in \(node.settings) back to \(used), unless \
                 you mean to use the other data.
-                """, .obstacle)
+                """, treatment)
     }
 
     /// etcd starts empty after its directory has changed, or after a restore to the wrong level.
     private var misplacedData: NodeCause? {
         let isEmpty: Bool = node.facts.ownSighting?.revision ?? node.facts.disk.reach ?? 1 == 1
-        guard isEmpty, machine.process?.otherDataDirectory == nil,
+        guard isEmpty, machine.process?.otherDatabase == nil,
             let other = machine.otherData.max(by: { $0.value < $1.value })
         else { return nil }
         return node.cause(

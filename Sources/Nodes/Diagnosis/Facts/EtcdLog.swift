@@ -80,9 +80,10 @@ package struct EtcdLog: Sendable {
         let errors: [Substring] = Self.lines(of: text).suffix(200).filter { line in
             line.contains("command failed") || line.contains("]: E") && line.contains("etcd")
         }
-        starterLines += errors.suffix(1).map {
-            String(($0.split(separator: "] ", maxSplits: 1).last ?? $0).prefix(300))
-        }
+        guard let line = errors.last?.split(separator: "] ", maxSplits: 1).last else { return }
+        // A structured line has a general message, and the cause in the field `err`.
+        let cause: Substring = line.firstRange(of: "err=").map { line[$0.upperBound...] } ?? line
+        starterLines.append(String(cause.filter { !#"\""#.contains($0) }.prefix(300)))
     }
 
     /// The words of the last run that has ended, and the warnings of the present one.

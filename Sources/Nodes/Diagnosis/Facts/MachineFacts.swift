@@ -20,8 +20,10 @@ package struct MachineFacts: Sendable {
         package var isSuspended: Bool = false
         /// The flags of its command line, which every member shows to its clients.
         package var arguments: [String: String] = [:]
-        /// The directory that it uses, if the files now name another one.
-        package var otherDataDirectory: String?
+        /// The database that it has open, if that is not the file which the next start uses.
+        ///
+        /// The path is the usual one if a mount or a restore has put another file in its place.
+        package var otherDatabase: String?
 
         package init(id: Int) { self.id = id }
     }
@@ -170,6 +172,8 @@ package struct MachineFacts: Sendable {
     package var manifestCopies: [String] = []
 
     package var process: Process?
+    /// Another process that has locked the database, with its program.
+    package var lockHolder: (process: Int, program: String)?
     package var lastWords: LastWords?
     package var lacks: [Lack] = []
     package var closedPaths: [ClosedPath] = []

@@ -19,6 +19,8 @@ package struct PeerSighting: Sendable, Equatable {
     package var distrust: String?
     /// Why its peer port has not answered.
     package var peerPortFailure: String?
+    /// Whether its peer port has shown a certificate that this node does not accept.
+    package var hasUntrustedPeerPort: Bool = false
     /// How far its clock is ahead of this machine's.
     package var clockOffset: Duration?
     /// Whether it refuses a client that names no user.

@@ -41,6 +41,7 @@ struct MachineReader: Sendable {
         let processes: ProcessReader = ProcessReader(node: node, installed: installed, files: files)
         machine.listeners = processes.rivals
         machine.process = processes.own
+        if facts.ownSighting == nil { machine.lockHolder = processes.lockHolder }
         let storage: StorageReader = StorageReader(node: node, files: files)
         machine.lacks = storage.lacks
         machine.closedPaths = storage.closedPaths

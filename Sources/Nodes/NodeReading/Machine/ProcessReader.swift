@@ -13,6 +13,12 @@ struct ProcessReader {
         let inode: Substring
     }
 
+    private struct Descriptor {
+        let process: Int
+        let name: String
+        let target: String
+    }
+
     private let node: NodeDescription
     private let files: NodeFiles
     /// The etcd processes of the member.
@@ -26,7 +32,10 @@ struct ProcessReader {
         let ports: Set<Int> = Set(MemberURLs(flags: node.flags).listening.map(\.port))
         let sockets: [Socket] = Self.sockets(at: ports, in: files)
         let owners: [Substring: Int] = sockets.isEmpty ? [:] : Self.owners(of: Set(sockets.map(\.inode)), in: files)
-        members = EtcdProcess.all(in: files).filter { $0.runs(node) || installed.map($0.runs) == true }
+        let all: [EtcdProcess] = EtcdProcess.all(in: files).filter { $0.runs(node) || installed.map($0.runs) == true }
+        // The one with the data comes first.
+        members =
+            all.filter { $0.serves(node.dataDirectory ?? "") } + all.filter { !$0.serves(node.dataDirectory ?? "") }
         // An etcd that ends at each start leaves no owner of the socket that it had a moment ago.
         let lasting: [Socket] = Self.sockets(at: ports, in: files)
         listeners = sockets.filter(lasting.contains).map { describe($0, of: owners[$0.inode]) }
@@ -45,7 +54,9 @@ struct ProcessReader {
         var process: MachineFacts.Process = MachineFacts.Process(id: id)
         // After the name in brackets come the state and, as the 20th field, the start in hundredths of a second.
         let fields: [Substring] = text("\(id)/stat").split(separator: ")").last?.split(separator: " ") ?? []
-        process.isSuspended = fields.first == "T"
+        // An etcd that ends at each start may have ended since it was listed.
+        guard let state = fields.first, state != "Z" else { return nil }
+        process.isSuspended = state == "T"
         if let start = fields.dropFirst(19).first.flatMap({ Double($0) }),
             let now = text("uptime").split(separator: " ").first.flatMap({ Double($0) })
         {
@@ -53,18 +64,21 @@ struct ProcessReader {
         }
         guard let etcd = members.first else { return process }
         process.arguments = etcd.flags
-        if let database = etcd.openDatabase, !etcd.serves(node.dataDirectory ?? "") {
-            process.otherDataDirectory = otherDirectory(of: etcd, with: database)
-        }
+        if !etcd.serves(node.dataDirectory ?? "") { process.otherDatabase = etcd.openDatabase }
         return process
     }
 
-    /// The data directory of a process, if it is another one than in the files, and not just renamed or deleted.
-    private func otherDirectory(of etcd: EtcdProcess, with database: String) -> String? {
-        let used: String = String(database.dropLast(EtcdProcess.databasePath.count))
-        // The paths of a Pod are those inside it.
-        guard !etcd.hasOwnRoot || node.starter != .staticPod else { return nil }
-        return used == FileAccess.resolved(node.dataDirectory ?? "") ? nil : used
+    /// etcd waits for ever for the lock of its database, with its ports open.
+    var lockHolder: (process: Int, program: String)? {
+        guard let database = FileAccess.resolved((node.dataDirectory ?? "") + EtcdProcess.databasePath) else {
+            return nil
+        }
+        let own: Int? = own?.id
+        let holder: Descriptor? = Self.descriptors(in: files).first { open in
+            open.target == database && open.process != own
+                && text("\(open.process)/fdinfo/\(open.name)").contains("lock:")
+        }
+        return holder.map { ($0.process, text("\($0.process)/comm").trimmed) }
     }
 
     /// k3s runs etcd in its own process.
@@ -113,17 +127,21 @@ struct ProcessReader {
 
     private static func owners(of inodes: Set<Substring>, in files: NodeFiles) -> [Substring: Int] {
         var owners: [Substring: Int] = [:]
-        let processes: [Int] = ((try? File.entries(of: files.path("/proc"))) ?? []).compactMap { Int($0) }
-        for process in processes.sorted() where owners.count < inodes.count {
-            let directory: String = files.path("/proc/\(process)/fd")
-            for name in (try? File.entries(of: directory)) ?? [] {
-                guard let target = File.target(ofLink: "\(directory)/\(name)"), target.hasPrefix("socket:[") else {
-                    continue
-                }
-                let inode: Substring = target.dropFirst("socket:[".count).dropLast()
-                if inodes.contains(inode), owners[inode] == nil { owners[inode] = process }
-            }
+        for open in descriptors(in: files) where open.target.hasPrefix("socket:[") {
+            let inode: Substring = open.target.dropFirst("socket:[".count).dropLast()
+            if inodes.contains(inode), owners[inode] == nil { owners[inode] = open.process }
         }
         return owners
+    }
+
+    /// The open files of all processes that this command may see, the oldest process first.
+    private static func descriptors(in files: NodeFiles) -> [Descriptor] {
+        let processes: [Int] = ((try? File.entries(of: files.path("/proc"))) ?? []).compactMap { Int($0) }
+        return processes.sorted().flatMap { process in
+            let directory: String = files.path("/proc/\(process)/fd")
+            return ((try? File.entries(of: directory)) ?? []).compactMap { name in
+                File.target(ofLink: "\(directory)/\(name)").map { Descriptor(process: process, name: name, target: $0) }
+            }
+        }
     }
 }

@@ -1,12 +1,12 @@
 import Diagnosis
-import Etcd
+package import Etcd
 import Model
 import System
 
 extension NodeFacts.Disk {
     /// Verifies the data; this blocks the thread.
-    package init(reading disk: MemberDisk) {
-        self.init(identity: disk.identity, members: disk.stored?.members ?? [], text: "no database")
+    package init(reading disk: MemberDisk, stored: StoredMembers? = nil) {
+        self.init(identity: disk.identity, members: (stored ?? disk.stored)?.members ?? [], text: "no database")
         guard InputFile.exists(disk.database) else { return }
         do throws(DatabaseError) {
             let file: DatabaseFile = try DatabaseFile(path: disk.database, isLockIgnored: true)

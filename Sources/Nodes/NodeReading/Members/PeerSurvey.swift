@@ -108,7 +108,7 @@ package struct PeerSurvey: Sendable {
     /// An etcd that ends at each start seems to reject the certificate if it cuts a handshake, so it is asked again.
     package func ask(_ member: EtcdMember) async -> PeerSighting {
         var seen: PeerSighting = await askOnce(member)
-        for _ in 1...2 where seen.distrust != nil {
+        for _ in 1...2 where seen.distrust != nil && !seen.hasUntrustedPeerPort {
             try? await Task.sleep(for: .milliseconds(300))
             seen = await askOnce(member)
         }
@@ -124,9 +124,12 @@ package struct PeerSurvey: Sendable {
 
     private func askOnce(_ member: EtcdMember, isLocal: Bool = false) async -> PeerSighting {
         var seen: PeerSighting = PeerSighting(member: member)
+        let end: ContinuousClock.Instant = .now + Self.patience
         let peerURLs: [String] = isLocal ? local.peer : member.peerURLs
         for url in peerURLs where seen.cluster == nil { await askPeerPort(url, as: isLocal ? member.id : nil, &seen) }
         for url in isLocal ? local.client : (member.clientURLs + seen.member.clientURLs).distinct where !seen.serves {
+            // A member without a quorum hangs at each of its URLs.
+            guard !isLocal || .now < end else { break }
             await askClientPort(url, &seen)
         }
         if seen.serves { seen.distrust = nil }
@@ -168,7 +171,10 @@ package struct PeerSurvey: Sendable {
             if let own { seen.member = own }
         } catch {
             guard let error = error as? HTTPClientError else { return }
-            seen.peerPortFailure = error.description
+            // The words of the library add only the address and a duration to this message.
+            let isUnconnected: Bool = error.message.hasPrefix(HTTPClientError.unconnectedWords)
+            seen.peerPortFailure = isUnconnected ? String(error.message.prefix { $0 != "(" }).trimmed : error.message
+            seen.hasUntrustedPeerPort = error.isUntrusted
             if error.isUntrusted { seen.distrust = error.description }
         }
     }

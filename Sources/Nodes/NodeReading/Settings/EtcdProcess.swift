@@ -84,10 +84,10 @@ package struct EtcdProcess: Sendable {
             && ["name", "listen-peer-urls"].allSatisfy { node.flags[$0] != nil && own[$0] == node.flags[$0] }
     }
 
-    /// The path of the database that it has open; nil if it has none, or one that was deleted or renamed.
+    /// The path of the database that it has open; nil if it has none.
     var openDatabase: String? {
         ((try? File.entries(of: "\(directory)/fd")) ?? []).compactMap { File.target(ofLink: "\(directory)/fd/\($0)") }
-            .first { $0.hasSuffix(Self.databasePath) }
+            .map { $0.replacing(" (deleted)", with: "") }.first { $0.hasSuffix("/snap/db") }
     }
 
     /// How it was started; without the right to read its environment, the files of its service stand in for that.

@@ -53,11 +53,13 @@ package struct NodeSurvey: Sendable {
         let logged: [EtcdMember] =
             stored?.members.isEmpty ?? true
             ? try await BlockingTask.run { LoggedMembers(files: disk.logFiles).members } : []
+        // An old backup of etcd 3.5.1 to 3.5.19 has no names for the members that have joined.
+        facts.remembered = facts.remembered.map { $0.completed(by: facts.disk.members + logged) }
         let known: [EtcdMember] = facts.disk.members + further + (machine.isPlanned ? [] : node.initialMembers) + logged
         let id: MemberID? = facts.disk.identity?.member
         await sight(known, as: id, &facts)
         if !isOfPackage, facts.ownSighting?.serves != true {
-            facts.disk = try await BlockingTask.run { NodeFacts.Disk(reading: disk) }
+            facts.disk = try await BlockingTask.run { NodeFacts.Disk(reading: disk, stored: stored) }
         }
         if !isOfPackage, stored?.isInDoubt == false { facts.disk.leftovers = stored?.leftovers ?? [] }
         // A member that catches up has passed the answers from before the disk was read.
@@ -74,8 +76,8 @@ package struct NodeSurvey: Sendable {
     /// Whether the member of this node serves.
     package func serves() async -> Bool {
         if await peers.ask(node.member).serves { return true }
-        guard let id = disk.identity?.member, holdsData else { return false }
-        return await peers.askLocally(node.member, as: id).serves
+        guard holdsData else { return false }
+        return await askLocally(as: disk.identity?.member)?.serves ?? false
     }
 
     package func machine(beside facts: NodeFacts, at time: Timestamp) async throws -> MachineFacts {
@@ -85,21 +87,28 @@ package struct NodeSurvey: Sendable {
     /// Whether an etcd has the database open; it has opened its ports before, so these lead to it.
     private var holdsData: Bool { EtcdProcess.all(in: files).contains { $0.serves(node.dataDirectory ?? "") } }
 
+    private func askLocally(as id: MemberID?) async -> PeerSighting? {
+        guard let id else { return nil }
+        return await peers.askLocally(node.member, as: id)
+    }
+
     /// The member of this node is the one with the ID of its data, whatever its addresses are.
     private func sight(_ known: [EtcdMember], as id: MemberID?, _ facts: inout NodeFacts) async {
         facts.own = node.member
+        let isRunning: Bool = holdsData
+        async let asked: PeerSighting? = isRunning ? askLocally(as: id) : nil
         facts.sightings = await peers.ask([facts.own] + known)
         guard let id else { return }
         let advertised: PeerSighting? = facts.ownSighting
         let listed: PeerSighting? = facts.sightings.first { $0.cluster != nil && $0.member.id == id }
-        guard holdsData else {
+        guard isRunning else {
             // If another machine answers with this ID, the disk is a copy.
             if listed?.member.hasAddress(of: facts.own) ?? true { facts.own.id = id }
             return
         }
         facts.own.id = id
         var own: PeerSighting? = advertised?.serves == true ? advertised : nil
-        if own == nil, case let local = await peers.askLocally(node.member, as: id), local.cluster != nil {
+        if own == nil, let local = await asked, local.cluster != nil {
             own = local
             own?.isOnlyLocal = advertised == nil
             if !local.serves { own?.distrust = local.distrust ?? advertised?.distrust }
