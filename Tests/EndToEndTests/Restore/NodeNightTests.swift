@@ -17,10 +17,12 @@ struct NodeNightTests {
         "all_lost all_lost_at_new_addresses",
         "all_lost_a_year_later",
         "nodes_return erased_node all_lost_at_new_addresses",
-        "killed_command users",
+        "killed_command users refused_login",
+        "full_disk taken_port stale_peer_url forced_cluster unstarted_member new_address",
+        "other_cluster removed_member unpromoted_learner full_quota",
     ]
     static let kubeadmNights: [String] = [
-        "first_day",
+        "first_day", "certificate_times",
         "node_deleted kubeadm_goes_on two_nodes_lost kubeadm_goes_on",
         "endpoint_moves kubeadm_goes_on",
     ]

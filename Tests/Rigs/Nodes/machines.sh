@@ -145,7 +145,7 @@ new_machine() { # N [ADDRESS]
     rm -rf "$disk"
     mkdir -p "$disk"/{opt,srv,usr/local/bin,var/lib,var/log}
     cp -a "$scratch/etc" "$disk/"
-    ln -s "$rig/stand-ins/systemctl" /mnt/archive/bin/lodestone "$companions"/{kubernetes/kubeadm,kubectl-1.33/kubectl} \
+    ln -s "$rig"/stand-ins/{systemctl,journalctl} /mnt/archive/bin/lodestone "$companions"/{kubernetes/kubeadm,kubectl-1.33/kubectl} \
         "$disk/usr/local/bin/"
     power_on "$1"
 }
