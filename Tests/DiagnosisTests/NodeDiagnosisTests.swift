@@ -156,7 +156,7 @@ struct NodeDiagnosisTests {
     }
 
     @Test(
-        "Certificates that have ended or not begun are told apart",
+        "Certificates that have ended or not begun are distinguished",
         arguments: [(-90, -10, "expired at"), (10, 90, "valid only from")] as [(Int64, Int64, String)])
     func certificates(from start: Int64, to end: Int64, words: String) {
         let found = diagnosis {
@@ -243,7 +243,7 @@ struct NodeDiagnosisTests {
         #expect(behindNAT == [])
     }
 
-    @Test("Removed members, other clusters and learners are told apart")
+    @Test("Removed members, other clusters and learners are distinguished")
     func membership() {
         #expect(
             causes {

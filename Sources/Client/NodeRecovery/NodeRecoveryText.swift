@@ -83,7 +83,7 @@ struct NodeRecoveryText {
     /// The rows of a plan that keeps the data; an empty one if there are no cures.
     func rows(for cures: [NodeCure]) -> [Row] {
         [
-            ("Plan", cures.isEmpty ? [] : cures.map(\.step) + ["Look at the node again."]),
+            ("Plan", cures.isEmpty ? [] : cures.map(\.step) + ["Check the node again."]),
             ("Loss", cures.isEmpty ? [] : ["none"]),
         ]
     }

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# The causes that `lodestone check` tells apart. Each story provokes one on cp3, and types its remedy as it is printed.
+# The causes that `lodestone check` distinguishes. Each story provokes one on cp3, and types its remedy as it is printed.
 # shellcheck source=Tests/Rigs/Nodes/kubeadm-stories.sh
 . "$(dirname "${BASH_SOURCE[0]}")/kubeadm-stories.sh"
 

@@ -153,7 +153,7 @@ struct ProcessCauses {
         let lost: [String] = silent.filter { $0.distrust == nil }.map(\.member.label)
         let giveUp: Remedy =
             lost.count < names.count
-            ? "" : " Only if they are lost for good, run \(node.recover(["--gone", lost.joined(separator: ",")]))."
+            ? "" : " Only if they are permanently lost, run \(node.recover(["--gone", lost.joined(separator: ",")]))."
         return node.cause(
             .quorumLost, .critical,
             "etcd runs, but has no quorum; this machine does not reach \(reasons.joined(separator: ", nor ")); \(names.listed) may still run",
