@@ -56,6 +56,14 @@ struct EtcdLogTests {
         #expect(words { $0.add(journal: server, isOfServer: true) }.lines == [])
     }
 
+    @Test("A kill for lack of memory shows only in the lines of systemd, also after the next start")
+    func memory() {
+        let kill = "etcd.service: A process of this unit has been killed by the OOM killer."
+        let lines = [kill, "etcd.service: Main process exited, code=killed, status=9/KILL", "Started etcd.service."]
+        let found = words(isRunning: true) { $0.add(journal: journal(lines.map { (1, "systemd[1]", $0) })) }
+        #expect(found.reason == .outOfMemory && found.lines == [kill])
+    }
+
     @Test("systemd says why it could not start etcd")
     func systemd() {
         let text = journal([

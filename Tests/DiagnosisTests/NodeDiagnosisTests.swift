@@ -307,6 +307,33 @@ struct NodeDiagnosisTests {
         #expect(causes { fill(&$0, live: 20) } == [])
     }
 
+    @Test("Data that a running etcd does not use, a foreign lock and an alarm are not healthy")
+    func hidden() {
+        for database in ["/data/member/snap/db", "/former/member/snap/db"] {
+            #expect(
+                diagnosis { $0.machine.process?.otherDatabase = database }.obstacles.map(\.code) == [
+                    .dataDirectoryDiffers
+                ])
+        }
+        #expect(
+            causes {
+                $0.silence(0); $0.machine.lockHolder = (77, "flock")
+            } == ["FilesNotAccessible obstacle: kill 77"])
+        #expect(diagnosis { $0.facts.sightings[0].alarms = ["NOSPACE"] }.findings.map(\.code) == [.alarmNoSpace])
+    }
+
+    @Test("After a change of the scheme on all members, the remedy goes back, and calls no member lost")
+    func scheme() {
+        let found = diagnosis {
+            $0.loseQuorum()
+            for flag in ["listen-peer-urls", "initial-advertise-peer-urls"] {
+                $0.machine.flags[flag] = "https://10.0.0.1:2380"
+            }
+        }
+        #expect(found.findings.map(\.code) == [.peerURLStale])
+        #expect(found.findings.first?.remedy.contains("back to those of the list, here http://10.0.0.1:2380") == true)
+    }
+
     @Test("The symptom of this member leads to its cause, and that of another keeps its remedy")
     func symptoms() {
         let found = diagnosis { $0.end() }

@@ -160,23 +160,13 @@ public struct MemberOptions: Sendable {
         return values.flatMap { name, value in value.map { ["--\(name)", $0] } ?? [] }
     }
 
-    /// The member of this machine as its files describe it, or else as it runs; nil if the options lead elsewhere.
-    ///
-    /// The files come first, because they decide about the next start.
+    /// The member of this machine; nil if the options lead elsewhere.
     func ownMember(in session: Session) -> NodeDescription? {
         guard !distribution.isGiven else {
             return (try? distribution.read(in: session)).flatMap { $0.dataDirectory == nil ? nil : $0 }
         }
         guard let machine = session.machine else { return nil }
-        let described: NodeDescription? = try? NodeReader(files: machine).read()
-        let running: [EtcdProcess] = EtcdProcess.all(in: machine)
-        // A package often installs a service that is not used.
-        let isUsed: Bool =
-            described.map { node in
-                node.distribution != NodeLayout.systemd || running.isEmpty || running.contains { $0.runs(node) }
-            } ?? false
-        let own: NodeDescription? =
-            isUsed ? described : try? EtcdSearch(files: machine, users: Self.users(in: session)).find()
+        let own: NodeDescription? = EtcdSearch(files: machine, users: Self.users(in: session)).ownMember()
         var named: MemberOptions = self
         var variables: EtcdctlVariables = EtcdctlVariables(session.environment)
         try? variables.complete(&named)

@@ -43,6 +43,11 @@ set_flag() { # N NAME VALUE
     fi
 }
 
+put_large() { # N COUNT
+    local key
+    for key in $(seq "$2"); do head -c 500000 /dev/zero | tr '\0' x | ctl "$1" put "/large/$key" >/dev/null 2>&1 || return 1; done
+}
+
 story_full_disk() {
     power_off 3
     mv "cp3$data/member" .
@@ -52,9 +57,13 @@ story_full_disk() {
     cat /dev/zero >"cp3$data/other" 2>/dev/null || true
     power_on 3
     eventually names_cause 3 NodeDiskFull
+    # etcd serves until its database has to grow.
+    put_large 1 8
+    eventually eval '! ctl 3 get any'
     refuses NodeDiskFull 3
     rm "cp3$data/other"
     eventually is_sound 3
+    ctl 1 del --prefix /large/
     power_off 3
     mv "cp3$data/member" .
     umount "cp3$data"
@@ -161,7 +170,7 @@ story_full_quota() {
         power_on "$n"
         eventually ctl "$n" get any
     done
-    for n in $(seq 40); do head -c 500000 /dev/zero | tr '\0' x | ctl 1 put "/large/$n" >/dev/null 2>&1 || break; done
+    put_large 1 40 || true
     shows NOSPACE ctl 1 alarm list
     for n in 3 2 1; do follow_remedy "$n" QuotaFilledByKeys; done
     equal alarms "$(ctl 1 alarm list)" ''

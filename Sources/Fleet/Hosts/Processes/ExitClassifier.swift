@@ -52,7 +52,9 @@ package enum ExitClassifier {
             reason: .removedFromCluster, words: ["the member has been permanently removed from the cluster"],
             includesWarnings: true),
         // From 3.6 on, etcd first checks the storage version: `version "3.7.0" is not supported`.
-        Rule(reason: .invalidDowngrade, words: ["invalid downgrade;", #".0\" is not supported"#]),
+        Rule(
+            reason: .invalidDowngrade,
+            words: ["invalid downgrade;", "cluster cannot be downgraded", #".0\" is not supported"#]),
         Rule(
             reason: .invalidFlag,
             words: [
@@ -111,7 +113,7 @@ package enum ExitClassifier {
     /// Other lines stay unchanged.
     package static func readable(_ line: Substring) -> String {
         guard line.hasPrefix("{"), let message = field("msg", line) else { return String(line) }
-        guard let error = field("error", line) else { return message }
+        guard let error = field("error", line) ?? field("environment-variable", line) else { return message }
         return "\(message): \(error)"
     }
 

@@ -60,7 +60,9 @@ struct MembershipCauses {
                 remedy: "Do not restart etcd. Run \(node.recover()).", .newData)
         }
         // The files of an etcd that works change while they are read.
-        let mayWrite: Bool = node.runs && facts.sightings.contains { $0.member.matches(facts.own) && $0.isAlive }
+        let mayWrite: Bool =
+            node.runs
+            && facts.sightings.contains { $0.member.matches(facts.own) && ($0.cluster != nil || $0.distrust != nil) }
         let isDamaged: Bool = !mayWrite && !disk.isWhole || !node.runs && Self.damage.contains(node.exitReason)
         let isEmptied: Bool = disk.isBlank && node.entry?.isLearner != true && (node.group?.revision ?? 0) > 1
         guard isDamaged || isEmptied || disk.identity == nil else { return nil }
@@ -71,6 +73,14 @@ struct MembershipCauses {
                 .memberNeverStarted, .critical,
                 "this node was added as member \(added.id), and has never started\(node.lastWords)",
                 remedy: "Run \(node.recover()); it gives etcd the present list of members.", .newData)
+        }
+        if disk.identity == nil, let group = node.group,
+            !group.members.contains(where: { $0.matches(facts.own) || $0.name == facts.own.name })
+        {
+            return node.cause(
+                .memberNeverStarted, .critical,
+                "this node has no data, and the cluster of \(group.names.listed) has no member at its address\(node.lastWords)",
+                remedy: "If the node should be a member, run \(node.recover()).", .newData)
         }
         let backups: Remedy =
             node.group != nil || facts.stored != nil
@@ -149,9 +159,7 @@ struct MembershipCauses {
             + "\(node.urls.listenPeer.map(\.url).listed); other members cannot call it"
         guard !urls.isEmpty, node.group != nil else {
             return node.cause(
-                .peerURLStale, node.serves ? .warning : .critical, message,
-                remedy: "Add \(entry.peerURLs.listed) to --listen-peer-urls in \(node.settings), and \(node.start).",
-                .advice)
+                .peerURLStale, node.serves ? .warning : .critical, message, remedy: listen(at: listed), .advice)
         }
         return node.cause(
             .peerURLStale, .warning, message,
@@ -159,6 +167,18 @@ struct MembershipCauses {
                 ? "Run `etcdctl member update \(entry.id) --peer-urls=\(urls.joined(separator: ","))` with the options for your cluster."
                 : "Run \(node.recover()); it changes the peer URL to \(urls.listed).",
             .cure(.updatePeerURLs(of: entry.id, to: urls)))
+    }
+
+    /// Without a quorum the list cannot change, so etcd has to listen where the list says.
+    private func listen(at listed: [Endpoint]) -> Remedy {
+        let urls: String = listed.map(\.url).joined(separator: ",")
+        guard !listed.contains(where: { url in node.urls.listenPeer.contains { $0.scheme != url.scheme } }) else {
+            return """
+                On each member, set the peer URLs in \(node.settings) back to those of the list, here \(urls), and \
+                \(node.start). When all serve, change one member after the other, and run \(node.recover()) there each time.
+                """
+        }
+        return "Set --listen-peer-urls in \(node.settings) so that etcd listens at \(urls), and \(node.start)."
     }
 
     // MARK: All members

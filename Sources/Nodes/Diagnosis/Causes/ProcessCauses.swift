@@ -81,8 +81,7 @@ struct ProcessCauses {
         } else if let line = node.machine.lastWords?.starterLines.last {
             message += "; \(node.isStaticPod ? "the kubelet" : "systemd") logs \"\(line)\""
             first =
-                line.contains("swap on")
-                ? "Run `swapoff -a`, and remove the swap from /etc/fstab. " : "Remove that cause if it lasts. "
+                Self.step(after: line)
         } else {
             message +=
                 node.exitReason == nil
@@ -92,6 +91,15 @@ struct ProcessCauses {
             .memberStopped, .critical, message + node.lastWords,
             remedy: "\(first)To start etcd, \(node.start). If it does not stay up, run `lodestone check` again.",
             .repair)
+    }
+
+    /// What to do about an error of systemd or the kubelet.
+    private static func step(after line: String) -> Remedy {
+        if line.contains("swap on") { return "Run `swapoff -a`, and remove the swap from /etc/fstab. " }
+        if line.contains("/KILL") {
+            return "`dmesg --level=err,warn` shows whether etcd was killed for lack of memory. "
+        }
+        return "Remove that cause if it lasts. "
     }
 
     // MARK: etcd runs
@@ -124,7 +132,11 @@ struct ProcessCauses {
     }
 
     private var withoutMajority: NodeCause? {
-        guard !known.contains(where: { $0.treatment == .repair }) else { return nil }
+        let isExplained: Bool = known.contains { cause in
+            let isOfNetwork: Bool = [.peerURLStale, .nameResolvesWrongly].contains(cause.finding.code)
+            return cause.treatment == .repair || isOfNetwork && cause.finding.severity == .critical
+        }
+        guard !isExplained else { return nil }
         if let group = node.group {
             let isGivenUp: Bool = facts.replaces || facts.outvoted.contains(facts.own.name)
             let isBlocked: Bool = !isGivenUp && facts.disk.isWhole && node.entry != nil
@@ -149,8 +161,7 @@ struct ProcessCauses {
         let names: [String] = silent.map(\.member.label)
         let reasons: [String] = Dictionary(grouping: silent) { $0.peerPortFailure ?? "no answer" }
             .map { "\($0.value.map(\.member.label).listed) (\($0.key))" }.sorted()
-        // A member that refuses a certificate is alive.
-        let lost: [String] = silent.filter { $0.distrust == nil }.map(\.member.label)
+        let lost: [String] = silent.filter { !$0.isAlive }.map(\.member.label)
         let giveUp: Remedy =
             lost.count < names.count
             ? "" : " Only if they are permanently lost, run \(node.recover(["--gone", lost.joined(separator: ",")]))."

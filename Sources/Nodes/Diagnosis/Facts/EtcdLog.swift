@@ -21,6 +21,8 @@ package struct EtcdLog: Sendable {
     private let command: ShellCommand
     private var runs: [[Line]] = [[]]
     private var starterLines: [String] = []
+    /// Whether systemd has started etcd since it wrote these lines.
+    private var isRestarted: Bool = false
 
     /// Warnings that are older say nothing about the present.
     private static let recent: Duration = .seconds(60)
@@ -95,6 +97,11 @@ package struct EtcdLog: Sendable {
         for run in all.suffix(isRunning ? 2 : 1).reversed() where words.lines.isEmpty {
             (words.reason, words.lines) = Self.end(of: run)
         }
+        // A process that is killed writes nothing.
+        if words.lines.isEmpty, let kill = starterLines.first(where: { $0.lowercased().contains("oom") }) {
+            words.reason = .outOfMemory
+            words.lines = [kill]
+        }
         guard isRunning else { return words }
         let warnings: [Line] = (all.last ?? []).suffix(200).filter { line in
             line.isWarning && line.time.map { time - $0 <= Self.recent } ?? true
@@ -120,11 +127,17 @@ package struct EtcdLog: Sendable {
     }
 
     private mutating func addOfSystemd(_ message: Substring) {
-        if message.hasPrefix("Starting ") || message.hasPrefix("Stopping ") { starterLines = [] }
+        if message.hasPrefix("Stopping ") { starterLines = [] }
+        if message.hasPrefix("Start") && !message.hasPrefix("Start request") { isRestarted = true }
         let isCause: Bool = ["Failed ", "status=", "OOM killer", "timed out", "repeated too quickly"].contains(
             where: message.contains)
         let isSummary: Bool = ["Failed with result", "Failed to start"].contains(where: message.contains)
-        if isCause, !isSummary || starterLines.isEmpty { starterLines.append(String(message.prefix(300))) }
+        guard isCause else { return }
+        if isRestarted { starterLines = [] }
+        isRestarted = false
+        if !isSummary || starterLines.isEmpty || message.contains("oom-kill") {
+            starterLines.append(String(message.prefix(300)))
+        }
     }
 
     private mutating func add(_ text: Substring, at time: Timestamp?) {

@@ -19,6 +19,8 @@ package struct PeerSighting: Sendable, Equatable {
     package var distrust: String?
     /// Why its peer port has not answered.
     package var peerPortFailure: String?
+    /// Whether its peer port has ended a connection without an answer, as with another scheme or authority.
+    package var isPeerPortOpen: Bool = false
     /// Whether its peer port has shown a certificate that this node does not accept.
     package var hasUntrustedPeerPort: Bool = false
     /// How far its clock is ahead of this machine's.
@@ -44,8 +46,8 @@ package struct PeerSighting: Sendable, Equatable {
         self.distrust = distrust
     }
 
-    /// Whether an etcd is known to run there.
-    var isAlive: Bool { cluster != nil || distrust != nil }
+    /// Whether a program is known to run there.
+    var isAlive: Bool { cluster != nil || distrust != nil || isPeerPortOpen }
     package var serves: Bool { servingURL != nil }
 
     package func lists(_ other: EtcdMember) -> Bool { members.contains(where: other.matches) }

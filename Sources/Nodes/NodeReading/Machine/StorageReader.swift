@@ -84,10 +84,7 @@ struct StorageReader {
         var found: [String: Int64] = [:]
         for directory in near.distinct
         where DataDirectorySearch.hasData(directory) && FileAccess.resolved(directory) != FileAccess.resolved(data) {
-            let database: String = MemberDisk(directory, logDirectory: nil).database
-            let revision: Int64? = try? BucketList(of: DatabaseFile(path: database, isLockIgnored: true))
-                .latestRevision()
-            if let revision, revision > 1 { found[directory] = revision }
+            found[directory] = DataDirectorySearch.revision(in: directory)
         }
         return found
     }

@@ -174,6 +174,8 @@ package struct PeerSurvey: Sendable {
             // The words of the library add only the address and a duration to this message.
             let isUnconnected: Bool = error.message.hasPrefix(HTTPClientError.unconnectedWords)
             seen.peerPortFailure = isUnconnected ? String(error.message.prefix { $0 != "(" }).trimmed : error.message
+            seen.isPeerPortOpen =
+                error.kind == .unavailable && !isUnconnected && !error.message.contains(HTTPClientError.unresolvedWords)
             seen.hasUntrustedPeerPort = error.isUntrusted
             if error.isUntrusted { seen.distrust = error.description }
         }

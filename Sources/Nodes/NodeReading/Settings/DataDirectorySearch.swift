@@ -1,4 +1,5 @@
 package import Diagnosis
+import Etcd
 import Model
 import System
 
@@ -14,6 +15,13 @@ package struct DataDirectorySearch {
 
     /// Whether a directory has the data of a member.
     package static func hasData(_ directory: String) -> Bool { InputFile.exists("\(directory)/member/snap") }
+
+    /// The revision of the data in a directory; nil if no key was ever written there.
+    package static func revision(in directory: String) -> Int64? {
+        let database: String = MemberDisk(directory, logDirectory: nil).database
+        let revision: Int64? = try? BucketList(of: DatabaseFile(path: database, isLockIgnored: true)).latestRevision()
+        return revision == 1 ? nil : revision
+    }
 
     /// The directory that the node's files name; without such files, the only usual one with data.
     ///

@@ -44,6 +44,20 @@ package struct EtcdSearch {
         throw NodeFailure((head + lines).joined(separator: "\n"), kind: .usage)
     }
 
+    /// The member that a diagnosis is about: as its files describe its next start, or else as it runs.
+    ///
+    /// A package often installs a service that is not used. So a service counts beside another etcd only if it has
+    /// keys, and that etcd has none.
+    package func ownMember() -> NodeDescription? {
+        guard let described = try? NodeReader(files: files).read() else { return try? find() }
+        let running: [EtcdProcess] = EtcdProcess.all(in: files)
+        let isUsed: Bool = running.isEmpty || running.contains { $0.runs(described) }
+        guard described.distribution == NodeLayout.systemd, !isUsed else { return described }
+        let other: NodeDescription? = try? find()
+        let hasKeys: [Bool] = [described, other].map { $0?.dataDirectory.flatMap(DataDirectorySearch.revision) != nil }
+        return hasKeys == [true, false] ? described : other
+    }
+
     /// Why the settings of a process are not used; nil if they are.
     private func obstacle(_ process: EtcdProcess) -> String? {
         guard !process.hasOwnNetwork else {
