@@ -99,6 +99,7 @@ struct NodeChoiceTests {
     @Test("Without a majority, the newest data counts, and silence is not death")
     func noMajority() {
         #expect(choice(gone: "b") == "silent c")
+        #expect(choice(Self.seen("a", of: "a", serves: false)) { $0.disk.members = Self.members("a") } == "start")
         #expect(choice(gone: "bc") == "disk")
         #expect(choice(Self.seen("b", 1, serves: false), gone: "c") { $0.stored?.revision = 5000 } == "storage")
         #expect(choice(gone: "bc") { $0.stored?.revision = 101 } == "storage")

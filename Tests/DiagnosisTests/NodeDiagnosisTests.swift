@@ -334,6 +334,24 @@ struct NodeDiagnosisTests {
         #expect(found.findings.first?.remedy.contains("back to those of the list, here http://10.0.0.1:2380") == true)
     }
 
+    @Test("A limit of open files, a proxy and another authority are named where a quorum seems lost")
+    func behindSilence() {
+        let limited = diagnosis {
+            $0.loseQuorum(); $0.machine.process?.reachedFileLimit = 256
+        }
+        #expect(limited.obstacles.map(\.code) == [.openFilesExhausted])
+        let proxied = diagnosis {
+            for index in 0...2 { $0.facts.sightings[index].servingURL = nil }
+            $0.machine.process?.proxyVariable = "HTTP_PROXY"
+        }
+        #expect(proxied.findings.first?.remedy.contains("NO_PROXY") == true)
+        let foreign = diagnosis {
+            $0.loseQuorum()
+            for index in 1...2 { $0.facts.sightings[index].hasUntrustedPeerPort = true }
+        }
+        #expect(foreign.findings.map(\.code) == [.certificateUnfit])
+    }
+
     @Test("The symptom of this member leads to its cause, and that of another keeps its remedy")
     func symptoms() {
         let found = diagnosis { $0.end() }

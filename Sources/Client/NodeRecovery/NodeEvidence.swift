@@ -151,7 +151,7 @@ struct NodeEvidence {
         switch NodeChoice(facts) {
         case .refuse(.noLeader), .refuse(.needed), .refuse(.silentBeside): true
         case .join(let group, _): facts.ownSighting.map { $0.cluster == group.cluster && !$0.serves } ?? false
-        case .found: facts.ownSighting.map { $0.members.count == 1 && !$0.serves } ?? false
+        case .found, .start: facts.ownSighting.map { $0.members.count == 1 && !$0.serves } ?? false
         default: false
         }
     }

@@ -84,7 +84,8 @@ struct MembershipCauses {
         }
         let backups: Remedy =
             node.group != nil || facts.stored != nil
-            ? "" : " If no other member has the data, add --from LOCATION --key-file FILE for your backups."
+            ? ""
+            : " If no other member has the data, add --from LOCATION --key-file FILE for your backups; for a snapshot file, use \"lodestone restore member\"."
         return node.cause(
             .memberDataLost, .critical,
             "the data in \(directory) is missing or damaged: \(isEmptied ? "it has no keys" : disk.text)\(node.lastWords)",

@@ -8,6 +8,8 @@ extension FindingCode {
     static let memberStopped: FindingCode = "MemberStopped"
     /// The etcd of a node ends by itself; the finding quotes its last words.
     static let memberEnds: FindingCode = "MemberEnds"
+    /// The etcd of a node has reached its limit of open files, and accepts no further client.
+    static let openFilesExhausted: FindingCode = "OpenFilesExhausted"
 }
 
 /// Says what is known about a member that does not serve, where no other cause explains it.
@@ -19,8 +21,8 @@ struct ProcessCauses {
     private var facts: NodeFacts { node.facts }
 
     var all: [NodeCause] {
-        if node.serves { return [refusedLogin].compactMap(\.self) }
-        return [node.runs ? suspended ?? unasked ?? withoutMajority : ended ?? stopped].compactMap(\.self)
+        if node.serves { return [refusedLogin, exhausted].compactMap(\.self) }
+        return [node.runs ? suspended ?? exhausted ?? unasked ?? withoutMajority : ended ?? stopped].compactMap(\.self)
     }
 
     private var refusedLogin: NodeCause? {
@@ -39,7 +41,8 @@ struct ProcessCauses {
     // MARK: etcd does not run
 
     private var ended: NodeCause? {
-        guard let reason = node.exitReason else { return nil }
+        // The log is about the files that a plan replaces.
+        guard let reason = node.exitReason, !node.machine.isPlanned else { return nil }
         let steps: Remedy
         switch reason {
         case .invalidFlag: steps = "Correct that setting in \(node.settings)."
@@ -111,6 +114,18 @@ struct ProcessCauses {
             remedy: "Run `kill -CONT \(process.id)`.", .repair)
     }
 
+    private var exhausted: NodeCause? {
+        guard let process = node.machine.process, let limit = process.reachedFileLimit else { return nil }
+        let raised: Int = max(65536, limit * 2)
+        return node.cause(
+            .openFilesExhausted, node.serves ? .warning : .critical,
+            "etcd has used up its limit of \(limit) open files, so new clients cannot connect",
+            remedy: """
+                `ss --tcp --numeric --processes` shows the client with too many connections; stop it. If there is none, \
+                set LimitNOFILE=\(raised) in the service that starts etcd, and \(node.restart).
+                """, node.serves ? .advice : .obstacle)
+    }
+
     /// A member that this command cannot ask may serve all others.
     private var unasked: NodeCause? {
         let own: PeerSighting? = facts.sightings.first { $0.member.matches(facts.own) }
@@ -152,12 +167,8 @@ struct ProcessCauses {
         let silent: [PeerSighting] = facts.sightings.filter { seen in
             seen.cluster == nil && !seen.member.matches(facts.own) && voters.contains(where: seen.member.matches)
         }
-        guard !silent.isEmpty else {
-            return node.cause(
-                .quorumLost, .critical,
-                "etcd runs and reaches all \(voters.count) voting members, but there is no quorum\(node.warnings)",
-                remedy: "Run `lodestone check` as root on each other node. \(node.readLog)", .repair)
-        }
+        guard !silent.isEmpty else { return withoutLeader(among: voters.count) }
+        if silent.allSatisfy(\.hasUntrustedPeerPort) { return distrusting(silent) }
         let names: [String] = silent.map(\.member.label)
         let reasons: [String] = Dictionary(grouping: silent) { $0.peerPortFailure ?? "no answer" }
             .map { "\($0.value.map(\.member.label).listed) (\($0.key))" }.sorted()
@@ -171,6 +182,34 @@ struct ProcessCauses {
             remedy: """
                 Run `lodestone check` as root on \(names.listed). If etcd runs there, allow \
                 \(silent.flatMap(\.member.peerURLs).listed) in the firewalls.\(giveUp)
+                """, .repair)
+    }
+
+    private func withoutLeader(among voters: Int) -> NodeCause {
+        guard voters > 1 else {
+            return node.cause(
+                .memberSilent, .critical, "etcd is the only member and runs, but answers no client\(node.warnings)",
+                remedy: "\(node.readLog) Check the disk and the CPU load. If it hangs, \(node.restart).", .repair)
+        }
+        let proxy: Remedy =
+            node.machine.process?.proxyVariable.map {
+                "etcd has the variable \($0); add the addresses of all members to NO_PROXY on each node, and \(node.restart). Otherwise: "
+            } ?? ""
+        return node.cause(
+            .quorumLost, .critical,
+            "this command reaches all \(voters) voting members, but etcd confirms no read with them\(node.warnings)",
+            remedy: "\(proxy)Run `lodestone check` as root on each other node. \(node.readLog)", .repair)
+    }
+
+    /// The others may well serve; only their own nodes show which side has the wrong certificates.
+    private func distrusting(_ peers: [PeerSighting]) -> NodeCause {
+        let names: [String] = peers.map(\.member.label)
+        return node.cause(
+            .certificateUnfit, .critical,
+            "this node does not accept the peer certificates of \(names.listed): \(peers[0].peerPortFailure ?? "")",
+            remedy: """
+                Run `lodestone check` as root on \(names.listed). If they serve, this node has another authority: copy \
+                theirs to it, issue its certificates with that one, and \(node.restart).
                 """, .repair)
     }
 }

@@ -27,8 +27,12 @@ struct SettingsCauses {
             case .mount: nil
             case .program(let path):
                 node.hindrance(
-                    .serviceIncomplete, "\(path) does not exist, or cannot be executed",
+                    .serviceIncomplete, "\(path) does not exist",
                     steps: "Install \(machine.etcdVersion.map { "etcd \($0)" } ?? "the former version of etcd") there.")
+            case .rightToExecute(let path):
+                node.hindrance(
+                    .serviceIncomplete, "\(path) may not be executed",
+                    steps: "Run `chmod a+x \(path)`; its file system must not have the option noexec.")
             case .user(let name):
                 node.hindrance(
                     .serviceIncomplete, "the user \(name) of the service does not exist",

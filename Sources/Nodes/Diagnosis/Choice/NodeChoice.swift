@@ -208,7 +208,8 @@ package enum NodeChoice: Sendable, Equatable {
         let voters: [EtcdMember] = disk.members.filter { !$0.isLearner }
         let helping: Int = peers.count { $0.cluster == id && voters.contains(where: $0.member.matches) }
         if isUsable, disk.isWhole, voters.contains(where: facts.own.matches), (helping + 1) * 2 > voters.count {
-            if facts.ownSighting == nil, !facts.hasFailedToStart,
+            // The only member needs no other one, so a restart is tried if it hangs.
+            if facts.ownSighting == nil || voters.count == 1, !facts.hasFailedToStart,
                 fromDisk || peers.contains(where: { $0.revision ?? .max >= facts.stored?.revision ?? 0 })
             {
                 return .start

@@ -28,6 +28,10 @@ package struct EtcdLog: Sendable {
     private static let recent: Duration = .seconds(60)
     /// The first line of each start, with zap and with the logger of etcd 3.4.
     private static let starts: [String] = [#""msg":"Running: ""#, "etcd Version: "]
+    /// The warnings that a sound etcd writes at each start.
+    private static let atEachStart: [String] = [
+        "not recommended for production", "not cryptographically signed", "recommended permission", "deprecated",
+    ]
     private static let stops: [String] = ["received signal; shutting down", "signal, shutting down"]
 
     /// `command` shows the log to a person.
@@ -104,7 +108,8 @@ package struct EtcdLog: Sendable {
         }
         guard isRunning else { return words }
         let warnings: [Line] = (all.last ?? []).suffix(200).filter { line in
-            line.isWarning && line.time.map { time - $0 <= Self.recent } ?? true
+            line.isWarning && !Self.atEachStart.contains(where: line.text.contains)
+                && line.time.map { time - $0 <= Self.recent } ?? true
         }
         let texts: [String] = warnings.reversed().map { String(ExitClassifier.readable($0.text).prefix(200)) }
         words.warnings = texts.distinct.prefix(8).reversed()

@@ -18,6 +18,10 @@ package struct MachineFacts: Sendable {
         package let id: Int
         package var age: Duration = .seconds(3600)
         package var isSuspended: Bool = false
+        /// Its limit of open files, if it has reached that limit.
+        package var reachedFileLimit: Int?
+        /// The name of a variable that gives it a proxy; the value can contain a password.
+        package var proxyVariable: String?
         /// The flags of its command line, which every member shows to its clients.
         package var arguments: [String: String] = [:]
         /// The database that it has open, if that is not the file which the next start uses.
@@ -49,6 +53,8 @@ package struct MachineFacts: Sendable {
         /// A file system of `/etc/fstab` above the data.
         case mount(String)
         case program(String)
+        /// The program exists, but may not be executed.
+        case rightToExecute(String)
         case user(String)
     }
 

@@ -62,10 +62,22 @@ struct ProcessReader {
         {
             process.age = .seconds(max(0, now - start / 100))
         }
+        process.reachedFileLimit = reachedFileLimit(of: id)
+        process.proxyVariable = text("\(id)/environ").split(separator: "\0").filter { !$0.hasSuffix("=") }
+            .map { String($0.prefix { $0 != "=" }) }.first { ["http_proxy", "https_proxy"].contains($0.lowercased()) }
         guard let etcd = members.first else { return process }
         process.arguments = etcd.flags
         if !etcd.serves(node.dataDirectory ?? "") { process.otherDatabase = etcd.openDatabase }
         return process
+    }
+
+    /// etcd keeps 150 descriptors for itself, and gives the others to its clients.
+    private func reachedFileLimit(of process: Int) -> Int? {
+        let line: Substring? = text("\(process)/limits").split(separator: "\n").first { $0.hasPrefix("Max open files") }
+        guard let limit = line?.split(separator: " ").compactMap({ Int($0) }).first,
+            let open = try? File.entries(of: files.path("/proc/\(process)/fd"))
+        else { return nil }
+        return open.count + 150 >= limit ? limit : nil
     }
 
     /// etcd waits for ever for the lock of its database, with its ports open.

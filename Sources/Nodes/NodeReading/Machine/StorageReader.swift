@@ -23,7 +23,9 @@ struct StorageReader {
     var lacks: [MachineFacts.Lack] {
         var lacks: [MachineFacts.Lack] = unmounted.map(MachineFacts.Lack.mount)
         guard case .service(_, let program, _) = node.starter else { return lacks }
-        if program.hasPrefix("/"), access(files.path(program), X_OK) != 0 { lacks.append(.program(program)) }
+        if program.hasPrefix("/"), access(files.path(program), X_OK) != 0 {
+            lacks.append(InputFile.exists(files.path(program)) ? .rightToExecute(program) : .program(program))
+        }
         if let user, FileOwner(argument: user) == nil { lacks.append(.user(user)) }
         return lacks
     }
