@@ -120,7 +120,7 @@ struct DiskCauses {
             node.isRepairable
             ? "Run \(node.recover()) here and then on each other node, while all members serve; it raises the quota to \(raised.rounded)."
             : "Restart one member after the other with --quota-backend-bytes=\(raised.bytes), and then end the alarm NOSPACE."
-        let isFull: Bool = use.fileSize >= use.quota || node.facts.ownSighting?.alarms.contains("NOSPACE") == true
+        let isFull: Bool = node.facts.ownSighting?.alarms.contains("NOSPACE") == true
         return node.cause(
             .quotaFilledByKeys, isFull ? .critical : .warning,
             "live keys fill about \(use.liveSize.rounded) of the quota of \(use.quota.rounded), so a compaction does not "
