@@ -64,6 +64,13 @@ struct EtcdLogTests {
         #expect(found.reason == .outOfMemory && found.lines == [kill])
     }
 
+    @Test("The value of a variable is never quoted")
+    func variables() {
+        let line =
+            #"{"level":"warn","msg":"unrecognized environment variable","environment-variable":"ETCD_PASSWORD=x"}"#
+        #expect(words(isRunning: true) { $0.add(plain: line) }.warnings == [])
+    }
+
     @Test("systemd says why it could not start etcd")
     func systemd() {
         let text = journal([

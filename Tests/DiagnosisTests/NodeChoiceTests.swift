@@ -88,6 +88,8 @@ struct NodeChoiceTests {
     func identity() {
         #expect(choice(Self.seen("abc")) { $0.own.peerURLs = ["http://x:2380"] } == "nothing")
         #expect(choice(Self.seen("bc")) { $0.own.peerURLs = ["http://x:2380"] } == "start")
+        #expect(choice(Self.seen("abc")) { $0.isMoving = true } == "start")
+        #expect(choice(Self.seen("ab")) { $0.isMoving = true } == "needed")
         #expect(choice { $0.gone = ["62", "63"] } == "disk")
         let twins = choice(Self.seen("bcd", of: "abcde"), gone: "") {
             $0.disk = .init()

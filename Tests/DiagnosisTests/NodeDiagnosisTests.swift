@@ -352,6 +352,37 @@ struct NodeDiagnosisTests {
         #expect(foreign.findings.map(\.code) == [.certificateUnfit])
     }
 
+    @Test("No cure restarts an etcd that would not return with its data")
+    func noRestart() {
+        func force(_ node: inout Node) {
+            node.machine.flags["force-new-cluster"] = "true"
+            node.machine.starter = .staticPod(manifest: "etcd.yaml", isParked: false)
+        }
+        #expect(diagnosis(force).cures == [.setFlags(["force-new-cluster": "false"], restarts: true)])
+        #expect(
+            diagnosis {
+                force(&$0); $0.facts.disk.isDeleted = true
+            }.cures == [])
+        let unfit = diagnosis {
+            force(&$0); $0.machine.lacks = [.program("/bin/etcd")]
+        }
+        #expect(unfit.cures == [] && unfit.dangers.map(\.code) == [.serviceIncomplete])
+    }
+
+    @Test("A copy of a machine is not healthy because its original serves")
+    func copy() {
+        let unchanged = diagnosis {
+            $0.machine.process = nil; $0.machine.addresses = ["10.0.0.9"]
+        }
+        #expect(
+            unchanged.obstacles.map(\.code) == [.addressGone]
+                && unchanged.judgement.message == "a was not seen to serve")
+        #expect(
+            diagnosis {
+                $0.end(); $0.facts.original = Node.members[0]
+            }.needsNewData)
+    }
+
     @Test("The symptom of this member leads to its cause, and that of another keeps its remedy")
     func symptoms() {
         let found = diagnosis { $0.end() }

@@ -21,6 +21,7 @@ struct NodeCheck {
     /// `found` are the options with what the node and the variables add; nil if that has failed.
     init?(_ options: MemberOptions, found: MemberOptions?, _ engine: HTTPEngine, in session: Session) {
         guard options.endpoints.isEmpty, var node = options.ownMember(in: session) else { return nil }
+        node.completePeerURLs()
         let access: MemberOptions = found ?? options
         if let certificate = access.certificate, let key = access.key {
             node.client = NodeDescription.KeyPair(certificate: session.path(certificate), key: session.path(key))
@@ -29,7 +30,8 @@ struct NodeCheck {
         // The command reports a password that cannot be read.
         let credentials: EtcdCredentials? = try? access.credentials(in: session, command: CheckCommand.name)
         survey = NodeSurvey(
-            node: node, files: NodeFiles(), peers: PeerSurvey(engine: engine, credentials: credentials),
+            node: node, files: NodeFiles(),
+            peers: PeerSurvey(engine: engine, credentials: credentials, asksForHashes: false),
             environment: session.environment)
         let recover: ShellCommand = "lodestone recover \(options.loginArguments) --here"
         commands = NodeDiagnosis.Commands(recover: recover, recoverElsewhere: recover, namesUser: options.user != nil)

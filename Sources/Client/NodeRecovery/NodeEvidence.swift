@@ -164,6 +164,7 @@ struct NodeEvidence {
         facts.recorded = controller.flatMap { ClusterID(text: $0.record.wantedClusterID) }
         facts.left = (controller?.record.formerClusterIDs ?? []).compactMap { ClusterID(text: $0) }
         (facts.gone, facts.replaces) = (options.gone, options.replaces)
+        facts.isMoving = options.address != nil && preparation.writer != nil
         facts.remembered = [storage?.members, controller?.members, link?.members].flatMap { $0 ?? [] }
         facts.history = (storage?.history ?? []).union(
             ([controller?.cluster] + notes.map { ClusterID(text: $0.clusterID) }).compactMap(\.self))

@@ -186,6 +186,7 @@ struct NodeRecovery {
     /// Fails before any change if the member could not start afterwards.
     private func requireFit(_ choice: NodeChoice, _ facts: NodeFacts, _ diagnosis: NodeDiagnosis) throws {
         if case .promote = choice { return }
+        guard diagnosis.dangers.isEmpty else { throw CommandFailure(text(facts).text(of: diagnosis.dangers)) }
         guard choice != .start else { return }
         guard !diagnosis.lacksRoom else {
             throw CommandFailure("nothing was changed, because the disk has no room for new data; free space first")

@@ -62,7 +62,7 @@ struct NodeRecoveryText {
         // The plan or the error says what to do about the other causes.
         let findings: [String] = diagnosis.causes.flatMap { cause in
             ["\(cause.finding.code.rawValue): \(cause.finding.message)"]
-                + (cause.treatment == .advice ? ["Remedy: \(cause.finding.remedy)"] : [])
+                + ([.advice, .danger].contains(cause.treatment) ? ["Remedy: \(cause.finding.remedy)"] : [])
         }
         return [
             ("Node", ["\(name), described by \(node.file)"]), ("Members", members),

@@ -43,10 +43,13 @@ set_flag() { # N NAME VALUE
     fi
 }
 
-# Larger values would leave many free pages, which a defragmentation gives back.
-put_large() { # N COUNT
-    local key
-    for key in $(seq "$2"); do head -c 60000 /dev/zero | tr '\0' x | ctl "$1" put "/large/$key" >/dev/null 2>&1 || return 1; done
+# Each batch has 300 kB. Large values would leave many free pages, which a defragmentation gives back.
+put_large() { # N BATCHES
+    local batch value
+    value=$(head -c 3000 /dev/zero | tr '\0' x)
+    for batch in $(seq "$2"); do
+        { echo && seq -f "put /large/$batch-%03g $value" 100 && echo && echo; } | ctl "$1" txn >/dev/null 2>&1 || return 1
+    done
 }
 
 story_full_disk() {
@@ -59,7 +62,7 @@ story_full_disk() {
     power_on 3
     eventually names_cause 3 NodeDiskFull
     # etcd serves until its database has to grow.
-    put_large 1 300
+    put_large 1 60
     eventually eval '! ctl 3 get any'
     refuses NodeDiskFull 3
     rm "cp3$data/other"
@@ -171,7 +174,7 @@ story_full_quota() {
         power_on "$n"
         eventually ctl "$n" get any
     done
-    put_large 1 400 || true
+    put_large 1 100 || true
     shows NOSPACE ctl 1 alarm list
     for n in 3 2 1; do follow_remedy "$n" QuotaFilledByKeys; done
     equal alarms "$(ctl 1 alarm list)" ''

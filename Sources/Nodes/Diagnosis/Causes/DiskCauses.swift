@@ -35,15 +35,20 @@ struct DiskCauses {
         machine.lacks.compactMap { lack in
             guard case .mount(let point) = lack else { return nil }
             let message: String = "the disk at \(point) is not mounted, and may have the data of etcd"
-            let orRemove: Remedy = "If that disk is gone, remove it from /etc/fstab."
             guard node.runs else {
                 return node.cause(
                     .nodeDiskUnusable, .critical, message,
-                    remedy: "Run `mount \(point)`, then \(node.recover()). \(orRemove)", .obstacle)
+                    remedy:
+                        "Run `mount \(point)`, then \(node.recover()). If that disk is gone, remove it from /etc/fstab.",
+                    .obstacle)
             }
             return node.cause(
-                .nodeDiskUnusable, .critical, "\(message); etcd runs with other data below that mount point",
-                remedy: "Run `mount \(point)`. Then \(node.restart). \(orRemove)", .obstacle)
+                .nodeDiskUnusable, .critical,
+                "\(message); etcd runs with other data below that mount point\(node.facts.ownSighting?.revision.map { ", at revision \($0)" } ?? "")",
+                remedy: """
+                    If etcd serves the right data, do not mount the disk over it; remove the disk from /etc/fstab. \
+                    Otherwise save what etcd serves with "lodestone snapshot save", run `mount \(point)`, and \(node.restart).
+                    """, .obstacle)
         }
     }
 

@@ -30,11 +30,23 @@ struct MembershipCauses {
     private var keepsData: Remedy { "Its present data is kept beside the new one." }
 
     var all: [NodeCause] {
-        if let own = removed ?? lostData { return [own] }
+        if let own = copied ?? removed ?? lostData { return [own] }
         return [otherCluster ?? strangers, stalePeerURL, leftovers, neverStarted].compactMap(\.self) + learners
     }
 
     // MARK: This member
+
+    private var copied: NodeCause? {
+        facts.original.map { original in
+            node.cause(
+                .memberDataLost, .critical,
+                "this disk has the data of \(original.label), which answers at \(original.peerURLs.listed) on another machine",
+                remedy: """
+                    If this machine is a copy, give its member a name of its own in \(node.settings), and run \
+                    \(node.recover()). If that URL leads here through a NAT, set it as --initial-advertise-peer-urls.
+                    """, .newData)
+        }
+    }
 
     private var removed: NodeCause? {
         let peer: PeerSighting? = facts.peers.first { $0.serves && $0.cluster == node.cluster }

@@ -49,17 +49,19 @@ struct NetworkCauses {
 
     /// An advertised address can be that of a NAT, so it counts only if the member does not answer there.
     private var goneAddress: NodeCause? {
-        func isForeign(_ url: Endpoint) -> Bool {
-            !url.isWildcard && url.isNumeric && !node.addresses(of: url).contains(where: node.isOwn)
-        }
-        let bound: [String] = node.urls.listening.filter(isForeign).map(\.host)
-        let advertised: [String] = node.urls.advertisedPeer.filter(isForeign).map(\.host)
+        let bound: [String] = node.foreignAddresses
+        let advertised: [String] = node.urls.advertisedPeer.filter(node.isForeign).map(\.host)
         let isUnanswered: Bool = node.runs && node.facts.ownSighting?.isOnlyLocal == true
         guard let former = (bound + (isUnanswered ? advertised : [])).first, !node.serves || isUnanswered
         else { return nil }
         let present: [String] = machine.addresses.filter { !HostName.isLoopback($0) && !$0.hasPrefix("fe80:") }
         let new: String? = machine.routes[former] ?? present.first { $0.contains(":") == former.contains(":") }
-        let keep: Remedy = "If the machine should have \(former), give it that address again, and \(node.start)."
+        let nat: Remedy =
+            bound.isEmpty ? "If others reach this machine at \(former) through a NAT, change nothing. " : ""
+        let keep: Remedy =
+            node.isImitated
+            ? "Another machine serves there as this member; if this one is a copy, give its member a name of its own."
+            : "\(nat)If the machine should have \(former), give it that address again, and \(node.start)."
         let move: Remedy =
             !node.isRepairable
             ? "Otherwise correct \(node.settings), and the certificates."

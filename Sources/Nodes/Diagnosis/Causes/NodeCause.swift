@@ -6,6 +6,8 @@ package struct NodeCause: Sendable, Equatable {
     package enum Treatment: Sendable, Equatable {
         /// It neither stops a repair, nor is one.
         case advice
+        /// etcd serves, but would not start again, so nothing may stop it.
+        case danger
         /// A person has to remove it; a new member on this machine would meet it too.
         case obstacle
         /// `recover` removes it, and keeps the data of the member.
@@ -34,6 +36,14 @@ package enum NodeCure: Sendable, Equatable {
     case updatePeerURLs(of: MemberID, to: [String])
     /// Removes members that have no data.
     case remove([EtcdMember])
+
+    var restarts: Bool {
+        switch self {
+        case .setFlags(_, let restarts): restarts
+        case .raiseQuota: true
+        case .updatePeerURLs, .remove: false
+        }
+    }
 
     /// The step as a sentence of a plan.
     package var step: String {

@@ -50,14 +50,25 @@ package struct NodeDiagnosis: Sendable {
         let known: [NodeCause] = ofMachine + (isBlocked ? [] : MembershipCauses(node: node).all)
         let isExplained: Bool = isBlocked || known.contains { $0.treatment == .newData }
         let all: [NodeCause] = known + (isExplained ? [] : ProcessCauses(node: node, known: known).all)
-        causes = [Severity.critical, .warning, .info].flatMap { level in all.filter { $0.finding.severity == level } }
+        let forbidsRestart: Bool = all.contains { [.danger, .obstacle, .newData].contains($0.treatment) }
+        let safe: [NodeCause] = all.map { forbidsRestart ? Self.postponingRestart($0) : $0 }
+        causes = [Severity.critical, .warning, .info].flatMap { level in safe.filter { $0.finding.severity == level } }
         lacksRoom = disk.lacksRoom
         isSeen = node.serves
         state = node.serves ? "\(node.name) serves" : "\(node.name) was not seen to serve"
     }
 
+    private static func postponingRestart(_ cause: NodeCause) -> NodeCause {
+        guard case .cure(let cure) = cause.treatment, cure.restarts else { return cause }
+        var finding: Finding = cause.finding
+        finding.remedySteps = "Remove the other causes first, because this step restarts etcd. \(finding.remedySteps)"
+        return NodeCause(finding, .advice)
+    }
+
     package var findings: [Finding] { causes.map(\.finding) }
     package var obstacles: [Finding] { causes.filter { $0.treatment == .obstacle }.map(\.finding) }
+    /// The reasons why a member that serves would not start again.
+    package var dangers: [Finding] { causes.filter { $0.treatment == .danger }.map(\.finding) }
     /// Whether a plain start is known to fail.
     package var needsNewData: Bool { causes.contains { $0.treatment == .newData } }
 

@@ -24,11 +24,17 @@ struct NodeSituation {
     // MARK: The state of the member
 
     var name: String { facts.own.label }
-    var serves: Bool { facts.ownSighting?.serves == true }
+    var serves: Bool { facts.ownSighting?.serves == true && !isImitated }
+
+    /// The addresses at which etcd should listen, and which this machine does not have.
+    var foreignAddresses: [String] { urls.listening.filter(isForeign).map(\.host) }
+
+    /// Whether another machine answers at the member's address, as for a copy of that machine.
+    var isImitated: Bool { machine.process == nil && facts.ownSighting != nil && !foreignAddresses.isEmpty }
 
     /// Whether etcd runs, and not only for the moment between a start and its next failure.
     var runs: Bool {
-        guard let process = machine.process else { return facts.ownSighting != nil }
+        guard let process = machine.process else { return facts.ownSighting != nil && !isImitated }
         let hasJustFailed: Bool = process.age < Self.startTime && ![nil, .terminated].contains(exitReason)
         return serves || !hasJustFailed
     }
@@ -50,12 +56,7 @@ struct NodeSituation {
     /// The entry of this member in that list.
     var entry: EtcdMember? { listed.first { $0.id == facts.own.id } }
 
-    /// Whether the others keep their majority during a restart; one or two members never do, so they may restart.
-    var mayRestart: Bool {
-        guard serves, let group else { return true }
-        let voters: Int = group.members.count { !$0.isLearner }
-        return voters < 3 || (group.sightings.count - 1) * 2 > voters
-    }
+    var mayRestart: Bool { !serves || group?.toleratesRestart != false }
 
     /// Whether `recover` can change the files of the member, and start it.
     var isRepairable: Bool {
@@ -69,6 +70,10 @@ struct NodeSituation {
 
     /// Whether an address leads to this machine.
     func isOwn(address: String) -> Bool { HostName.isLoopback(address) || machine.addresses.contains(address) }
+
+    func isForeign(_ url: Endpoint) -> Bool {
+        !url.isWildcard && url.isNumeric && !addresses(of: url).contains(where: isOwn)
+    }
 
     func addresses(of url: Endpoint) -> [String] { machine.resolved[url.host] ?? [url.host] }
 
@@ -91,7 +96,7 @@ struct NodeSituation {
     /// A cause that keeps etcd from starting: an obstacle now, or a danger while it still serves.
     func hindrance(_ code: FindingCode, _ message: String, steps: Remedy) -> NodeCause {
         guard !serves else {
-            return cause(code, .warning, "\(message); the next start of etcd fails", remedy: steps, .advice)
+            return cause(code, .warning, "\(message); the next start of etcd fails", remedy: steps, .danger)
         }
         return cause(code, .critical, message + lastWords, remedy: "\(steps) Then \(start).", .obstacle)
     }

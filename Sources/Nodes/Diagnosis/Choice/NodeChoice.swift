@@ -128,6 +128,9 @@ package enum NodeChoice: Sendable, Equatable {
             if serves, facts.outvoted.isEmpty, let alarm = group.sightings.flatMap(\.alarms).first {
                 return .refuse(.alarm(alarm))
             }
+            if serves, facts.outvoted.isEmpty, facts.isMoving, !facts.hasFailedToStart {
+                return group.toleratesRestart ? .start : .refuse(.needed)
+            }
             if serves { return facts.outvoted.isEmpty ? .nothing(group) : .refuse(.wrongMembers(facts.outvoted)) }
             if let learner = group.members.first(where: { $0.isLearner && $0.id == facts.disk.identity?.member }),
                 facts.ownSighting?.cluster == group.cluster

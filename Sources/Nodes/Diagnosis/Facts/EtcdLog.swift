@@ -147,17 +147,12 @@ package struct EtcdLog: Sendable {
 
     private mutating func add(_ text: Substring, at time: Timestamp?) {
         if Self.starts.contains(where: text.contains) { beginRun() }
-        if !text.isEmpty { runs[runs.count - 1].append(Line(text: text, time: time)) }
+        // etcd logs its variables with their values, which can be passwords.
+        let showsValue: Bool = text.contains("environment variable") && !text.contains("shadowed")
+        if !text.isEmpty, !showsValue { runs[runs.count - 1].append(Line(text: text, time: time)) }
     }
 
-    /// Lines before the first one of a start, such as those on variables, stay with it.
-    private mutating func beginRun() {
-        let last: [Line] = runs[runs.count - 1]
-        let isPreface: Bool = last.allSatisfy {
-            $0.text.contains("environment variable") && !$0.text.contains("shadowed")
-        }
-        if !isPreface { runs.append([]) }
-    }
+    private mutating func beginRun() { runs.append([]) }
 
     private static func lines(of text: String) -> [Substring] { text.split(whereSeparator: \.isNewline) }
 }

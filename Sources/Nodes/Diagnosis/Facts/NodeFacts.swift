@@ -68,6 +68,8 @@ package struct NodeFacts: Sendable {
     package var own: EtcdMember
     package var sightings: [PeerSighting] = []
     package var disk: Disk = Disk()
+    /// The member on another machine that has the ID of this disk, which is then a copy.
+    package var original: EtcdMember?
     package var stored: Stored?
     /// Why a storage that was named or is known cannot be read.
     package var storageProblem: String?
@@ -88,6 +90,8 @@ package struct NodeFacts: Sendable {
     package var hasFailedToStart: Bool = false
 
     package var gone: [String] = []
+    /// Whether the files of the node get a new address.
+    package var isMoving: Bool = false
     /// Whether the user gives up the data of this member.
     package var replaces: Bool = false
     /// The member of the cluster that the user has chosen.

@@ -96,6 +96,11 @@ package struct ServingGroup: Sendable, Equatable {
 
     /// The list of members, also those that do not serve.
     package var members: [EtcdMember] { (sightings.first(where: \.isLeader) ?? sightings[0]).members }
+    /// Whether a majority stays during the restart of a serving member; one or two members never keep it, so they may restart.
+    var toleratesRestart: Bool {
+        let voters: Int = members.count { !$0.isLearner }
+        return voters < 3 || (sightings.count - 1) * 2 > voters
+    }
     package var revision: Int64? { sightings.compactMap(\.revision).max() }
     package var names: [String] { sightings.map(\.member.label) }
     package var urls: [String] { sightings.compactMap(\.servingURL) }

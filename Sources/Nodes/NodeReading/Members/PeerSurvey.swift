@@ -13,11 +13,14 @@ package struct PeerSurvey: Sendable {
     var peerTLS: TLSOptions = TLSOptions()
     package var credentials: EtcdCredentials?
 
-    package init(engine: HTTPEngine, credentials: EtcdCredentials? = nil) {
+    package init(engine: HTTPEngine, credentials: EtcdCredentials? = nil, asksForHashes: Bool = true) {
+        self.asksForHashes = asksForHashes
         self.engine = engine
         self.credentials = credentials
     }
 
+    /// Whether a member that does not serve is asked for its hash, the only way to its revision; this holds up its writes.
+    private let asksForHashes: Bool
     /// The URLs at which the member of this node listens, for a machine on which the advertised ones fail.
     private var local: (peer: [String], client: [String]) = ([], [])
     /// The name in the certificate at each of those that is not advertised.
@@ -134,7 +137,7 @@ package struct PeerSurvey: Sendable {
         }
         if seen.serves { seen.distrust = nil }
         // The hash reads the whole database, which harms no client of a member that does not serve.
-        if seen.cluster != nil, !seen.serves, seen.revision == nil, seen.distrust == nil,
+        if asksForHashes, seen.cluster != nil, !seen.serves, seen.revision == nil, seen.distrust == nil,
             let url = peerURLs.first,
             let answer = try? await page(
                 HTTPClientRequest(path: "/members/hashkv", body: Array(#"{"revision":0}"#.utf8), timeout: .seconds(30)),

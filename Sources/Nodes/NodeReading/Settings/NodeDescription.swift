@@ -78,6 +78,18 @@ package struct NodeDescription: Sendable, Equatable {
             clientURLs: clientURLs)
     }
 
+    /// Takes the peer URLs from the data: etcd needs their flag only at its first start, so it can be missing or outdated.
+    package mutating func completePeerURLs() {
+        let disk: MemberDisk = MemberDisk(dataDirectory ?? "", logDirectory: logDirectory)
+        let stored: [String] = disk.stored?.members.first { $0.id == disk.identity?.member }?.peerURLs ?? []
+        let listening: [String] = Self.list(flags["listen-peer-urls"]).filter { url in
+            (try? Endpoint(url: url)).map { !$0.isOnLoopback && !$0.isWildcard } ?? false
+        }
+        if peerURLs.isEmpty || stored.contains(where: listening.contains) {
+            peerURLs = stored.isEmpty ? listening : stored
+        }
+    }
+
     /// Whether one of these URLs leads to the member of this node.
     package func isReached(at urls: [String]) -> Bool {
         let own: [String] =

@@ -101,12 +101,15 @@ package struct NodeSurvey: Sendable {
         guard let id else { return }
         let advertised: PeerSighting? = facts.ownSighting
         let listed: PeerSighting? = facts.sightings.first { $0.cluster != nil && $0.member.id == id }
-        guard isRunning else {
-            // If another machine answers with this ID, the disk is a copy.
-            if listed?.member.hasAddress(of: facts.own) ?? true { facts.own.id = id }
-            return
-        }
+        let isElsewhere: Bool =
+            listed.map { seen in
+                !seen.member.hasAddress(of: facts.own)
+                    && !(isRunning && LocalAddress.isOwn(anyOf: seen.member.peerURLs))
+            } ?? false
+        facts.original = isElsewhere ? listed?.member : nil
+        guard !isElsewhere else { return }
         facts.own.id = id
+        guard isRunning else { return }
         var own: PeerSighting? = advertised?.serves == true ? advertised : nil
         if own == nil, let local = await asked, local.cluster != nil {
             own = local

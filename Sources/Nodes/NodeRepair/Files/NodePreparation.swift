@@ -90,22 +90,10 @@ package struct NodePreparation: Sendable {
             // A file that etcd needs and still lacks is reported before any change.
             try? plan(own, isOwn: true, isErased: false, authorities, options)
         }
-        completePeerURLs()
+        node.completePeerURLs()
         if let name = options.member, name != node.name {
             throw NodeFailure(
                 "\"--member\": \(node.file.inert) names the member \(node.member.name.inert), not \(name)")
-        }
-    }
-
-    /// etcd needs the flag with its peer URLs only at its first start, so the flag can be missing or outdated.
-    private mutating func completePeerURLs() {
-        let disk: MemberDisk = MemberDisk(node.dataDirectory ?? "", logDirectory: node.logDirectory)
-        let stored: [String] = disk.stored?.members.first { $0.id == disk.identity?.member }?.peerURLs ?? []
-        let listening: [String] = NodeDescription.list(node.flags["listen-peer-urls"]).filter {
-            !Self.hosts(in: [$0]).isEmpty
-        }
-        if node.peerURLs.isEmpty || stored.contains(where: listening.contains) {
-            node.peerURLs = stored.isEmpty ? listening : stored
         }
     }
 
