@@ -236,6 +236,13 @@ struct NodeDiagnosisTests {
             diagnosis {
                 stale(&$0); $0.loseQuorum()
             }.cures == [])
+        for flag in [nil, "http://localhost:2380"] {
+            let forgotten = diagnosis {
+                $0.machine.flags["listen-peer-urls"] = nil
+                $0.machine.flags["initial-advertise-peer-urls"] = flag
+            }
+            #expect(forgotten.findings.map(\.code) == [.peerURLStale] && forgotten.cures == [])
+        }
         let behindNAT = causes {
             $0.list { $0[0].peerURLs = ["http://192.0.2.1:2380"] }
             $0.facts.sightings[0].isAtListedPeerURL = true

@@ -165,8 +165,12 @@ struct MembershipCauses {
         }
         let isDefault: Bool = entry.peerURLs == [EtcdMember.defaultPeerURL]
         guard !listed.isEmpty, isHidden || !works && (isReplaced || isOfMachine || isDefault) else { return nil }
-        let usable: [Endpoint] = wanted.isEmpty ? node.urls.listenPeer.filter { !$0.isWildcard } : wanted
-        let urls: [String] = usable.filter { node.leads($0, to: node.urls.listenPeer) }.map(\.url)
+        // Without the flag, a listed URL of this machine is right, and the URLs to listen at are wrong.
+        let usable: [Endpoint] = wanted.isEmpty && isDefault ? node.urls.listenPeer : wanted
+        let isLocal: Bool = listed.allSatisfy(\.isOnLoopback)
+        let urls: [String] = usable.filter { url in
+            !url.isWildcard && (isLocal || !url.isOnLoopback) && node.leads(url, to: node.urls.listenPeer)
+        }.map(\.url)
         let message: String =
             "the list of members has the peer URL \(entry.peerURLs.listed) for \(node.name), but etcd listens at "
             + "\(node.urls.listenPeer.map(\.url).listed); other members cannot call it"
