@@ -118,7 +118,9 @@ struct DiskCauses {
 
     private var filledQuota: NodeCause? {
         guard let use = machine.databaseUse, use.liveSize.bytes > use.quota.bytes / 10 * 8 else { return nil }
-        let raised: ByteCount = ByteCount(max(use.quota.bytes, use.fileSize.bytes) * 2)
+        // The files of the members differ a little, but their quotas should not.
+        var raised: ByteCount = ByteCount(use.quota.bytes * 2)
+        while raised <= use.fileSize { raised = ByteCount(raised.bytes * 2) }
         let largest: String = use.largestPrefix.isEmpty ? "keys without a common prefix" : use.largestPrefix
         let isCurable: Bool = node.isRepairable && node.serves && node.mayRestart
         let raise: Remedy =
