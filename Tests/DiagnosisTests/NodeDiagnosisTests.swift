@@ -94,6 +94,7 @@ struct NodeDiagnosisTests {
         #expect(causes { _ in } == [])
         #expect(diagnosis { $0.end() }.judgement.verdict == .degraded)
         #expect(diagnosis { $0.silence(0) }.judgement.verdict == .degraded)
+        #expect(diagnosis { $0.silence(1, 2) }.findings.map(\.members) == [["b", "c"]])
         #expect(causes { $0.end() } == ["MemberStopped repair: \(start); lodestone check"])
     }
 
@@ -310,7 +311,7 @@ struct NodeDiagnosisTests {
         #expect(
             causes {
                 fill(&$0, live: 95); $0.silence(2)
-            } == ["QuotaFilledByKeys advice: recover"])
+            } == ["QuotaFilledByKeys advice: recover", "MemberUnreachable advice: lodestone check"])
         #expect(causes { fill(&$0, live: 20) } == [])
     }
 

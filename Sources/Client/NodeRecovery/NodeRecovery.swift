@@ -97,7 +97,9 @@ struct NodeRecovery {
         try show(text.rows(with: diagnosis) + text.rows(for: choice))
         if case .refuse(let refusal) = choice { throw CommandFailure(text.text(of: refusal)) }
         if case .nothing(let group) = choice {
-            return try await conclude(group, facts, hasActed: false, isSound: diagnosis.judgement.verdict == .healthy)
+            return try await conclude(
+                group, facts, hasActed: false,
+                isSound: !diagnosis.findings.contains { $0.severity > .info && $0.members.contains(facts.own.label) })
         }
         if let server = preparation.node.server {
             for (number, step) in zip(1..., await text.steps(of: server, for: choice)) { try say("\(number). \(step)") }

@@ -65,8 +65,10 @@ struct DiskCauses {
     private func full(_ volume: MachineFacts.Volume) -> NodeCause? {
         let isExhausted: Bool = volume.available < .mebibytes(1) || !volume.hasFreeInodes
         guard isExhausted || volume.available < Self.room else { return nil }
-        let state: String = volume.hasFreeInodes ? "\(volume.available.rounded) of free space" : "no free inode"
-        let message: String = "the file system of \(volume.directory) has \(state), and etcd needs \(Self.room.rounded)"
+        let state: String =
+            volume.hasFreeInodes
+            ? "\(volume.available.rounded) of free space, and etcd needs \(Self.room.rounded)" : "no free inode"
+        let message: String = "the file system of \(volume.directory) has \(state)"
         let measure: String = volume.hasFreeInodes ? "--human-readable" : "--inodes"
         let steps: Remedy = """
             Free space in \(volume.mountPoint), or enlarge it; `du --one-file-system --max-depth=2 \(measure) \

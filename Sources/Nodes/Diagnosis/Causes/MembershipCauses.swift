@@ -31,7 +31,8 @@ struct MembershipCauses {
 
     var all: [NodeCause] {
         if let own = copied ?? removed ?? lostData { return [own] }
-        return [otherCluster ?? strangers, stalePeerURL, leftovers, neverStarted].compactMap(\.self) + learners
+        return [otherCluster ?? strangers, stalePeerURL, leftovers, neverStarted, silentVoters].compactMap(\.self)
+            + learners
     }
 
     // MARK: This member
@@ -244,6 +245,24 @@ struct MembershipCauses {
                 .memberNeverStarted, .warning, members: ids, message,
                 remedy: "\(start) Otherwise remove it with \(giveUp)."), named.isEmpty ? .advice : .cure(.remove(named))
         )
+    }
+
+    /// A read can succeed in the moment in which a member that ends at each start gives a quorum.
+    private var silentVoters: NodeCause? {
+        guard node.serves else { return nil }
+        let names: [String] = node.listed.filter { member in
+            let seen: PeerSighting? = facts.sightings.first { $0.member.id == member.id && $0.cluster != nil }
+            // As in k0s, a member may serve only the clients on its own machine.
+            let isHidden: Bool = seen != nil && !member.clientURLs.contains { HostName.isOnNetwork(url: $0) }
+            let isVoter: Bool =
+                !member.isLearner && !member.name.isEmpty && !facts.disk.leftovers.contains { $0.id == member.id }
+            return isVoter && !member.matches(facts.own) && seen?.serves != true && !isHidden
+        }.map(\.label)
+        guard !names.isEmpty else { return nil }
+        return NodeCause(
+            Finding(
+                .memberUnreachable, .warning, members: names, "this node has not seen \(names.listed) serve",
+                remedy: "Run `lodestone check` as root on \(names.listed)."), .advice)
     }
 
     private var learners: [NodeCause] {
