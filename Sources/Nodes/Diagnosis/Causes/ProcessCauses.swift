@@ -65,7 +65,7 @@ struct ProcessCauses {
         return node.hindrance(.memberEnds, reason.explanation, steps: steps)
     }
 
-    /// A panic mostly comes from the data. Any other failure would probably meet a new member too.
+    /// A panic mostly comes from the data; any other failure would probably meet a new member too.
     private func unexplained(isPanic: Bool) -> NodeCause {
         let isReplaced: Bool = isPanic || facts.replaces
         return node.cause(
