@@ -236,7 +236,9 @@ let package = Package(
                 "Kubernetes", "KeyRestore", "Pods", "Diagnosis", "NodeReading", "NodeRepair",
             ]),
         tests(of: "Diagnosis", ["Model", "Inspectors", "Hosts", "Etcd", "Archive"]),
-        tests(of: "NodeReading", ["Model", "System", "Crypto", "Transport", "Etcd", "Diagnosis", "TestSupport"]),
+        tests(
+            of: "NodeReading",
+            ["Model", "System", "Crypto", "Transport", "Etcd", "Inspectors", "Diagnosis", "TestSupport"]),
         tests(
             of: "NodeRepair",
             [

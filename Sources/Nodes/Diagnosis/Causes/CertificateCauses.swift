@@ -30,7 +30,7 @@ struct CertificateCauses {
         return invalid(
             files, "expired at \(end)",
             remedy:
-                "\(renew(files)) If it is not \(machine.time.wholeSeconds) now, do not renew anything: the clock is wrong; \(Self.setClock)."
+                clock(otherwise: renew(files))
         )
     }
 
@@ -42,8 +42,13 @@ struct CertificateCauses {
         return invalid(
             files, "will be valid only from \(start)",
             remedy:
-                "The clock of this machine shows \(machine.time.wholeSeconds). If that is wrong, \(Self.setClock). Otherwise: \(renew(files))"
+                clock(otherwise: renew(files))
         )
+    }
+
+    /// Certificates that are renewed by a wrong clock fail on all other machines.
+    private func clock(otherwise renewal: Remedy) -> Remedy {
+        "The clock of this machine shows \(machine.time.wholeSeconds). If that is wrong, \(Self.setClock). Otherwise: \(renewal)"
     }
 
     private func invalid(_ files: [MachineFacts.CertificateFile], _ state: String, remedy: Remedy) -> NodeCause {

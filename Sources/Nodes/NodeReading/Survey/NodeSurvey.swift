@@ -101,10 +101,11 @@ package struct NodeSurvey: Sendable {
         guard let id else { return }
         let advertised: PeerSighting? = facts.ownSighting
         let listed: PeerSighting? = facts.sightings.first { $0.cluster != nil && $0.member.id == id }
+        // A member at a new address answers only at its client port, which it has published itself.
         let isElsewhere: Bool =
             listed.map { seen in
-                !seen.member.hasAddress(of: facts.own)
-                    && !(isRunning && LocalAddress.isOwn(anyOf: seen.member.peerURLs))
+                let mayBeOwn: Bool = seen.peerPortFailure != nil || LocalAddress.isOwn(anyOf: seen.member.peerURLs)
+                return !seen.member.hasAddress(of: facts.own) && !(isRunning && mayBeOwn)
             } ?? false
         facts.original = isElsewhere ? listed?.member : nil
         guard !isElsewhere else { return }
