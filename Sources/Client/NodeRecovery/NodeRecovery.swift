@@ -75,7 +75,8 @@ struct NodeRecovery {
         guard diagnosis.cures.isEmpty else { return try await cure(diagnosis, facts) }
         guard diagnosis.obstacles.isEmpty else {
             try show(text(facts).rows(with: diagnosis) + text(facts).rows(for: []))
-            throw CommandFailure(text(facts).text(of: diagnosis.obstacles))
+            throw CommandFailure(
+                text(facts).text(of: diagnosis.obstacles, hasActed: hasFailedToStart || !cured.isEmpty))
         }
         if case .found = NodeChoice(facts), let storage = evidence.storage {
             try session.console.note("no majority answers; checking that the storage gets no new changes")
@@ -188,7 +189,9 @@ struct NodeRecovery {
     /// Fails before any change if the member could not start afterwards.
     private func requireFit(_ choice: NodeChoice, _ facts: NodeFacts, _ diagnosis: NodeDiagnosis) throws {
         if case .promote = choice { return }
-        guard diagnosis.dangers.isEmpty else { throw CommandFailure(text(facts).text(of: diagnosis.dangers)) }
+        guard diagnosis.dangers.isEmpty else {
+            throw CommandFailure(text(facts).text(of: diagnosis.dangers, hasActed: !cured.isEmpty))
+        }
         guard choice != .start else { return }
         guard !diagnosis.lacksRoom else {
             throw CommandFailure("nothing was changed, because the disk has no room for new data; free space first")

@@ -89,8 +89,8 @@ struct NodeRecoveryText {
     }
 
     /// Why nothing can be done yet, and what to do.
-    func text(of obstacles: [Finding]) -> String {
-        (["nothing was changed, because no repair of the data removes this:"]
+    func text(of obstacles: [Finding], hasActed: Bool) -> String {
+        (["nothing \(hasActed ? "more " : "")was changed, because a repair does not remove this cause:"]
             + obstacles.map { "\($0.code.rawValue): \($0.remedy)" }).joined(separator: "\n")
     }
 
