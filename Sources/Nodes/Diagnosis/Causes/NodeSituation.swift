@@ -36,7 +36,9 @@ struct NodeSituation {
     var runs: Bool {
         guard let process = machine.process else { return facts.ownSighting != nil && !isImitated }
         let hasJustFailed: Bool = process.age < Self.startTime && ![nil, .terminated].contains(exitReason)
-        return serves || !hasJustFailed
+        // The words before the start of a new learner are about the data that it has replaced.
+        let isJoining: Bool = facts.ownSighting?.member.isLearner == true
+        return serves || isJoining || !hasJustFailed
     }
 
     /// Why etcd has ended the last time; nil if its log does not show an end.
