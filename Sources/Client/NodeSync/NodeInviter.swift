@@ -1,6 +1,8 @@
 import Crypto
+import Diagnosis
 import Model
 import System
+import Transport
 
 /// Creates the commands with which further nodes link themselves to an Imported cluster.
 struct NodeInviter {
@@ -56,7 +58,7 @@ struct NodeInviter {
     private func reachableServers() throws -> [String] {
         guard servers.isEmpty else { return servers }
         guard let first = route.servers.first, let host = MemberStatus.host(of: first),
-            HostName.isLoopback(host) || ["0.0.0.0", "::"].contains(host)
+            HostName.isLoopback(host) || Endpoint.wildcards.contains(host)
         else { return route.servers }
         let members: [String] = record.status.members.map(\.endpoint).filter(HostName.isOnNetwork).compactMap(
             MemberStatus.host)

@@ -74,8 +74,7 @@ struct NetworkCauses {
     }
 
     private var unresolvedNames: NodeCause? {
-        let members: [EtcdMember] = node.listed.isEmpty ? node.facts.disk.members : node.listed
-        let urls: [Endpoint] = members.flatMap(\.peerURLs).compactMap { try? Endpoint(url: $0) }
+        let urls: [Endpoint] = node.knownMembers.flatMap(\.peerURLs).compactMap { try? Endpoint(url: $0) }
         let names: [String] = (node.urls.advertisedPeer + urls).map(\.host).filter { machine.resolved[$0] == [] }
         guard !names.isEmpty else { return nil }
         return node.cause(

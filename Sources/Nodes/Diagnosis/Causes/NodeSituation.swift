@@ -55,7 +55,10 @@ struct NodeSituation {
         group?.members ?? facts.ownSighting?.members ?? facts.peers.first { $0.cluster == cluster }?.members ?? []
     }
 
-    /// The entry of this member in that list.
+    /// That list, or the one on the disk if no member answers.
+    var knownMembers: [EtcdMember] { listed.isEmpty ? facts.disk.members : listed }
+
+    /// The entry of this member in the list of a running one.
     var entry: EtcdMember? { listed.first { $0.id == facts.own.id } }
 
     var mayRestart: Bool { !serves || group?.toleratesRestart != false }

@@ -44,8 +44,7 @@ struct SettingsCauses {
     private var forced: NodeCause? {
         // A recovery that writes the files of the node turns the flag off in them.
         guard machine.flags[Self.force] == "true", !machine.isPlanned else { return nil }
-        let others: [String] = (node.listed.isEmpty ? node.facts.disk.members : node.listed)
-            .filter { $0.id != node.facts.own.id }.map(\.label)
+        let others: [String] = node.knownMembers.filter { $0.id != node.facts.own.id }.map(\.label)
         // The checkup reads the command line of the process, which only a restart changes.
         let restarts: Bool = node.runs && (machine.process?.arguments[Self.force] != nil || node.isStaticPod)
         let isCurable: Bool = node.isRepairable && (!restarts || node.mayRestart)

@@ -3,7 +3,7 @@ import Transport
 
 extension Endpoint {
     /// The addresses with which a socket listens at all others.
-    static let wildcards: [String] = ["0.0.0.0", "::"]
+    package static let wildcards: [String] = ["0.0.0.0", "::"]
 
     package var isWildcard: Bool { Self.wildcards.contains(host) }
 

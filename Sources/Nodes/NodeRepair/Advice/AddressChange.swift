@@ -1,6 +1,8 @@
+import Diagnosis
 import Etcd
 import Model
 import NodeReading
+import Transport
 
 /// A member has left an address.
 struct AddressChange: Sendable, Hashable {
@@ -24,7 +26,7 @@ struct AddressChange: Sendable, Hashable {
 
     static func addresses(of member: EtcdMember) -> [String] {
         (member.peerURLs + member.clientURLs).compactMap(MemberStatus.host).filter {
-            LocalAddress.isNumeric($0) && !HostName.isLoopback($0) && !["0.0.0.0", "::"].contains($0)
+            LocalAddress.isNumeric($0) && !HostName.isLoopback($0) && !Endpoint.wildcards.contains($0)
         }
     }
 

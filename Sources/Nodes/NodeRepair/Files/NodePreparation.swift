@@ -132,7 +132,7 @@ package struct NodePreparation: Sendable {
     private static func hosts(in urls: [String]) -> [String] {
         urls.compactMap { try? Endpoint(url: $0) }.filter { !$0.isOnLoopback }.map {
             $0.host.filter { !"[]".contains($0) }
-        }.filter { !["0.0.0.0", "::"].contains($0) }.distinct
+        }.filter { !Endpoint.wildcards.contains($0) }.distinct
     }
 
     private mutating func plan(
