@@ -83,19 +83,36 @@ package enum BackupChoice {
         }
     }
 
+    /// The backups that a default choice may take.
+    package static func kept(among backups: [BackupManifest], abandoned: Set<ClusterID>) -> [BackupManifest] {
+        backups.filter { ClusterID(text: $0.cluster.id).map { !abandoned.contains($0) } ?? true }
+    }
+
     /// The incarnation that continues all others; nil if a person must choose, as after members have started empty.
-    package static func lastIncarnation(among backups: [BackupManifest]) -> String? {
-        let accepted: [BackupManifest] = backups.filter {
+    package static func lastIncarnation(among backups: [BackupManifest], abandoned: Set<ClusterID> = []) -> String? {
+        let accepted: [BackupManifest] = kept(among: backups, abandoned: abandoned).filter {
             !$0.cluster.incarnation.hasSuffix(EtcdCluster.unacceptedSuffix)
         }
         let ids: Set<ClusterID> = Set(accepted.compactMap { ClusterID(text: $0.cluster.id) })
         let ends: [BackupManifest] = accepted.filter { backup in
             !ids.contains { RestoredCluster.isRestored($0, from: ClusterID(text: backup.cluster.id) ?? 0) }
         }
-        guard let newest = ends.max(by: { $0.finished < $1.finished }),
+        guard !hasFork(accepted), let newest = ends.max(by: { $0.finished < $1.finished }),
             ends.allSatisfy({ $0.cluster.id == newest.cluster.id || $0.content.revision < newest.content.revision })
         else { return nil }
         return newest.cluster.incarnation
+    }
+
+    /// Whether a cluster was still backed up after the first backup of one that was restored from it.
+    static func hasFork(_ backups: [BackupManifest]) -> Bool {
+        let times: [ClusterID: [Timestamp]] = Dictionary(grouping: backups) { ClusterID(text: $0.cluster.id) ?? 0 }
+            .mapValues { $0.map(\.started) }
+        return times.contains { descendant, own in
+            times.contains { source, others in
+                guard let last = others.max(), let first = own.min(), last > first else { return false }
+                return RestoredCluster.isRestored(descendant, from: source)
+            }
+        }
     }
 
     /// The incarnation in which a point lies; nil if a person must choose it.

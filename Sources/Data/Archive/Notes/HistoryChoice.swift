@@ -1,0 +1,61 @@
+package import Model
+
+/// A person's choice between clusters that both have writes of their own.
+///
+/// No restore takes an abandoned cluster unless it is named. Each choice repeats what the earlier ones still say, so
+/// a reader needs only those with the highest number.
+package struct HistoryChoice: Structure {
+    package var formatVersion: Int = 1
+    package var sequence: Int = 0
+    package var chosen: String = ""
+    package var abandoned: [String] = []
+    package var requests: [String] = []
+    package var time: Timestamp?
+
+    package init() {}
+
+    package static let fields: [Field<HistoryChoice>] = [
+        Field("formatVersion", \.formatVersion, "The format of this document.", required: true),
+        Field("sequence", \.sequence, "The number of the choice; a higher one replaces it.", required: true),
+        Field("chosen", \.chosen, "The ID of the cluster that counts.", required: true),
+        Field("abandoned", \.abandoned, "The IDs of all clusters that are abandoned now."),
+        Field("requests", \.requests, "The acceptances in a record that this choice or an earlier one has stored."),
+        Field("time", \.time, "When the choice was stored; it orders nothing."),
+    ]
+
+    /// The clusters that are abandoned now.
+    ///
+    /// - Throws: `ArchiveError`, also if the last choice cannot be read and there are several incarnations.
+    package static func abandoned(at place: BackupLocation, keys: BackupKeyring?) async throws -> Set<ClusterID> {
+        try await HistoryChoices(NoteFolder(at: place, keys: keys)).abandoned()
+    }
+
+    /// Stores a choice, unless the storage says so already; it takes back an earlier one against `chosen`.
+    ///
+    /// - Throws: `ArchiveError`.
+    package static func store(
+        chosen: ClusterID, abandoned: Set<ClusterID>, at place: BackupLocation, keys: BackupKeyring?, time: Timestamp
+    ) async throws {
+        try await HistoryChoices(NoteFolder(at: place, keys: keys)).store(
+            chosen: chosen, abandoned: abandoned, time: time)
+    }
+
+    /// Joins choices with the same number, whose writers did not see each other.
+    ///
+    /// Where they contradict each other, neither cluster is abandoned, so a person must choose again.
+    static func joining(_ choices: [HistoryChoice]) -> HistoryChoice? {
+        guard var joined = choices.last else { return nil }
+        joined.abandoned = Set(choices.flatMap(\.abandoned)).subtracting(choices.map(\.chosen)).sorted()
+        joined.requests = Set(choices.flatMap(\.requests)).sorted()
+        return joined
+    }
+
+    /// What holds after a further choice; the number stays.
+    func followed(by chosen: ClusterID, abandoning others: Set<ClusterID>, request: String?) -> HistoryChoice {
+        var next: HistoryChoice = self
+        next.chosen = chosen.text
+        next.abandoned = Set(abandoned + others.map(\.text)).subtracting([chosen.text]).sorted()
+        next.requests = Set(requests + [request].compactMap(\.self)).sorted()
+        return next
+    }
+}
