@@ -18,6 +18,10 @@ struct LargeSourceTests {
             }
             try await from.preferred.delete(.prefix("/a/3/"))
             let care = MemberCare(scratch: ends.source.scratchDirectory) { HoldRule(limit: .milliseconds(1)) }
+            // etcd reports the size of its last commit, which can be from before all these keys.
+            try await eventually("the member reports its size") {
+                try await !care.allowsFarRange(at: from.preferred)
+            }
             let selection = try KeySelection([.init("/a/", target: "/b/")])
             let part = try #require(selection.parts.first)
             let source = ReadOnlySource(endpoints: from, timeout: .seconds(30), care: care)
