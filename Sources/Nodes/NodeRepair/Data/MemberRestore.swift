@@ -38,7 +38,7 @@ package struct MemberRestore: Sendable {
         try await BlockingTask.run {
             let path = "\(draft)/snap/db"
             var content = try SystemContent(of: try DatabaseFile(path: path))
-            if planned > 0 { content.compact(at: summary.revision + planned) }
+            if planned > 0 { content.raise(from: summary.revision, to: summary.revision + planned) }
             try content.write(into: path)
             // After the raise, HashKV covers only the live keys, whichever backup they came from.
             let file = try DatabaseFile(path: path)
@@ -54,7 +54,7 @@ package struct MemberRestore: Sendable {
                 MemberChoice.bump(joining: $0, as: name, from: summary.revision, upTo: planned) { cluster($0).id }
             }
             let outcome = Outcome(cluster: cluster(shared ?? planned), bump: shared ?? planned)
-            if let shared { content.compact(at: summary.revision + shared) }
+            if let shared { content.raise(from: summary.revision, to: summary.revision + shared) }
             let own = outcome.cluster.members.first { $0.name == name }?.id ?? 0
             let state = FirstRaftState(of: own, in: outcome.cluster)
             state.apply(to: &content)

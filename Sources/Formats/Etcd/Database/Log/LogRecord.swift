@@ -74,7 +74,9 @@ struct LogRecord {
     }
 
     /// The numbers in the first fields of the content, by field; 0 for a missing one.
-    func numbers(_ count: Int) -> [UInt64] {
+    func numbers(_ count: Int) -> [UInt64] { Self.numbers(count, in: data) }
+
+    static func numbers(_ count: Int, in data: UnsafeRawBufferPointer) -> [UInt64] {
         var numbers = [UInt64](repeating: 0, count: count)
         var reader = ProtobufReader(data)
         while let field = try? reader.next() {

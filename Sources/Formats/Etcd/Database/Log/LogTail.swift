@@ -12,7 +12,9 @@ package struct LogTail: Sendable, Equatable {
     package private(set) var term: UInt64 = 0
     /// The request of each entry after the database's last one; empty for one that changes no data.
     private var entries: [[UInt8]] = []
-    private let applied: UInt64
+    private var applied: UInt64
+    /// How many entries are kept; nil for all after the database's last one.
+    private var window: Int?
 
     /// The field of `InternalRaftRequest` for alarms, which decide whether later writes succeed.
     private static let alarm: Int = 10
@@ -25,7 +27,18 @@ package struct LogTail: Sendable, Equatable {
             return
         }
         index = max(1, WriteAheadLog.firstIndex(of: files[first])) - 1
-        for file in files[first...] {
+        read(files[first...])
+    }
+
+    /// Reads the last entries of a log whose database is lost.
+    package init(files: [String], last count: Int) {
+        applied = 0
+        window = count
+        read(files.suffix(2))
+    }
+
+    private mutating func read(_ files: ArraySlice<String>) {
+        for file in files {
             guard let bytes = try? WriteAheadLog.content(of: file) else {
                 isDamaged = true
                 continue
@@ -67,11 +80,23 @@ package struct LogTail: Sendable, Equatable {
         if record.type == LogRecord.snapshot, numbers[0] > index { (index, term) = (numbers[0], numbers[1]) }
         guard record.type == LogRecord.entry else { return }
         (term, index) = (numbers[1], numbers[2])
+        if let window { slide(keeping: window) }
         // An entry of a later leader replaces that with the same index, and all after it.
         guard index > applied else { return entries.removeAll() }
         guard index - applied <= UInt64(entries.count + 1) else { return }
         entries.removeLast(entries.count + 1 - Int(index - applied))
         entries.append(numbers[0] == 0 ? Self.request(in: record) : [])
+    }
+
+    /// Makes room for the entry with the present index; the window begins again after a gap.
+    private mutating func slide(keeping window: Int) {
+        if index <= applied || index - applied > UInt64(entries.count + 1) {
+            entries.removeAll()
+            applied = max(1, index) - 1
+        } else if entries.count >= window, index - applied > 1 {
+            entries.removeFirst()
+            applied += 1
+        }
     }
 
     private static func request(in entry: LogRecord) -> [UInt8] {

@@ -90,7 +90,7 @@ public struct DatabaseReplay {
             let isDeletion = event.kind == .delete
             var name = RecordRevision(main: change.revision, sub: Int64(sub)).bytes
             if isDeletion { name.append(UInt8(ascii: "t")) }
-            try keys.add(name, record(event))
+            try keys.add(name, event.storedMessage)
             leases.note(event.keyValue.key, lease: isDeletion ? 0 : event.keyValue.lease)
         }
         reached = change.revision
@@ -125,19 +125,6 @@ public struct DatabaseReplay {
     /// Finishes the file as a snapshot, and returns the SHA-256 of the whole file.
     public consuming func finish(leases known: ReplayedLeases = ReplayedLeases()) throws(DatabaseError) -> [UInt8] {
         try finish(leases: known, isSnapshot: true)
-    }
-
-    private mutating func record(_ event: WatchEvent) -> [UInt8] {
-        let pair = event.keyValue
-        var message = ProtobufWriter(capacity: pair.key.count + pair.value.count + 48)
-        message.bytes(1, pair.key)
-        guard event.kind == .put else { return message.bytes }
-        message.int64(2, pair.createRevision)
-        message.int64(3, pair.modRevision)
-        message.int64(4, pair.version)
-        message.bytes(5, pair.value)
-        message.int64(6, pair.lease)
-        return message.bytes
     }
 
     /// Copies all buckets except keys and leases without changes.
