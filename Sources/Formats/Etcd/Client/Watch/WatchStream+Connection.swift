@@ -18,12 +18,16 @@ extension WatchStream {
         let isOrdered: Bool
         let stream: GRPCStream
         let token: AuthSession.Token?
-        do {
+        do throws(EtcdError) {
             isOrdered = try await hasOrderedProgress(client)
             if let mayConnect = options.mayConnect, try await !mayConnect(client) {
                 let end: EtcdError = EtcdError(.cancelled, "the watch was closed", endpoint: client.endpoint.url)
                 fail(end)
                 return Connection(failure: end)
+            }
+            // A check that was cancelled has allowed nothing.
+            guard !Task.isCancelled else {
+                throw EtcdError(.cancelled, "the watch was closed", endpoint: client.endpoint.url)
             }
             (stream, token) = try await client.open(
                 .watch, metadata: [(name: "hasleader", value: "true")], idleTimeout: options.heartbeat * 3,

@@ -26,6 +26,10 @@ public final class WatchStream: Sendable {
         var table = WatchTable()
         var buffers: [Int: WatchBuffer] = [:]
         var connection: GRPCStream?
+        /// The member that the stream uses or connects to.
+        var member: EtcdClient?
+        /// The index of the member to which the stream must move.
+        var wanted: Int?
         var nextKey = 1
         var lastFailure: EtcdError?
         /// The number of received messages.
@@ -40,6 +44,7 @@ public final class WatchStream: Sendable {
     let state = Mutex(State())
     /// Wakes `run` when the first watch is added or a full buffer has space again.
     let wakeup = Wakeup()
+    private let moved: Wakeup = Wakeup()
 
     /// Creates a stream that connects to the first available member.
     public init(_ endpoints: EtcdEndpoints, options: Options = Options()) {
@@ -50,6 +55,15 @@ public final class WatchStream: Sendable {
 
     /// Why the last connection ended or could not be opened; nil if there was no failure.
     public var lastFailure: EtcdError? { state.withLock { $0.lastFailure } }
+
+    /// The member that the stream uses or connects to; nil between two attempts.
+    package var member: EtcdClient? { state.withLock { $0.member } }
+
+    /// Continues all watches at one of the members, without waiting for the present member or for the end of a pause.
+    package func move(to member: EtcdClient) {
+        state.withLock { $0.wanted = clients.firstIndex { $0.endpoint.url == member.endpoint.url } }
+        moved.wake()
+    }
 
     /// Starts a watch.
     ///
@@ -83,7 +97,16 @@ public final class WatchStream: Sendable {
                 await wakeup.wait()
                 continue
             }
-            let connection = await serve(clients[index % clients.count], afterRefusalOf: refused)
+            if let wanted = state.withLock({ $0.wanted.take() }) { (index, failures, refused) = (wanted, 0, nil) }
+            let client: EtcdClient = clients[index % clients.count]
+            state.withLock { $0.member = client }
+            guard let connection = await untilMoved({ [refused] in await self.serve(client, afterRefusalOf: refused) })
+            else {
+                disconnect(
+                    EtcdError(
+                        .cancelled, "the watch left the member", endpoint: client.endpoint.url, isIdempotent: true))
+                continue
+            }
             disconnect(connection.failure)
             // A member forgets its tokens when it restarts, so the same member is tried again with a new token.
             let renewsToken = connection.failure.code == .unauthenticated && connection.doubtsToken
@@ -92,7 +115,7 @@ public final class WatchStream: Sendable {
             if connection.failure.code.endsWatches { fail(connection.failure) }
             index += 1
             failures = connection.brought ? 0 : failures + 1
-            await pause(after: failures)
+            await untilMoved { [failures] in await self.pause(after: failures) }
         }
         fail(EtcdError(.cancelled, "the watch stream was closed", endpoint: endpointName, isIdempotent: true))
     }
@@ -117,9 +140,23 @@ public final class WatchStream: Sendable {
         wakeup.wake()
     }
 
+    /// Runs `body`; nil if a move or a cancellation has ended it.
+    @discardableResult
+    private func untilMoved<Result: Sendable>(_ body: @escaping @Sendable () async -> Result) async -> Result? {
+        await withTaskGroup(of: Result?.self) { group in
+            defer { group.cancelAll() }
+            group.addTask { await body() }
+            group.addTask {
+                while !Task.isCancelled, self.state.withLock({ $0.wanted == nil }) { await self.moved.wait() }
+                return nil
+            }
+            return await group.next() ?? nil
+        }
+    }
+
     private func disconnect(_ failure: EtcdError) {
         state.withLock { state in
-            state.connection = nil
+            (state.connection, state.member) = (nil, nil)
             state.table.disconnect()
             state.lastFailure = failure
         }
