@@ -249,7 +249,7 @@ let package = Package(
         tests(of: "Store", ["Model", "Threads", "TestSupport"]),
         tests(of: "EtcdStore", ["TestSupport", "Transport", "Model", "Store", "Etcd", "Crypto"]),
         tests(of: "Etcd", ["TestSupport", "System", "Transport", "Model", "Crypto"]),
-        tests(of: "Archive", ["TestSupport", "Model", "Etcd", "Crypto", "Transport"]),
+        tests(of: "Archive", ["TestSupport", "Model", "System", "Etcd", "Crypto", "Transport"]),
         tests(of: "Trends", ["TestSupport", "Model", "System", "Telemetry", "Store", "Inspectors"]),
         tests(of: "Past", ["TestSupport", "Model", "Etcd", "Archive", "Crypto", "Transport"]),
         tests(

@@ -57,6 +57,19 @@ struct WatchLagTests {
         #expect([0, 31, 33].map { lag.isFlowing(at: start + .seconds($0)) } == [false, true, false])
     }
 
+    @Test("A watch that brings nothing moves after a second, and each further move waits twice as long")
+    func moves() {
+        var lag = WatchLag()
+        func moves(at seconds: [Int]) -> [Int] { seconds.filter { lag.takeMove(at: start + .seconds($0)) } }
+        #expect(moves(at: [99]).isEmpty)
+        _ = lag.note(reported: 20, received: 10, at: start)
+        #expect(moves(at: Array(0...16)) == [1, 3, 7, 15])
+        _ = lag.noteArrival(of: 11, at: start + .seconds(17))
+        #expect(moves(at: [17, 18]) == [18])
+        _ = lag.noteArrival(of: 20, at: start + .seconds(19))
+        #expect(moves(at: [99]).isEmpty)
+    }
+
     @Test("A member that reaches no other one does not confirm that the cluster is idle")
     func cutOffMember() async throws {
         let engine = HTTPEngine()
@@ -99,7 +112,7 @@ struct WatchLagTests {
     enum Recorder: CaseIterable { case stores, waitsForStorage, isReplaced }
 
     @Test(
-        "A time at which the watched member hung is refused, and does not restore an older state",
+        "A time at which the watched member hung does not restore an older state",
         arguments: Recorder.allCases)
     func hangingMember(while state: Recorder) async throws {
         let engine = HTTPEngine()
@@ -150,12 +163,18 @@ struct WatchLagTests {
                 try await Task.sleep(for: .seconds(10))
                 etcd.resume(0)
                 hasResumed.withLock { $0 = true }
-                try await eventually("the write is stored", timeout: .seconds(60)) { stored.withLock { $0 >= missed } }
-                let error = await #expect(throws: ArchiveError.self) {
-                    try await log.rebuild(
-                        .time(time), from: DatabaseFile(path: snapshot), to: "\(etcd.scratchDirectory)/past.db")
+                let later: Int64 = try await eventually("the cluster takes a later write", timeout: .seconds(60)) {
+                    try? await clients[1].put("a", "3").header.revision
                 }
-                #expect(error.map { "\($0)" }?.contains("were recorded later") == true)
+                try await eventually("the writes are stored", timeout: .seconds(60)) { stored.withLock { $0 >= later } }
+                do {
+                    // The watch can have moved to the other member before that time.
+                    let revision: Int64 = try await log.rebuild(
+                        .time(time), from: DatabaseFile(path: snapshot), to: "\(etcd.scratchDirectory)/past.db")
+                    #expect((missed..<later).contains(revision))
+                } catch let error as ArchiveError {
+                    #expect("\(error)".contains("were recorded later"))
+                }
             }
         }
     }

@@ -27,7 +27,7 @@ struct RecorderCallTests {
                 // A member answers a write before it counts the entry as applied, but not a read.
                 _ = try await client.latestRevision()
                 let notes = await leases.changes(
-                    at: counting, RaftPosition(try await client.status()), wasUsed: wasUsed)
+                    at: counting, RaftPosition(try await client.status()), wasUsed: wasUsed, until: .now + .seconds(60))
                 let calls = answers.withLock { exchange(&$0, with: 0) }
                 return "\(calls) calls" + notes.map { ", \($0.id): \($0.timeToLive ?? 0)" }.joined()
             }

@@ -12,6 +12,8 @@ import Transport
 /// - Before each connection, it asks `WatchSurvey` whether a watch may begin there. If not, the watch begins at the
 ///   newest revision, and the changes before come from a snapshot, which has all history since the last compaction.
 ///
+/// A silent member keeps its connection for half a minute. While a `RevisionPoll` runs, the watch leaves it much earlier.
+///
 /// One task can read a feed. The reader checks that the revisions have no gap and belong to its cluster.
 public final class ChangeFeed: Sendable {
     /// A member's newest revision at some time.
@@ -46,6 +48,7 @@ public final class ChangeFeed: Sendable {
         var connections: Int = 0
         var ready: ArraySlice<ChangeBatch> = []
         var end: (any Error)?
+        var stream: WatchStream?
         var watch: Watch?
         var position: Position = Position(received: 0)
         var isCatchingUp: Bool = false
@@ -57,6 +60,8 @@ public final class ChangeFeed: Sendable {
     private static let revisionsPerAnswer: Int = 1000
     /// The pause after a snapshot before the next one.
     private static let rest: Duration = .seconds(5)
+    /// The time between two checks of a watch that may have to move.
+    private static let glance: Duration = .milliseconds(50)
 
     /// It asks nothing unless a reader needs the times of the changes.
     let poll: RevisionPoll
@@ -102,6 +107,9 @@ public final class ChangeFeed: Sendable {
     /// How often the feed has tried to connect to a member.
     var connections: Int { state.withLock { $0.connections } }
 
+    /// The member that the watch uses or connects to; nil if there is none.
+    var watched: EtcdClient? { state.withLock { $0.stream }?.member }
+
     /// How the watch compares with the reported revisions.
     var lag: WatchLag { state.withLock { $0.position.lag } }
 
@@ -110,6 +118,25 @@ public final class ChangeFeed: Sendable {
     /// - Returns: the revision that the cluster has reached at least; nil without an answer.
     func note(reported revision: Int64?) -> Int64? {
         withLag { lag, received in lag.note(reported: revision, received: received, at: .now) }
+    }
+
+    /// Moves the watch to a member that has answered in place of the watched one, unless its changes arrive by themselves.
+    ///
+    /// - Returns: whether the watch was behind that member.
+    @discardableResult
+    func follow(_ answer: RevisionPoll.Answer, until deadline: ContinuousClock.Instant) async -> Bool {
+        let (stream, received): (WatchStream?, Int64) = state.withLock { ($0.stream, $0.position.received) }
+        guard let stream, received < answer.position.revision else { return false }
+        let isElsewhere: () -> Bool = { stream.member?.endpoint.url != answer.member.endpoint.url }
+        guard isElsewhere() else { return false }
+        while .now < deadline, !Task.isCancelled, isElsewhere(), state.withLock({ $0.position.received }) == received {
+            if withLag({ lag, _ in lag.takeMove(at: .now) }) {
+                stream.move(to: answer.member)
+                break
+            }
+            try? await Task.sleep(for: Self.glance)  // The loop detects a cancellation.
+        }
+        return true
     }
 
     private func withLag<Result: Sendable>(_ change: (inout WatchLag, _ received: Int64) -> Result) -> Result {
@@ -245,8 +272,8 @@ public final class ChangeFeed: Sendable {
         do {
             try await members.withWatchStream(options: options) { stream in
                 let watch: Watch = stream.watch(.all, from: revision + 1)
-                state.withLock { $0.watch = watch }
-                defer { _ = state.withLock { $0.watch.take() } }
+                state.withLock { ($0.stream, $0.watch) = (stream, watch) }
+                defer { _ = state.withLock { ($0.stream.take(), $0.watch.take()) } }
                 while true {
                     let batch: WatchBatch = try await watch.next()
                     guard batch.eventCount > 0 else { continue }
@@ -280,6 +307,21 @@ public final class ChangeFeed: Sendable {
     /// - Throws: `EtcdError` with the code `compacted`.
     private func isWhole(after revision: Int64) async throws -> Bool {
         guard let member = state.withLock({ $0.position.member }) else { return true }
+        return try await withThrowingTaskGroup(of: Bool.self) { group in
+            defer { group.cancelAll() }
+            group.addTask { try await Self.isWhole(after: revision, at: member) }
+            group.addTask {
+                // The watch leaves a silent member before these calls reach their limit.
+                repeat {
+                    try await Task.sleep(for: RecorderPace.headStart)
+                } while self.watched?.endpoint.url == member.endpoint.url
+                return false
+            }
+            return try await group.next() ?? false
+        }
+    }
+
+    private static func isWhole(after revision: Int64, at member: EtcdClient) async throws -> Bool {
         do throws(EtcdError) {
             guard try await Self.isCompacted(revision, at: member),
                 try await !Self.isCompacted(revision + 1, at: member),

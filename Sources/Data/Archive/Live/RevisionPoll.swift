@@ -1,8 +1,9 @@
 import Etcd
 import Model
 import Synchronization
+import Transport
 
-/// Asks the members for their revision, so that a feed knows which of its changes arrive late.
+/// Asks the members for their revision, so that a feed knows which changes arrive late, and when its watch must move.
 ///
 /// A recorder asks before each segment. While it waits for its storage, or for its replacement, the feed still gives
 /// times to changes, so the poll then asks by itself.
@@ -57,7 +58,9 @@ final class RevisionPoll: Sendable {
             }
             let rest: Duration = used.interval + Self.grace - asked.withLock { $0.duration(to: .now) }
             guard rest > .zero else {
-                _ = await ask(for: feed)
+                if let answer = await ask(for: feed).answer {
+                    await feed.follow(answer, until: .now + RecorderPace.gathering)
+                }
                 continue
             }
             let due: ContinuousClock.Instant = SharedTimers.send(signal, after: rest)
@@ -66,19 +69,21 @@ final class RevisionPoll: Sendable {
         }
     }
 
-    /// The position of the first member of this cluster that serves; nil if there is none.
+    /// The position of a member of this cluster that serves, if possible of the watched one; nil if there is none.
     ///
     /// A member that is cut off answers a Status as if the cluster were idle, and may even name a leader.
     private func firstAnswer(beside feed: ChangeFeed) async -> Answer? {
         let clusterID: ClusterID? = settings.withLock { $0?.clusterID }
-        for client in members.clients {
-            if !feed.lag.isFlowing(at: .now), (try? await client.latestRevision(timeout: .seconds(3))) == nil {
-                continue
+        let watched: EtcdClient? = feed.watched
+        let serving: String? = feed.lag.isFlowing(at: .now) ? watched?.endpoint.url : nil
+        return await TimelyAnswer.first(of: members, preferring: watched) { client in
+            if client.endpoint.url != serving, (try? await client.latestRevision(timeout: RecorderPace.call)) == nil {
+                return nil
             }
-            if let status = try? await client.status(timeout: .seconds(3)), status.header.clusterID == clusterID {
-                return Answer(member: client, position: RaftPosition(status))
-            }
+            guard let status = try? await client.status(timeout: RecorderPace.call),
+                status.header.clusterID == clusterID
+            else { return nil }
+            return Answer(member: client, position: RaftPosition(status))
         }
-        return nil
     }
 }

@@ -20,6 +20,8 @@ struct WatchLag {
     private var lastArrival: Timestamp?
     /// The time of the last report or arrival.
     private var lastNote: Timestamp?
+    /// How often the watch has moved since the last arrival, and when it did so last.
+    private var moves: (count: Int, last: Timestamp)?
     /// How often members are asked for their revision; nil if they are not.
     var interval: Duration?
 
@@ -29,6 +31,18 @@ struct WatchLag {
     /// Whether the watched member answers, but has sent nothing of what the others have had for long.
     func isStuck(at time: Timestamp) -> Bool {
         awaited.first.map { time - max($0.since, lastArrival ?? $0.since) > Self.patience } ?? false
+    }
+
+    /// Whether the watch must move now, because it brings nothing of what is awaited; true counts as a move.
+    ///
+    /// Each move without an arrival doubles the time, so that a large answer can cross a slow network.
+    mutating func takeMove(at time: Timestamp) -> Bool {
+        guard let since = awaited.first?.since else { return false }
+        let count: Int = moves?.count ?? 0
+        let silent: Duration = time - max(since, lastArrival ?? since, moves?.last ?? since)
+        guard silent >= RecorderPace.silence * (1 << min(count, 6)) else { return false }
+        moves = (count + 1, time)
+        return true
     }
 
     /// Takes the revision of a member, nil if none has answered, and the last one that the watch has received.
@@ -53,7 +67,7 @@ struct WatchLag {
         if time - (awaited.first?.since ?? silence ?? since) > Self.limit {
             lateThrough = max(revision, awaited.last?.revision ?? 0)
         }
-        (silence, lastArrival) = (nil, time)
+        (silence, lastArrival, moves) = (nil, time, nil)
         awaited.removeAll { $0.revision <= revision }
         return lateThrough
     }

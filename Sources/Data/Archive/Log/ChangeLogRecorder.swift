@@ -7,7 +7,8 @@ import Transport
 /// Records the change log of one cluster: watches all keys and stores a segment every few seconds.
 ///
 /// Changes that are received but not stored would be lost if the members and the controller failed together. While the
-/// storage does not answer, changes wait in the `ChangeFeed`, which also catches up after a pause.
+/// storage does not answer, changes wait in the `ChangeFeed`, which also catches up after a pause. `RecorderPace` limits
+/// how long members can delay a segment.
 public struct ChangeLogRecorder: Sendable {
     public struct Options: Sendable {
         /// How long changes wait for others before they are stored together.
@@ -165,17 +166,24 @@ public struct ChangeLogRecorder: Sendable {
         var last = last
         var doubt: HistoryDoubt = HistoryDoubt()
         let start: Timestamp = .now
+        var rest: Duration = options.interval
         while true {
-            try await pending.waitUntilDue(options.interval)
-            let time = Timestamp.now
+            try await pending.waitUntilDue(exchange(&rest, with: options.interval))
+            let (time, began): (Timestamp, ContinuousClock.Instant) = (.now, .now)
             // The revision is read before the segment is taken, so all changes up to it are in this segment or already
             // stored.
             let (answer, reached): (RevisionPoll.Answer?, Int64?) = await feed.poll.ask(for: feed)
+            let deadline: ContinuousClock.Instant = .now + RecorderPace.gathering
+            if let answer, await feed.follow(answer, until: deadline) {
+                try await pending.wait(for: answer.position.revision, until: deadline)
+            }
             // Full segments can follow each other at once.
-            if let answer, leasesDue <= .now {
-                leasesDue = .now + options.interval * 0.9
-                pending.add(await leases.changes(at: answer.member, answer.position, wasUsed: pending.takeLeaseUse()))
-                if let note = await memberNotes.change(at: answer.member, answer.position) { pending.add(note) }
+            if let answer, leasesDue <= began {
+                leasesDue = began + options.interval * 0.9
+                let (member, position): (EtcdClient, RaftPosition) = (answer.member, answer.position)
+                if let note = await memberNotes.change(at: member, position, until: deadline) { pending.add(note) }
+                pending.add(
+                    await leases.changes(at: member, position, wasUsed: pending.takeLeaseUse(), until: deadline))
             }
             let ready: PendingSegment.Ready? =
                 pending.byteCount < Self.largeSegment
@@ -196,11 +204,15 @@ public struct ChangeLogRecorder: Sendable {
                         "the watched member sends no change after revision \(through), although others have them",
                         endpoint: members.clients.map(\.endpoint.url).joined(separator: ", "), isIdempotent: true)
                 }
+                // The wait for silent members counts as a part of the next interval.
+                let spent: Duration = began.duration(to: .now)
+                if spent > RecorderPace.headStart { rest = max(.zero, rest - spent) }
                 continue
             }
             unstored.note(taken: segment)
             // If no member answers, these may be the last changes of the cluster, and they are stored at once.
-            if reached != nil, doubt.isOpen, let last, try await confirm(last), segment.lastWrite != nil {
+            if let answer, doubt.isOpen, let last, try await confirm(last, at: answer.member), segment.lastWrite != nil
+            {
                 doubt.noteConfirmed()
             }
             try await store(segment, in: &log) { problem in
@@ -250,20 +262,21 @@ public struct ChangeLogRecorder: Sendable {
     /// - Returns: false if no member could show that revision.
     /// - Throws: `ArchiveError` with the code `incomplete` if they have another history.
     @discardableResult
-    private func confirm(_ write: KeyValue) async throws(ArchiveError) -> Bool {
-        var isReplaced = false
-        for client in members.clients {
+    private func confirm(_ write: KeyValue, at preferred: EtcdClient? = nil) async throws(ArchiveError) -> Bool {
+        let isReplaced: Mutex<Bool> = Mutex(false)
+        let witness: EtcdClient? = await TimelyAnswer.first(of: members, preferring: preferred) { client in
             do throws(EtcdError) {
-                let found = try await client.get(
-                    write.key, revision: write.modRevision, isSerializable: true, timeout: .seconds(3))
-                guard found != write else { return true }
-                isReplaced = true
+                let found: KeyValue? = try await client.get(
+                    write.key, revision: write.modRevision, isSerializable: true, timeout: RecorderPace.call)
+                guard found != write else { return client }
+                isReplaced.withLock { $0 = true }
+                return nil
             } catch {
                 // A compacted revision, or a member that does not answer, shows nothing.
-                continue
+                return nil
             }
         }
-        guard isReplaced else { return false }
+        guard witness == nil, isReplaced.withLock({ $0 }) else { return witness != nil }
         throw ArchiveError(
             .incomplete, "the change log of \(log.cluster)",
             "the cluster has another revision \(write.modRevision) now: its data was replaced by an older state",

@@ -42,13 +42,13 @@ struct LeaseNotes {
     /// The changes since the last call, each with the revision of the answer that showed it.
     ///
     /// `present` is what the member has just reported, and `wasUsed` says that a key has got a lease since the last call.
-    /// The list is empty if the member does not answer. The next call then finds the missed changes.
-    mutating func changes(at member: EtcdClient, _ present: RaftPosition, wasUsed: Bool) async
-        -> [LogSegment.LeaseNote]
-    {
+    /// The list has only what the member has answered until the deadline. The next call finds the missed changes.
+    mutating func changes(
+        at member: EtcdClient, _ present: RaftPosition, wasUsed: Bool, until deadline: ContinuousClock.Instant
+    ) async -> [LogSegment.LeaseNote] {
         follow(to: present, wasUsed: wasUsed)
         guard dueLists > 0, await care.allows(count.nextList()),
-            let list = try? await member.leaseList(timeout: .seconds(5))
+            let list = try? await TimelyAnswer.of(until: deadline, { try await member.leaseList() })
         else { return [] }
         let (now, revision): (Set<Int64>, Int64) = (Set(list.ids), list.header.revision)
         count = LeaseCount(now.count)
@@ -64,11 +64,14 @@ struct LeaseNotes {
         for id in now.filter({ known[$0] == nil }).sorted().prefix(Self.limit) + again.prefix(Self.againLimit) {
             let status: LeaseStatus
             do {
-                status = try await member.leaseTimeToLive(id, timeout: .seconds(5))
-            } catch {
-                // Without a leader each call waits for its limit, and so would the segment.
-                if error.mayRetryElsewhere { break }
+                // The member asks its leader, so this call also waits for a silent leader.
+                guard let answer = try await TimelyAnswer.of(until: deadline, { try await member.leaseTimeToLive(id) })
+                else { break }
+                status = answer
+            } catch let error as EtcdError where !error.mayRetryElsewhere {
                 continue
+            } catch {
+                break
             }
             guard status.exists else { continue }
             doubted.remove(id)

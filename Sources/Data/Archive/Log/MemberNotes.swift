@@ -9,12 +9,14 @@ struct MemberNotes {
     private var isDue: Bool = true
 
     /// The list if it is the first one or has changed; nil also if the member does not answer, until a later call.
-    mutating func change(at member: EtcdClient, _ present: RaftPosition) async -> LogSegment.MemberNote? {
+    mutating func change(at member: EtcdClient, _ present: RaftPosition, until deadline: ContinuousClock.Instant) async
+        -> LogSegment.MemberNote?
+    {
         let former: RaftPosition? = exchange(&position, with: present)
         if former.flatMap(present.entriesWithoutRevision) != 0 { isDue = true }
-        guard isDue, let list = try? await member.memberList(linearizable: false, timeout: .seconds(2)) else {
-            return nil
-        }
+        guard isDue,
+            let list = try? await TimelyAnswer.of(until: deadline, { try await member.memberList(linearizable: false) })
+        else { return nil }
         isDue = false
         let members: [EtcdMember] = list.members.sorted { $0.id < $1.id }
         guard members != noted, !members.isEmpty, !list.isOfRemovedMember else { return nil }

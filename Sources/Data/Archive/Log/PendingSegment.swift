@@ -119,6 +119,11 @@ final class PendingSegment: Sendable {
         }
     }
 
+    /// Returns when a revision is received, when the segment is large, or at a deadline.
+    func wait(for revision: Int64, until deadline: ContinuousClock.Instant) async throws {
+        while through < revision, byteCount < limit, .now < deadline { try await Task.sleep(for: .milliseconds(20)) }
+    }
+
     /// Returns after an interval, or earlier if the segment becomes large.
     func waitUntilDue(_ interval: Duration) async throws {
         guard byteCount < limit else { return }
