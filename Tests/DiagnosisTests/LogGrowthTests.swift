@@ -1,3 +1,4 @@
+import Archive
 import Etcd
 import Model
 import Testing
@@ -25,6 +26,13 @@ struct LogGrowthTests {
             #expect(LogGrowth(readings: Array(readings.prefix(count)), facts()) == .undecided)
         }
         #expect(LogGrowth(readings: readings, facts()) == expected)
+    }
+
+    @Test("A log with the default interval cannot pause for a whole window")
+    func window() {
+        #expect(LogGrowth.window > RecorderPace.longestPause(at: ChangeLogRecorder.Options().interval))
+        // The manual names this time.
+        #expect(LogGrowth.window == .seconds(16))
     }
 
     @Test("The data of another cluster explains no change")

@@ -1,3 +1,4 @@
+import Archive
 import Etcd
 import Model
 
@@ -10,8 +11,8 @@ package enum LogGrowth: Equatable {
     case undecided
     case continues
 
-    /// The time between two readings: two of the change log's usual intervals, and the time to store a segment.
-    package static let window: Duration = .seconds(12)
+    /// The time between two readings: the longest pause of a log with the usual interval, and the time to store a segment.
+    package static let window: Duration = RecorderPace.longestPause(at: ChangeLogPolicy().interval) + .seconds(2)
 
     /// Judges the last revision of the log at each reading, oldest first.
     package init(readings: [Int64], _ facts: NodeFacts) {
