@@ -37,8 +37,11 @@ final class RecoveryStorage: FoundingStorage {
         let backups: [BackupManifest] = try await BackupArchive(storage: location.storage).backupsAlone(
             namespace: location.namespace, cluster: location.cluster
         ).manifests
-        options.past.incarnation =
-            given.past.incarnation ?? location.point.incarnation ?? BackupChoice.lastIncarnation(among: backups)
+        options.past.incarnation = given.past.incarnation ?? location.point.incarnation
+        if options.past.incarnation == nil {
+            options.past.incarnation = BackupChoice.lastIncarnation(
+                among: backups, abandoned: try await HistoryChoice.abandoned(at: location, keys: keys))
+        }
         history = Set(backups.compactMap { ClusterID(text: $0.cluster.id) })
         try await refresh()
     }

@@ -115,6 +115,9 @@ extension RestoreCommand {
             restore.storage = policy.storage
             restore.encryption = policy.encryption
         }
-        if incarnation == nil { restore.cluster?.incarnation = source.acceptedIncarnation }
+        guard incarnation == nil else { return }
+        restore.cluster?.incarnation = source.acceptedIncarnation
+        // The record can be older than a choice in the storage, which only the controller reads.
+        if source.spec.provider == .imported { record.metadata.annotations[EtcdCluster.impliedIncarnationKey] = "true" }
     }
 }

@@ -26,6 +26,7 @@ struct BackupTransfer: Job {
     let to: Destination
     let origins: BackupOrigins
     let settings: Settings
+    let choices: ChoiceKeeper
     /// The ID of the member that must send the snapshot; nil leaves the choice open.
     var member: String?
     /// Makes scheduled snapshots hurry while this backup waits for its place on the board; nil for a routine backup.
@@ -53,6 +54,7 @@ struct BackupTransfer: Job {
     }
 
     private func make(_ handle: JobHandle<TransferProgress>) async throws -> BackupManifest {
+        try await choices.keep(of: to.cluster, in: to.archive.storage, encryption: to.encryption)
         if id.cluster.incarnation == to.cluster.acceptedIncarnation {
             // A backup matters more; the check of the storage tries again, and reports a failure.
             _ = try? await origins.withdraw(id.cluster, of: to.cluster, in: to.archive.storage)

@@ -83,6 +83,7 @@ struct BackupReconciler: StageReconciler {
                 pipeline: archives.pipeline(into: storage, form: form), encryption: backup.status.encryption)
             return BackupTransfer(
                 id: backup.storedID, to: destination, origins: origins, settings: settings,
+                choices: ChoiceKeeper(store: origins.store, events: events),
                 member: backup.metadata.annotations[EtcdBackup.memberAnnotation],
                 haste: BackupStep.isRoutine(backup, of: cluster) ? nil : origins.finder.snapshots.turn(.awaited))
         }

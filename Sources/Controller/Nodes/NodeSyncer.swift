@@ -15,6 +15,7 @@ package struct NodeSyncer: Sendable {
 
     let store: RecordStore
     let access: ClusterAccess
+    let archives: BackupArchives
 
     /// Answers the request of a node.
     ///
@@ -77,6 +78,8 @@ package struct NodeSyncer: Sendable {
         /// The answer of the node's own member.
         var own: EndpointSurvey.Answer?
         var takesCertificates: Bool = false
+        /// The clusters that the storage has as abandoned; it is asked only about a restored cluster.
+        var abandoned: [String] = []
     }
 
     private func look(at request: NodeSyncRequest, of cluster: EtcdCluster) async throws -> Seen {
@@ -114,7 +117,21 @@ package struct NodeSyncer: Sendable {
             $0.name == node.node && (node.clusterID == nil || $0.clusterID == node.clusterID)
         }
         seen.own = own.first { target.endpoints.contains($0.url) } ?? own.first
+        let lineage: [String] = request.lineage + [node.clusterID ?? seen.own?.clusterID ?? ""]
+        if Self.descends(lineage, from: cluster.wantedClusterID) { seen.abandoned = await abandoned(of: cluster) }
         return seen
+    }
+
+    /// None if the storage does not answer: after a recovery, the record must follow its cluster also then.
+    private func abandoned(of cluster: EtcdCluster) async -> [String] {
+        guard let policy = cluster.spec.backup else { return [] }
+        let (name, namespace): (String, String) = (cluster.metadata.name, cluster.metadata.namespace)
+        let found: Set<ClusterID>? = try? await HistoryChoices(
+            of: name, namespace: namespace,
+            in: archives.storage(archives.resolved(policy.storage), with: access.secrets(of: cluster)),
+            keys: ClusterKeyring(store: store).all(of: name, in: namespace)
+        ).abandoned()
+        return found?.map(\.text) ?? []
     }
 
     /// Whether the last of some clusters was restored from a record's, directly or through the others.
@@ -145,7 +162,11 @@ package struct NodeSyncer: Sendable {
         var facts: NodeSyncPlan.Facts = NodeSyncPlan.Facts()
         (facts.member, facts.token, facts.etcdVersion) = (set.memberName, token, set.etcdVersion ?? "")
         facts.clusterID = set.clusterID ?? seen.own?.clusterID ?? ""
-        facts.descendsFromRecord = Self.descends(request.lineage + [facts.clusterID], from: cluster.wantedClusterID)
+        // A cluster that continues an abandoned one needs a person's acceptance too.
+        let left: [String] = cluster.formerClusterIDs + [cluster.status.clusterID] + seen.abandoned
+        facts.descendsFromRecord = Self.descends(
+            request.lineage.filter { !left.contains($0) } + [facts.clusterID], from: cluster.wantedClusterID)
+        facts.isAbandoned = seen.abandoned.contains(facts.clusterID)
         facts.servingURL = seen.own?.revision == nil ? nil : seen.own?.url
         facts.recordServes = !seen.survey.serving(seen.cluster).isEmpty
         (facts.files, facts.stored) = (secret == nil ? "" : set.contentDigest, secret?.data.keys.sorted() ?? [])

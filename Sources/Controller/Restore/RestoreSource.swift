@@ -29,11 +29,20 @@ struct RestoreSource {
 
     /// Chooses the backup among those of a cluster, which are listed newest first.
     static func choose(
-        from listing: BackupListing, _ wish: ClusterRestore, _ place: String
+        from listing: BackupListing, _ wish: ClusterRestore, _ place: String, abandoned: Set<ClusterID> = []
     ) throws(RestoreFailure) -> BackupManifest {
         var named =
             listing.manifests.filter { $0.name == wish.backup ?? $0.name }
             + listing.withdrawn.filter { $0.name == wish.backup }
+        let kept: [BackupManifest] = BackupChoice.kept(among: named, abandoned: abandoned)
+        if kept.isEmpty, !named.isEmpty {
+            let incarnations: String = Set(named.map(\.cluster.incarnation)).sorted().joined(separator: ", ")
+            throw RestoreFailure(
+                "IncarnationUnclear",
+                "\(place): a person has abandoned the incarnation \(incarnations); restore again with --incarnation, or "
+                    + "create a new EtcdCluster that names one in spec.restore.cluster.incarnation", .over)
+        }
+        named = kept
         // A history that no user accepted is restored only if it is named, or if there is no other.
         let accepted = named.filter { !$0.cluster.incarnation.hasSuffix(EtcdCluster.unacceptedSuffix) }
         if !accepted.isEmpty { named = accepted }
@@ -44,7 +53,7 @@ struct RestoreSource {
         }
         // The incarnation must be named; a guess could restore the wrong cluster.
         let rival =
-            wish.backup == nil ? BackupChoice.rival(of: newest.cluster.incarnation, among: listing.unusable) : nil
+            wish.backup == nil ? BackupChoice.rival(of: newest.cluster.incarnation, among: listing.unusable, abandoned: abandoned) : nil
         let incarnations = Set(named.map(\.cluster.incarnation) + [rival?.id.cluster.incarnation].compactMap(\.self))
             .sorted()
         guard incarnations.count == 1 else {
@@ -84,7 +93,18 @@ struct RestoreSources: Sendable {
         let listing = try await archive.backupsAlone(
             namespace: namespace, cluster: owner.name, incarnation: owner.incarnation)
         let place = "\(archive.location), cluster \(namespace)/\(owner.name)"
-        let manifest = try RestoreSource.choose(from: listing, wish, place)
+        let isImplied: Bool = cluster.metadata.annotations[EtcdCluster.impliedIncarnationKey] != nil
+        var abandoned: Set<ClusterID> = []
+        if wish.backup == nil, owner.incarnation == nil || isImplied {
+            // Missing keys are reported when the backup is read.
+            let choices: HistoryChoices = HistoryChoices(
+                of: owner.name, namespace: namespace, in: archive.storage,
+                keys: try? await BackupKeys(store: store).keyring(wish.encryption, in: cluster.metadata.namespace))
+            abandoned =
+                try await owner.incarnation == nil
+                ? choices.abandoned(among: listing.objects) : choices.abandonedIfKnown()
+        }
+        let manifest = try RestoreSource.choose(from: listing, wish, place, abandoned: abandoned)
         if manifest.isWithdrawn {
             events.warning(cluster, "BackupInDoubt", "the backup \(manifest.name) was \(manifest.doubt)")
         }

@@ -419,11 +419,13 @@ extension EtcdCluster {
 
     /// The IDs of the clusters that the record has left, oldest first; only a person can accept one of them again.
     package var formerClusterIDs: [String] {
-        get {
-            (metadata.annotations[Self.formerIDsKey] ?? "").split(separator: ",").map(String.init)
-                .filter { $0 != wantedClusterID }
-        }
+        get { everLeftClusterIDs.filter { $0 != wantedClusterID } }
         set { metadata.annotations[Self.formerIDsKey] = newValue.isEmpty ? nil : newValue.joined(separator: ",") }
+    }
+
+    /// The same with a cluster that a person has just accepted again.
+    package var everLeftClusterIDs: [String] {
+        (metadata.annotations[Self.formerIDsKey] ?? "").split(separator: ",").map(String.init)
     }
 
     /// The most members that a cluster had when the record left it; releases before 1.2.0 did not note that.

@@ -104,7 +104,7 @@ package struct ScheduleStep {
         step.record.status.conditions.set(ready, at: now, generation: cluster.metadata.generation)
         let isFormed = !cluster.status.clusterID.isEmpty && cluster.metadata.deletionTimestamp == nil
         // After a gap the change log needs a new backup; failures still delay it.
-        let isNeeded: Bool = need == .needsBackup || lacksEncryption(current, by: policy)
+        let isNeeded: Bool = need == .needsBackup || lacksEncryption(current, by: policy) || lacksChoice(of: cluster, current, at: now)
         var next: Timestamp? = isNeeded && !plan.isRunning ? plan.retry(at: now) : due
         if let wanted = timeForNodeFiles(of: cluster, current, at: now) { next = next.map { min($0, wanted) } }
         // A first backup would lack the users, or fail because authentication is switched on while it runs.
@@ -137,6 +137,13 @@ package struct ScheduleStep {
         else { return nil }
         // Several nodes often change together.
         return plan.retry(at: change + .seconds(10))
+    }
+
+    /// Whether no backup has followed the last acceptance of a cluster; the next one stores the choice.
+    private static func lacksChoice(of cluster: EtcdCluster, _ plan: BackupSchedulePlan, at now: Timestamp) -> Bool {
+        guard cluster.spec.backup?.suspend == false, let time = cluster.acceptances.last?.time, !time.isAhead(of: now)
+        else { return false }
+        return !plan.good.contains { $0.metadata.creationTimestamp ?? time >= time }
     }
 
     /// Whether no backup has the encryption that a policy asks for, so that the next one must not wait for its time.

@@ -25,6 +25,8 @@ package struct NodeSyncPlan: Sendable {
         package var clusterID: String = ""
         /// Whether that cluster was restored from the record's, directly or in several steps.
         package var descendsFromRecord: Bool = false
+        /// Whether a choice in the storage has abandoned that cluster.
+        package var isAbandoned: Bool = false
         /// The client URL of the node at which the controller has seen that cluster serve.
         package var servingURL: String?
         package var recordServes: Bool = false
@@ -65,7 +67,9 @@ package struct NodeSyncPlan: Sendable {
         guard !facts.member.isEmpty else { return .own }
         guard !facts.clusterID.isEmpty else { return .empty }
         if facts.clusterID == cluster.wantedClusterID || cluster.wantedClusterID.isEmpty { return .own }
-        if cluster.formerClusterIDs.contains(facts.clusterID) { return .former }
+        // The status keeps its cluster until the accepted one answers.
+        let left: [String] = cluster.formerClusterIDs + [cluster.status.clusterID]
+        if left.contains(facts.clusterID) || facts.isAbandoned { return .former }
         guard facts.descendsFromRecord else { return .foreign }
         if facts.recordServes { return .rival }
         return facts.servingURL == nil ? .unconfirmed : .successor

@@ -19,13 +19,26 @@ package struct ClusterIdentity {
         let text = id.text
         let isAccepted = cluster.metadata.annotations[EtcdCluster.acceptedClusterID] == text
         guard !cluster.formerClusterIDs.contains(text) else { return false }
-        if isAccepted, cluster.spec.provider == .imported { leave(cluster.status.clusterID, &cluster) }
+        if isAccepted, cluster.spec.provider == .imported { accept(text, &cluster, at: health.takenAt) }
         if cluster.status.clusterID.isEmpty || isAccepted { cluster.status.clusterID = text }
         // The incarnation of a Local cluster names its data directories, so the controller assigns it.
         guard cluster.spec.provider == .imported, cluster.status.incarnation != text else { return false }
         let hadOne = !cluster.status.incarnation.isEmpty
         cluster.status.incarnation = text
         return hadOne
+    }
+
+    /// Leaves the present cluster for an accepted one, and notes that as a person's choice.
+    ///
+    /// The sync of a node chooses nothing; it has left the present cluster already.
+    private static func accept(_ id: String, _ cluster: inout EtcdCluster, at time: Timestamp) {
+        let present: String = cluster.status.clusterID
+        guard !present.isEmpty, present != id, !cluster.formerClusterIDs.contains(present) else { return }
+        var acceptance: ClusterAcceptance = ClusterAcceptance()
+        (acceptance.clusterID, acceptance.before) = (id, cluster.everLeftClusterIDs + [present])
+        acceptance.time = time.wholeSeconds
+        cluster.acceptances.append(acceptance)
+        leave(present, &cluster)
     }
 
     /// Notes that the record is no longer for a cluster, whose nodes may still return.

@@ -66,7 +66,10 @@ package enum BackupChoice {
     static func manifests(around time: Timestamp, among objects: [StoredObject]) -> [StoredObject]? {
         let all: [StoredObject] = BackupID.manifests(among: objects)
         var near: Set<StoredObject> = []
-        for group in Dictionary(grouping: all, by: { $0.key.directory.dropLast() }).values {
+        let groups: [[StoredObject]] = Array(Dictionary(grouping: all, by: { $0.key.directory.dropLast() }).values)
+        for group in groups {
+            // The first backup shows whether its source went on beside it.
+            if groups.count > 1 { near.formUnion(group.prefix(1)) }
             let times: [Timestamp] = group.compactMap { Self.time(in: $0.key.directory.last ?? "") }
             guard times.count == group.count else { return nil }
             let earlier: Int = times.count { $0 <= time }
@@ -77,10 +80,18 @@ package enum BackupChoice {
     }
 
     /// An unusable backup of another accepted incarnation than the chosen one.
-    package static func rival(of chosen: String, among unusable: [BackupListing.Unusable]) -> BackupListing.Unusable? {
+    package static func rival(of chosen: String, among unusable: [BackupListing.Unusable], abandoned: Set<ClusterID>)
+        -> BackupListing.Unusable?
+    {
         unusable.last {
-            $0.id.cluster.incarnation != chosen && !$0.id.cluster.incarnation.hasSuffix(EtcdCluster.unacceptedSuffix)
+            let other: String = $0.id.cluster.incarnation
+            return other != chosen && !other.hasSuffix(EtcdCluster.unacceptedSuffix) && !isAbandoned(other, abandoned)
         }
+    }
+
+    /// Whether an incarnation is of an abandoned cluster; that of an Imported cluster begins with the cluster's ID.
+    package static func isAbandoned(_ incarnation: String, _ abandoned: Set<ClusterID>) -> Bool {
+        abandoned.contains { $0.text == incarnation.prefix { $0 != "-" } }
     }
 
     /// The backups that a default choice may take.
@@ -118,12 +129,19 @@ package enum BackupChoice {
     /// The incarnation in which a point lies; nil if a person must choose it.
     ///
     /// `present` is the one that the record of the cluster accepts. A time belongs to the incarnation that was last
-    /// backed up before it. A history that no user accepted is chosen only if there is no other.
-    static func incarnation(at point: PastPoint, present: String?, among backups: [BackupManifest]) -> String? {
-        let accepted = backups.filter { !$0.cluster.incarnation.hasSuffix(EtcdCluster.unacceptedSuffix) }
-        let all = accepted.isEmpty ? backups : accepted
+    /// backed up before it. A history that no user accepted is chosen only if there is no other, and an abandoned
+    /// one never.
+    static func incarnation(
+        at point: PastPoint, present recorded: String?, among backups: [BackupManifest], abandoned: Set<ClusterID> = []
+    ) -> String? {
+        let present: String? = recorded.flatMap { isAbandoned($0, abandoned) ? nil : $0 }
+        let kept: [BackupManifest] = kept(among: backups, abandoned: abandoned)
+        let accepted = kept.filter { !$0.cluster.incarnation.hasSuffix(EtcdCluster.unacceptedSuffix) }
+        let all = accepted.isEmpty ? kept : accepted
         if let time = point.time, case let earlier = all.filter({ $0.finished <= time }), !earlier.isEmpty {
             if earlier.contains(where: { $0.cluster.incarnation == present }) { return present }
+            let begun: Set<String> = Set(earlier.map(\.cluster.id))
+            if hasFork(all.filter { begun.contains($0.cluster.id) }) { return nil }
             return earlier.max { $0.finished < $1.finished }?.cluster.incarnation
         }
         // After a raise, lower revisions exist only in the incarnation before it.

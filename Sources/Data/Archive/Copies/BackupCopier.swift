@@ -70,8 +70,18 @@ package struct BackupCopier: Sendable {
                 if name.hasPrefix(BackupID.snapshotName) || name == BackupID.nextManifestName { continue }
                 try await objects.copy(object.key)
             }
+            try await copyChoices()
             // A deletion of the original begins with the manifest, so the listing above was complete if this succeeds.
             try await objects.copy(last)
+        }
+    }
+
+    /// Copies the choices between histories, so that a restore from the copy leaves out the same clusters.
+    private func copyChoices() async throws {
+        let folder: NoteFolder = NoteFolder(
+            storage: objects.source, namespace: cluster.namespace, cluster: cluster.name, keys: nil)
+        for key in NoteFolder.notes(named: HistoryChoices.prefix, among: try await folder.objects()) {
+            try await objects.copy(key, replaces: false)
         }
     }
 }

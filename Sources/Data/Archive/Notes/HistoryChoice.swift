@@ -1,3 +1,4 @@
+import Etcd
 package import Model
 
 /// A person's choice between clusters that both have writes of their own.
@@ -9,7 +10,7 @@ package struct HistoryChoice: Structure {
     package var sequence: Int = 0
     package var chosen: String = ""
     package var abandoned: [String] = []
-    package var requests: [String] = []
+    package var acceptances: [String] = []
     package var time: Timestamp?
 
     package init() {}
@@ -19,7 +20,7 @@ package struct HistoryChoice: Structure {
         Field("sequence", \.sequence, "The number of the choice; a higher one replaces it.", required: true),
         Field("chosen", \.chosen, "The ID of the cluster that counts.", required: true),
         Field("abandoned", \.abandoned, "The IDs of all clusters that are abandoned now."),
-        Field("requests", \.requests, "The acceptances in a record that this choice or an earlier one has stored."),
+        Field("acceptances", \.acceptances, "The acceptances in a record that this choice or an earlier one has stored."),
         Field("time", \.time, "When the choice was stored; it orders nothing."),
     ]
 
@@ -46,16 +47,40 @@ package struct HistoryChoice: Structure {
     static func joining(_ choices: [HistoryChoice]) -> HistoryChoice? {
         guard var joined = choices.last else { return nil }
         joined.abandoned = Set(choices.flatMap(\.abandoned)).subtracting(choices.map(\.chosen)).sorted()
-        joined.requests = Set(choices.flatMap(\.requests)).sorted()
+        joined.acceptances = Set(choices.flatMap(\.acceptances)).sorted()
         return joined
     }
 
     /// What holds after a further choice; the number stays.
-    func followed(by chosen: ClusterID, abandoning others: Set<ClusterID>, request: String?) -> HistoryChoice {
+    func choosing(_ chosen: String, over others: some Sequence<String>) -> HistoryChoice {
         var next: HistoryChoice = self
-        next.chosen = chosen.text
-        next.abandoned = Set(abandoned + others.map(\.text)).subtracting([chosen.text]).sorted()
-        next.requests = Set(requests + [request].compactMap(\.self)).sorted()
+        (next.chosen, next.abandoned) = (chosen, Set(abandoned).union(others).subtracting([chosen]).sorted())
         return next
+    }
+
+    /// What holds after the acceptances of a record.
+    ///
+    /// Each one counts once, so a record from an old backup of the controller takes back no later choice.
+    func following(_ all: [ClusterAcceptance], lastBackup: Timestamp?) -> HistoryChoice {
+        var next: HistoryChoice = self
+        for acceptance in all where !next.acceptances.contains(acceptance.name) {
+            var left: ArraySlice<String> = Self.abandoned(by: acceptance)
+            // A step to a restored cluster is no choice, unless that cluster was abandoned when the person accepted it.
+            let isFresh: Bool = acceptance == all.last && lastBackup.map { $0 < acceptance.time } ?? true
+            if left.isEmpty, isFresh, next.abandoned.contains(acceptance.clusterID) { left = acceptance.before.suffix(1) }
+            guard !left.isEmpty else { continue }
+            next = next.choosing(acceptance.clusterID, over: left)
+            next.acceptances = (next.acceptances + [acceptance.name]).sorted()
+        }
+        return next
+    }
+
+    /// The clusters that a record has followed since the accepted one or its source; all if it has followed neither.
+    static func abandoned(by acceptance: ClusterAcceptance) -> ArraySlice<String> {
+        guard let chosen = ClusterID(text: acceptance.clusterID) else { return [] }
+        let fork: Int? =
+            acceptance.before.lastIndex(of: acceptance.clusterID)
+            ?? acceptance.before.lastIndex { RestoredCluster.isRestored(chosen, from: ClusterID(text: $0) ?? 0) }
+        return acceptance.before.dropFirst(fork.map { $0 + 1 } ?? 0)
     }
 }

@@ -75,6 +75,10 @@ package struct ClusterObjects: Sendable {
         Self.hasData(key) && ObjectSealer.isSealed(key) && !foreign.contains(key.directory.last ?? "")
     }
 
+    func choices(keys: BackupKeyring) -> HistoryChoices {
+        HistoryChoices(of: name, namespace: namespace, in: storage, keys: keys)
+    }
+
     /// All objects, also manifests and claims.
     func all() async throws -> [StoredObject] {
         try await storage.list(below: try ObjectKey([namespace, name])).filter { owner(of: $0.key) != nil }

@@ -46,10 +46,12 @@ package struct StorageSealer: Sendable {
 
     private let objects: ClusterObjects
     private let sealer: ObjectSealer
+    private let choices: HistoryChoices
     private var storage: any BackupStorage { objects.storage }
 
     package init(_ objects: ClusterObjects, keys: BackupKeyring, former: [BackupKeyring] = []) {
         (self.objects, sealer) = (objects, ObjectSealer(keys: keys, former: former))
+        choices = objects.choices(keys: keys)
     }
 
     /// Seals all that can be sealed.
@@ -80,6 +82,11 @@ package struct StorageSealer: Sendable {
                 result.add(try await seal(backup: id, changesKey: includesFormerKeys && !waiting.contains(id.name)))
             }
             result.add(try await removeVersions(after: result))
+            do {
+                try await choices.renew()
+            } catch let error as ArchiveError {
+                result.tally.leave(1, because: "\(error)")
+            }
             return result.tally
         }
     }

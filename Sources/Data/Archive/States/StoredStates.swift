@@ -67,6 +67,7 @@ package struct StoredStates: Sendable {
     private func choose(_ point: PastPoint) async throws -> Planned {
         let objects: BackupListing = try await BackupListing(
             below: try ObjectKey([namespace, cluster]), .all, in: storage)
+        let abandoned: Set<ClusterID> = try await abandoned(for: point, among: objects.objects)
         let reader: BackupManifestReader = BackupManifestReader(storage: storage)
         // A plain history needs only the manifests around a time. Anything unusual is judged with all of them.
         if let time = point.time, point.backup == nil,
@@ -75,17 +76,25 @@ package struct StoredStates: Sendable {
             let listing: BackupListing = try await reader.completing(objects, only: near)
             if listing.backups.count == near.count,
                 listing.backups.allSatisfy({ $0.replaced == nil && $0.doubt.isEmpty }),
-                let (planned, hasNote) = try? await choose(point, in: listing), !hasNote
+                let (planned, hasNote) = try? await choose(point, in: listing, abandoned), !hasNote
             {
                 return planned
             }
         }
-        return try await choose(point, in: try await reader.completing(objects)).planned
+        return try await choose(point, in: try await reader.completing(objects), abandoned).planned
     }
 
-    private func choose(_ point: PastPoint, in listing: BackupListing) async throws -> (planned: Planned, hasNote: Bool)
+    /// The clusters that are left out; none if the point names its incarnation or its backup.
+    private func abandoned(for point: PastPoint, among objects: [StoredObject]) async throws -> Set<ClusterID> {
+        guard point.incarnation == nil, point.backup == nil else { return [] }
+        let choices: HistoryChoices = HistoryChoices(of: cluster, namespace: namespace, in: storage, keys: keys)
+        return try await present == nil ? choices.abandoned(among: objects) : choices.abandonedIfKnown(among: objects)
+    }
+
+    private func choose(_ point: PastPoint, in listing: BackupListing, _ abandoned: Set<ClusterID>) async throws
+        -> (planned: Planned, hasNote: Bool)
     {
-        let (incarnation, named) = try self.incarnation(of: point, in: listing)
+        let (incarnation, named) = try self.incarnation(of: point, in: listing, abandoned)
         let id = ClusterIncarnation(namespace: namespace, name: cluster, incarnation: incarnation)
         var log: ChangeLog = ChangeLog(of: id, in: storage, keys: keys)
         log.kept = point.time != nil || verifiesFirst ? KeptSegments() : nil
@@ -128,7 +137,7 @@ package struct StoredStates: Sendable {
     }
 
     /// The incarnation in which a point lies, and the backup that it names.
-    private func incarnation(of point: PastPoint, in listing: BackupListing) throws -> (String, BackupManifest?) {
+    private func incarnation(of point: PastPoint, in listing: BackupListing, _ abandoned: Set<ClusterID>) throws -> (String, BackupManifest?) {
         func isWanted(_ id: BackupID) -> Bool { id.cluster.incarnation == point.incarnation ?? id.cluster.incarnation }
         let all: [BackupManifest] = listing.manifests.filter { isWanted($0.id) }
         let unread: [BackupListing.Unusable] = listing.unusable.filter { $0.manifest == nil && isWanted($0.id) }
@@ -139,16 +148,16 @@ package struct StoredStates: Sendable {
             throw unread.last { BackupChoice.isNamed($0.id.name, name) }?.error
                 ?? ArchiveError(.notFound, subject, "it has no backup \"\(name)\"")
         }
-        guard let chosen = point.incarnation ?? BackupChoice.incarnation(at: point, present: present, among: all),
+        guard let chosen = point.incarnation ?? BackupChoice.incarnation(at: point, present: present, among: all, abandoned: abandoned),
             !all.isEmpty
         else {
             if let own = unread.last(where: { all.isEmpty || $0.id.cluster.incarnation == present }) { throw own.error }
             let what: String = point.incarnation.map { " of incarnation \($0)" } ?? ""
             throw all.isEmpty
-                ? ArchiveError(.notFound, subject, "it has no backup\(what)\(listing.withdrawalNote)") : unclear(all)
+                ? ArchiveError(.notFound, subject, "it has no backup\(what)\(listing.withdrawalNote)") : unclear(all, abandoned)
         }
         // Only a change log shows that a time belongs to an incarnation; for other points, the choice would be a guess.
-        if point.time == nil, chosen != present, let other = BackupChoice.rival(of: chosen, among: unread) {
+        if point.time == nil, chosen != present, let other = BackupChoice.rival(of: chosen, among: unread, abandoned: abandoned) {
             throw ArchiveError(
                 other.error.code, subject,
                 "it also has the incarnation \(other.id.cluster.incarnation), whose backup \(other.id.name) cannot "
@@ -191,10 +200,11 @@ package struct StoredStates: Sendable {
         try await take(.segment(next, bytes))
     }
 
-    private func unclear(_ backups: [BackupManifest]) -> ArchiveError {
+    private func unclear(_ backups: [BackupManifest], _ abandoned: Set<ClusterID>) -> ArchiveError {
         let newest = Dictionary(backups.map { ($0.cluster.incarnation, $0) }) { $0.finished < $1.finished ? $1 : $0 }
         let list = newest.values.sorted { $0.finished < $1.finished }.map {
-            "\($0.cluster.incarnation) (\($0.content.liveKeys) keys at \($0.finished.wholeSeconds))"
+            let mark: String = BackupChoice.isAbandoned($0.cluster.incarnation, abandoned) ? ", abandoned" : ""
+            return "\($0.cluster.incarnation) (\($0.content.liveKeys) keys at \($0.finished.wholeSeconds)\(mark))"
         }
         return ArchiveError(
             .notFound, subject, "its backups belong to the incarnations \(list.joined(separator: ", "))",

@@ -237,6 +237,9 @@ public final class PastKeys: Sendable {
             in: try await access.storage(spec, cluster, owner), keys: keys)
         (place.copy, place.hasAlternative) = (copy?.name, policy?.copies.isEmpty == false)
         place.allKeys = try await access.allKeys(name, namespace)
+        if named == nil, point.backup == nil, point.incarnation == nil {
+            try await Self.requireChosen(place, of: cluster)
+        }
         // The records have the storage with its defaults.
         let stored: BackupStorageSpec = copy?.storage ?? owner?.status.storage ?? cluster.restoreMap?.storage ?? spec
         place.recorded = RecordedHistory(of: cluster, incarnation, in: stored, isCopy: copy != nil, among: backups)
@@ -252,6 +255,23 @@ public final class PastKeys: Sendable {
             place.patience = min(interval + .seconds(5), .seconds(15))
         }
         return place
+    }
+
+    /// Refuses the incarnation of a record that is older than a choice in the storage.
+    ///
+    /// A record whose first and only cluster still serves needs no listing.
+    private static func requireChosen(_ place: PastPlace, of cluster: EtcdCluster) async throws {
+        guard cluster.hasChangedCluster || cluster.spec.provider == .imported && !cluster.status.phase.isWhole else {
+            return
+        }
+        let id: ClusterIncarnation = place.cluster
+        let choices: HistoryChoices = HistoryChoices(
+            of: id.name, namespace: id.namespace, in: place.storage, keys: place.allKeys)
+        guard BackupChoice.isAbandoned(id.incarnation, try await choices.abandonedIfKnown()) else { return }
+        throw KeyReadingError(
+            .notFound,
+            "EtcdCluster \"\(id.name)\" follows the incarnation \(id.incarnation), which a person has abandoned; "
+                + "accept the right cluster with the annotation \(EtcdCluster.acceptedClusterID), or use --incarnation")
     }
 
     /// Members and the store can be on the same disk, so a copy never takes its last space.
