@@ -67,7 +67,8 @@ struct SilentMemberTests {
                     let limit: Duration = Soak.isLong ? RecorderPace.longestPause(at: options.interval) : .seconds(60)
                     try await eventually("the write is stored", timeout: limit) { stored.withLock { $0 >= revision } }
                 }
-                #expect(LogSegmentName.reach(try await log.segments(), from: header.revision) >= header.revision + 4)
+                let segments: [LogSegmentName] = try await log.segments()
+                #expect(LogSegmentName.reach(segments, from: header.revision) >= header.revision + 4)
             }
             for member in members { etcd.resume(member.index) }
         }
