@@ -6,7 +6,7 @@ extension APIClient {
     ///
     /// - Throws: `APIError`.
     func restore(_ request: KeyRestoreRequest, in cluster: RecordQuery) async throws -> KeyRestoreReport {
-        try report(in: try await json("POST", cluster.path + "/restore", body: request.body))
+        try report(in: try await post(request, to: cluster.path + "/restore"))
     }
 
     /// Reads Kubernetes objects of the past as manifests; the report has the keys that are left out.
@@ -15,12 +15,28 @@ extension APIClient {
     func manifests(
         _ request: KeyRestoreRequest, in cluster: RecordQuery, isRevealed: Bool
     ) async throws -> (objects: [Value], rest: KeyRestoreReport) {
-        let document = try await json(
-            "POST", cluster.path + "/manifests", isRevealed ? [("reveal", "true")] : [], body: request.body)
+        let document = try await post(request, to: cluster.path + "/manifests", isRevealed ? [("reveal", "true")] : [])
         let rest: Value = [
             "source": document["source"] ?? [:], "entries": document["omitted"] ?? [], "notes": document["notes"] ?? [],
         ]
         return (document["objects"]?.array ?? [], try report(in: rest))
+    }
+
+    private func post(
+        _ request: KeyRestoreRequest, to path: String, _ parameters: [(String, String)] = []
+    ) async throws -> Value {
+        do {
+            return try await json("POST", path, parameters, body: request.body)
+        } catch let error as APIError where request.file != nil {
+            // An earlier controller refuses the field, or the size of the body before it reads the field.
+            guard var status = error.status,
+                ["file: unknown field", "the request is longer than 256 KiB"].contains(where: status.message.hasPrefix)
+            else { throw error }
+            status.message =
+                "the controller at \(server) is too old for \"--from-file\", and nothing was changed; upgrade it, and "
+                + "compare the versions with \"lodestone version\""
+            throw APIError.refused(status)
+        }
     }
 
     private func report(in document: Value) throws -> KeyRestoreReport {

@@ -14,7 +14,7 @@ struct APIRejection: Sendable, Equatable {
     /// The reason as one word for programs, such as `NotFound`.
     let reason: String
     /// The reason as a sentence.
-    let message: String
+    var message: String
     /// The problems of single fields.
     let causes: [Cause]
     /// The context and kubeconfig of the rejected credentials; empty if the server accepted the credentials.

@@ -8,6 +8,8 @@ struct KeyRestoreText {
 
     let console: Console
     let isComplete: Bool
+    /// The file from which the keys come; nil for the backups.
+    var file: String?
 
     /// A report as JSON, with its keys as `lodestone keys` prints them.
     static func json(of report: KeyRestoreReport) -> String {
@@ -19,7 +21,7 @@ struct KeyRestoreText {
 
     /// The source, the keys, the notes and the totals of a plan.
     func lines(of plan: KeyRestoreReport) -> [String] {
-        let head = plan.source.map { "Restore from \($0.sentence)" } ?? "Undo the restore \(plan.undoes)"
+        let head = plan.source.map { "Restore from \(sentence(of: $0))" } ?? "Undo the restore \(plan.undoes)"
         let listed = plan.entries.filter { isComplete || ![.same, .event].contains($0.reason) }
         let actions: [KeyRestoreEntry.Action] = [.create, .change, .delete, .leave]
         let totals = actions.filter { $0 != .delete || plan.source == nil }.map { action in
@@ -44,10 +46,12 @@ struct KeyRestoreText {
     /// The keys without a manifest that the user may miss, the notes and the totals.
     func omissions(in report: KeyRestoreReport, printed: Int) -> [String] {
         let missed = report.entries.filter { $0.reason?.isProblem ?? false }
-        let source = report.source.map { " of \($0.sentence)" } ?? ""
+        let source = report.source.map { " of \(sentence(of: $0))" } ?? ""
         return missed.map { "left out \($0.key.argument): \($0.detail)" } + report.notes
             + ["\(printed) printed and \(report.entries.count) left out\(source)"]
     }
+
+    private func sentence(of source: PastSource) -> String { source.sentence + (file.map { " in \($0)" } ?? "") }
 
     private func rows(_ entries: [KeyRestoreEntry], _ word: (KeyRestoreEntry) -> String) -> [String] {
         guard !entries.isEmpty else { return [] }

@@ -19,6 +19,7 @@ struct RestoreKeysCommand: Command {
     var prefixes: [String] = []
     var keys: [String] = []
     var past: PastOptions = PastOptions()
+    var file: KeyFileOptions = KeyFileOptions()
     var request: KeyRestoreRequest = KeyRestoreRequest()
     var isApproved: Bool = false
     var isDryRun: Bool = false
@@ -47,6 +48,13 @@ struct RestoreKeysCommand: Command {
         The command leaves keys with a lease, Events, objects that were or are being deleted, and Services whose IP
         address or node port is taken. It also leaves volumes that Kubernetes would erase, and objects in a version that
         their definition has dropped. Encrypted objects are written as they were stored.
+
+        --from-file reads the keys on this machine instead: from the database and the write-ahead log of a stopped
+        member, or from a snapshot. Use it for the directory member.before-TIME that a repair has set aside.
+        --after-revision selects the keys whose last write there is after a revision; other selections narrow that.
+        The plan names the keys that were deleted after that revision and exist in the cluster. One restore from a
+        file takes at most 2Mi, of which each key takes 64 bytes besides its name and value. It has no --cascade, and
+        also needs the right "update" on etcdclusters/values.
 
         Each restore prints an ID for --undo. The former values are kept for 30 days beside the backups, and are
         encrypted like them. An undo leaves keys that have changed since the restore, unless you add --overwrite.
@@ -92,7 +100,8 @@ struct RestoreKeysCommand: Command {
         CommandOption("reveal", \.reveals, "Print Secrets too, with -o yaml"),
     ]
     static let options: [CommandOption<RestoreKeysCommand>] =
-        PastOptions.options.map { $0.within(\.past) } + own + ConnectionOptions.options.map { $0.within(\.connection) }
+        PastOptions.options.map { $0.within(\.past) } + KeyFileOptions.options.map { $0.within(\.file) } + own
+        + ConnectionOptions.options.map { $0.within(\.connection) }
     static let examples: [CommandExample] = [
         CommandExample(
             "lodestone restore keys prod --at-time 2026-11-21T14:00:00Z --kubernetes-namespace shop",
@@ -106,24 +115,40 @@ struct RestoreKeysCommand: Command {
         CommandExample(
             "lodestone restore keys prod --at-time 1h --kubernetes-namespace shop --kind deploy --name web -o yaml",
             "Print a Deployment of an hour ago."),
+        CommandExample(
+            "lodestone restore keys prod --from-file /var/lib/etcd/member.before-20270104T084327Z "
+                + "--after-revision 1234 --overwrite",
+            "Restore the writes that only a disk has, after a repair has set it aside."),
         CommandExample("lodestone restore keys orders --undo latest", "Undo the last restore."),
     ]
     static let exitCodes: [ExitCode] = [.findings, .unreachable]
 
     func complaint() -> String? {
-        if let complaint = past.complaint { return complaint }
+        if let complaint = past.complaint ?? file.complaint { return complaint }
         if reveals, output != .yaml { return "\"--reveal\" needs \"-o yaml\"" }
-        let selects = !prefixes.isEmpty || !keys.isEmpty || request.kubernetes.isGiven
+        let selects = !prefixes.isEmpty || !keys.isEmpty || request.kubernetes.isGiven || file.afterRevision != nil
+        if file.path != nil {
+            if past.point != nil || request.undo != nil {
+                return
+                    "\"--from-file\" cannot be used with \"--at-time\", \"--at-revision\", \"--from-backup\" or \"--undo\""
+            }
+            if request.cascades {
+                return "\"--cascade\" cannot be used with \"--from-file\"; select the dependents too"
+            }
+        }
         if request.undo != nil {
             let isAlone = !selects && !request.cascades && past.point == nil && output != .yaml
             return isAlone ? nil : "\"--undo\" takes no point in time, no selection of keys and no \"-o yaml\""
         }
-        if past.point == nil { return "name the state with \"--at-time\", \"--at-revision\" or \"--from-backup\"" }
+        if past.point == nil, file.path == nil {
+            return "name the state with \"--at-time\", \"--at-revision\", \"--from-backup\" or \"--from-file\""
+        }
         if output == .yaml, isApproved || request.overwrites {
             return "\"-o yaml\" only prints manifests; remove \"--yes\" and \"--overwrite\", or use \"-o json\""
         }
+        let after: String = file.path == nil ? "" : "\"--after-revision\", "
         return selects
-            ? nil : "select keys with PREFIX, \"--key\", \"--kubernetes-namespace\", \"--kind\" or \"--name\""
+            ? nil : "select keys with \(after)PREFIX, \"--key\", \"--kubernetes-namespace\", \"--kind\" or \"--name\""
     }
 
     func run(in session: Session) async throws -> ExitCode {
@@ -137,9 +162,16 @@ struct RestoreKeysCommand: Command {
             (request.time, request.revision) = (point.time, point.revision)
             (request.backup, request.incarnation) = (point.backup, point.incarnation)
         }
-        let text = KeyRestoreText(console: session.console, isComplete: output == .wide)
-        if output == .yaml { return try await printManifests(request, query, connection, text) }
-        let plan = try await connection.client.restore(request, in: query)
+        let read: (keys: FileKeys, notes: [String])? = try await file.keys(for: request, in: session)
+        request.file = read?.keys
+        let notes: [String] = read?.notes ?? []
+        let text = KeyRestoreText(console: session.console, isComplete: output == .wide, file: file.path)
+        if output == .yaml {
+            for note in notes { try session.console.note(note) }
+            return try await printManifests(request, query, connection, text)
+        }
+        var plan = try await connection.client.restore(request, in: query)
+        plan.notes += notes
         let writes = plan.entries.count { $0.action != .leave }
         let isFinal = isDryRun || writes == 0 || !plan.obstacle.isEmpty
         if output != .json {
@@ -160,13 +192,14 @@ struct RestoreKeysCommand: Command {
             return .failure
         }
         request.confirm = plan.token
-        return try await carryOut(request, query, connection, text)
+        return try await carryOut(request, query, connection, text, notes: notes)
     }
 
     private func carryOut(
-        _ request: KeyRestoreRequest, _ query: RecordQuery, _ connection: Connection, _ text: KeyRestoreText
+        _ request: KeyRestoreRequest, _ query: RecordQuery, _ connection: Connection, _ text: KeyRestoreText,
+        notes: [String]
     ) async throws -> ExitCode {
-        let result: KeyRestoreReport
+        var result: KeyRestoreReport
         do {
             result = try await connection.client.restore(request, in: query)
         } catch  where (error as? APIError)?.status == nil {
@@ -175,6 +208,7 @@ struct RestoreKeysCommand: Command {
                     + connection.command("restore keys \(cluster) --undo latest --dry-run"))
             throw error
         }
+        result.notes += notes
         if output == .json {
             try text.console.write(KeyRestoreText.json(of: result))
         } else {

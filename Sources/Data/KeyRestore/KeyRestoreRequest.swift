@@ -9,6 +9,8 @@ package struct KeyRestoreRequest: Structure {
     package var backup: String?
     /// The incarnation of the cluster whose backups are read; nil for the present one.
     package var incarnation: String?
+    /// The keys of a file, which replace the backups; nil to read the backups.
+    package var file: FileKeys?
     package var undo: String?
     package var prefixes: [EtcdKey] = []
     package var keys: [EtcdKey] = []
@@ -30,6 +32,7 @@ package struct KeyRestoreRequest: Structure {
         Field("atRevision", \.revision, "The revision of the state to restore.", .range(1...Int64.max)),
         Field("backup", \.backup, "The backup to restore from."),
         Field("incarnation", \.incarnation, "The incarnation of the cluster whose backups are read."),
+        Field("file", \.file, "The keys of a file, instead of the backups. It needs update on etcdclusters/values."),
         Field("undo", \.undo, "The ID of the restore to undo, or latest."),
         Field("prefixes", \.prefixes, "The beginnings of the keys, in base64url.", .atMost(1000)),
         Field("keys", \.keys, "Whole keys, in base64url.", .atMost(1000)),
@@ -47,14 +50,17 @@ package struct KeyRestoreRequest: Structure {
 
     /// Why the fields do not fit together; nil if they do.
     package var problem: String? {
-        let selects = !prefixes.isEmpty || !keys.isEmpty || kubernetes.isGiven
+        let selects = !prefixes.isEmpty || !keys.isEmpty || kubernetes.isGiven || file?.afterRevision != nil
         if cascades, !selects { return "cascade: it needs a selection" }
         let hasPoint = time != nil || revision != nil || backup != nil
+        if file != nil, hasPoint || incarnation != nil || undo != nil || cascades {
+            return "file: it takes no point in time, no undo and no cascade"
+        }
         if undo != nil { return selects || hasPoint ? "undo: it takes no point in time and no selection" : nil }
-        if !hasPoint { return "give one of atTime, atRevision, backup and undo" }
+        if !hasPoint, file == nil { return "give one of atTime, atRevision, backup, file and undo" }
         if time != nil, revision != nil { return "atTime and atRevision cannot be used together" }
         if keys.contains(where: \.bytes.isEmpty) { return "keys: a key is empty" }
-        return selects ? nil : "select keys with prefixes, keys or kubernetes"
+        return selects ? file?.problem(in: self) : "select keys with prefixes, keys or kubernetes"
     }
 
     package var point: PastPoint { PastPoint(time: time, revision: revision, backup: backup, incarnation: incarnation) }
@@ -64,6 +70,7 @@ package struct KeyRestoreRequest: Structure {
         guard prefixes.isEmpty, keys.isEmpty else {
             return prefixes.map { $0.bytes.isEmpty ? .all : .prefix($0.bytes) } + keys.map { .key($0.bytes) }
         }
+        guard kubernetes.isGiven else { return [.all] }
         return (kubernetes.registry.map { [$0] } ?? KubernetesKeyParts.registries).map { .prefix($0) }
     }
 
@@ -75,6 +82,7 @@ package struct KeyRestoreRequest: Structure {
         let parts: [(String, [String])] = [
             ("prefix", prefixes.map { "\"\($0)\"" }), ("key", keys.map { "\"\($0)\"" }),
             ("namespace", kubernetes.namespaces), ("kind", kubernetes.kinds), ("name", kubernetes.names),
+            ("after revision", file?.afterRevision.map { ["\($0)"] } ?? []),
         ]
         let text = parts.filter { !$0.1.isEmpty }.map { "\($0.0) \($0.1.joined(separator: ", "))" }
             .joined(separator: "; ")

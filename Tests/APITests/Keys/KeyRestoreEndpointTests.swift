@@ -47,6 +47,30 @@ struct KeyRestoreEndpointTests {
         }
     }
 
+    @Test("The keys of a file need the right to write values, and are audited without them", arguments: [3, 300_000])
+    func file(size: Int) async throws {
+        let directory = try TemporaryDirectory("restore")
+        let options = AuditLog.Options(path: directory.file("audit.log"))
+        let log = try await AuditLog(options, metrics: MetricsRegistry())
+        let api = try await APIFixture { ($0.audit, $0.restores) = (log, Self.source) }
+        let value: String = String(repeating: "c2Vj", count: size)
+        let entry: Value = ["key": "YQ", "value": .string(value), "revision": 9]
+        let body: Value = ["file": ["name": "/disk", "revision": 9, "afterRevision": 7, "entries": [entry]]]
+        let former: [RoleRule] = [
+            RoleRule([.get, .reveal], on: ["etcdclusters/keys", "etcdclusters/values"]),
+            RoleRule([.create], on: ["etcdclusters/restore"]),
+        ]
+        for (rules, status) in [(former, 403), (former + [RoleRule([.update], on: ["etcdclusters/values"])], 200)] {
+            let token = try await api.makeToken("user\(status)", user: "user\(status)", rules: rules)
+            #expect(try await api.call("POST", "\(Self.path)/restore", body, token: token).status == status)
+        }
+        await log.close()
+        let text: String = try #require(readTextFile(options.path))
+        let line = try Value(json: String(try #require(text.split(separator: "\n").last)))
+        #expect(line["selection"] == "after revision 7" && line["point"] == "file /disk", "\(line.json)")
+        #expect(!text.contains("c2Vj") && !text.contains("secsec"))
+    }
+
     @Test("Unclear requests are refused, and the audit log has the selection and the confirmation")
     func requests() async throws {
         let directory = try TemporaryDirectory("restore")

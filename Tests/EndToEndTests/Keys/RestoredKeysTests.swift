@@ -7,6 +7,61 @@ import Transport
 /// `lodestone restore keys` through the whole program, with encrypted backups.
 @Suite(.timeLimit(.minutes(10)))
 struct RestoredKeysTests {
+    @Test("The writes of a killed member return from its database and its log, and are undone")
+    func file() async throws {
+        try await withRealEtcd(extraArguments: ["--backend-batch-interval", "1h"]) { disk in
+            for key in ["/shared", "/gone", "/stored"] { try await disk.etcdctl("put", key, "disk") }
+            // Only a clean stop commits the database, so the later writes are only in the log.
+            try await disk.stop(0)
+            try await disk.restart(0)
+            try await disk.etcdctl("del", "/gone")
+            try await disk.etcdctl("put", "/logged", "disk")
+            try await withRealEtcd { etcd in
+                for key in ["/shared", "/gone", "/logged"] { try await etcd.etcdctl("put", key, "cluster") }
+                try await restore(from: disk, into: etcd)
+            }
+        }
+    }
+
+    private func restore(from disk: RealEtcd, into etcd: RealEtcd) async throws {
+        try await ControllerFixture.run { fixture, _ in
+            try await fixture.apply(
+                """
+                apiVersion: lodestone.dev/v1alpha1
+                kind: EtcdCluster
+                metadata: {name: prod}
+                spec: {provider: Imported, endpoints: ["\(etcd.endpoints[0])"]}
+                """)
+            try await fixture.succeed("wait", "ec/prod", "--for", "condition=Ready", "--timeout", "60s")
+            let client = EtcdClient(engine: HTTPEngine(), endpoint: try Endpoint(url: etcd.endpoints[0]))
+            func content() async throws -> [String] {
+                try await client.range(RangeRequest(.all)).keyValues.map { "\($0.keyText)=\($0.valueText)" }
+            }
+            let member: String = "\(disk.members[0].dataDirectory)/member"
+            func restore(_ path: String, after revision: Int, _ option: String) -> [String] {
+                [
+                    "restore", "keys", "prod", "--from-file", path, "--after-revision", "\(revision)", "--overwrite",
+                    option,
+                ]
+            }
+            let running = try await fixture.lodestone(all: restore(member, after: 3, "--yes"))
+            #expect(running.status == 1 && running.errors.contains("stop the member"), "\(running)")
+            try await disk.kill(0)
+
+            let none = try await fixture.lodestone(all: restore(member, after: 6, "--yes"))
+            #expect(none.status == 1 && none.errors.contains("its last revision is 6"), "\(none)")
+            let plain: String = try await fixture.succeed(all: restore("\(member)/snap/db", after: 3, "--dry-run"))
+            #expect(plain.contains("No write-ahead log") && plain.contains("1 to create, 0 to change"), "\(plain)")
+
+            let before: [String] = try await content()
+            let plan: String = try await fixture.succeed(all: restore(member, after: 3, "--yes"))
+            #expect(plan.contains("deletes no key: /gone") && plan.contains("write-ahead log (1)"), "\(plan)")
+            #expect(try await content() == ["/gone=cluster", "/logged=disk", "/shared=cluster", "/stored=disk"])
+            try await fixture.succeed("restore", "keys", "prod", "--undo", "latest", "--yes")
+            #expect(try await content() == before)
+        }
+    }
+
     @Test("Keys return, overwriting is undone after a restart and a compaction, and an alarm stops a restore")
     func life() async throws {
         try await ControllerFixture.run { fixture, controller in

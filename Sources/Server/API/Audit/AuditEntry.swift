@@ -37,7 +37,7 @@ struct AuditEntry: Sendable {
         path = request.rawPath
         selectors = request.query.filter { ["labelSelector", "fieldSelector"].contains($0.name) }
             .map { ($0.name, $0.value) }
-        selectors += KeyRestoreEndpoint.auditFields(of: request)
+        selectors += KeyRestoreEndpoint.auditFields(of: request, isAuthorised: false)
         guard request.path.last == "value" || request.path.last == "changes" else { return }
         let isList = request.path.last == "changes"
         for name in isList ? ["key", "prefix", "after"] : ["key"] {

@@ -8,7 +8,7 @@ import Transport
 ///
 /// Both answers name keys, so both also need the right to list keys.
 struct KeyRestoreEndpoint: Sendable {
-    /// The largest body, in bytes; the audit log reads it before the user is known.
+    /// The largest body without the keys of a file, in bytes; the audit log reads it before the user is known.
     private static let bodyLimit: Int = 256 << 10
     /// The largest size of the values from which manifests are made, in bytes.
     private static let manifestLimit: Int = 24 << 20
@@ -22,11 +22,13 @@ struct KeyRestoreEndpoint: Sendable {
     }
 
     /// What the audit log says about a request to one of the two routes; nothing for other requests.
-    static func auditFields(of request: HTTPServerRequest) -> [(name: String, value: String)] {
+    ///
+    /// It is called before and after the user is authorised. Only the second call reads a large body.
+    static func auditFields(of request: HTTPServerRequest, isAuthorised: Bool) -> [(name: String, value: String)] {
         guard request.path.count == 8, ["restore", "manifests"].contains(request.path.last),
-            let body = try? body(of: request)
+            isAuthorised == (request.body.count > bodyLimit), let body = try? body(of: request)
         else { return [] }
-        let point = [body.time.map { "\($0)" }, body.revision.map { "revision \($0)" }, body.backup]
+        let point = [body.time.map { "\($0)" }, body.revision.map { "revision \($0)" }, body.backup, body.file?.title]
         return [
             ("selection", body.selection), ("point", point.compactMap(\.self).joined(separator: ", ")),
             ("undo", body.undo ?? ""), ("overwrite", body.overwrites ? "true" : ""), ("confirm", body.confirm ?? ""),
@@ -38,6 +40,12 @@ struct KeyRestoreEndpoint: Sendable {
         _ request: HTTPServerRequest, _ cluster: String, in namespace: String, of requester: Requester
     ) async throws(APIStatus) -> HTTPServerResponse {
         let order = try order(request, cluster, in: namespace, of: requester)
+        if order.request.file != nil {
+            // Backups have only values that the cluster once had, but a request can carry any value.
+            let writing: AccessAttributes = AccessAttributes(
+                .update, EtcdCluster.kind, namespace: namespace, name: cluster, subresource: "values")
+            try access.require(writing, of: requester)
+        }
         do throws(KeyRestoreError) {
             return KeyEndpoint.response(try await restores.answer(order).encoded)
         } catch {
@@ -89,12 +97,11 @@ struct KeyRestoreEndpoint: Sendable {
     }
 
     private static func body(of request: HTTPServerRequest) throws(APIStatus) -> KeyRestoreRequest {
-        guard request.body.count <= bodyLimit else {
+        let document: Value? = try? Value(json: request.body)
+        guard request.body.count <= bodyLimit || document?["file"]?["revision"] != nil else {
             throw APIStatus(.requestEntityTooLarge, "the request is longer than 256 KiB; use prefixes instead of keys")
         }
-        guard let document = try? Value(json: request.body) else {
-            throw APIStatus(.badRequest, "the body of the request is not JSON")
-        }
+        guard let document else { throw APIStatus(.badRequest, "the body of the request is not JSON") }
         var decoding = Decoding()
         // An unknown field may be a misspelled restriction.
         guard let body = KeyRestoreRequest.decode(document, &decoding), decoding.problems.isEmpty else {

@@ -181,6 +181,7 @@ package struct APIHandler: Sendable {
         try NodeEndpoint.confine(requester, to: route)
         if case .holders(let action)? = audience {
             try access.require(action, of: requester)
+            entry.selectors += KeyRestoreEndpoint.auditFields(of: request, isAuthorised: true)
         }
         return try await access.limits.working(for: requester.user) { () async throws(APIStatus) in
             try await answer(request, route, requester: requester)

@@ -58,6 +58,9 @@ package struct KeyRestorer: Sendable {
     private func selection(
         of request: KeyRestoreRequest, at point: PastPoint, cluster: String, in namespace: String, limit: Int
     ) async throws(KeyReadingError) -> (source: PastSource, keys: [KeyValue], search: DependentSearch) {
+        if let file = request.file {
+            return (file.source, file.entries.map(\.stored), DependentSearch(from: [], registry: nil))
+        }
         let content = try await browser.past.content(
             of: request.ranges, cluster: cluster, in: namespace, at: point, limit: limit, where: request.selects)
         guard !content.keys.isEmpty else {
@@ -160,18 +163,23 @@ package struct KeyRestorer: Sendable {
         let content = try await self.selection(
             of: request, at: point, cluster: name, in: namespace, limit: Self.mostBytes)
         let (source, selection) = (content.source, RestorePlanner(request, selected: content.keys))
-        let title = "restored keys of revision \(source.revision) (\(request.selection.prefix(400)))"
+        let origin: String = request.file.map { " from the \($0.title)" } ?? ""
+        let title = "restored keys of revision \(source.revision)\(origin) (\(request.selection.prefix(400)))"
         var subject = Subject(point: source.point, registry: request.kubernetes.registry, title: title) { reader in
             var planner = selection
             let parents = planner.parents
             let missing = Set(parents).subtracting(try await reader.values(of: parents).map(\.key))
-            if !missing.isEmpty {
+            if let file = request.file {
+                planner.add(parents: file.parents.map(\.stored).filter { missing.contains($0.key) })
+            } else if !missing.isEmpty {
                 let ranges = missing.map { KeyRange.key($0) }
                 let found = try await past.content(of: ranges, cluster: name, in: namespace, at: source.point)
                 planner.add(parents: found.keys)
             }
             var plan = planner.plan(try await reader.read(for: planner))
-            let existing = Set(try await reader.values(of: content.search.keys, content: .keysOnly).map(\.key))
+            let noted: [[UInt8]] = request.file?.deleted.map(\.bytes) ?? content.search.keys
+            let existing = Set(try await reader.values(of: noted, content: .keysOnly).map(\.key))
+            plan.notes += request.file?.notes(existing: existing) ?? []
             plan.notes += content.search.notes(existing: existing, isRestored: request.cascades)
             return plan
         }
