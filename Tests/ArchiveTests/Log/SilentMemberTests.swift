@@ -44,8 +44,8 @@ struct SilentMemberTests {
             var options = ChangeLogRecorder.Options()
             options.interval = .milliseconds(500)
             let recorder = ChangeLogRecorder(log, of: endpoints, clusterID: header.clusterID, options: options)
-            let stored = Mutex<Int64>(0)
             try await withThrowingTaskGroup(of: Void.self) { group in
+                let stored = Mutex<Int64>(0)
                 defer { group.cancelAll() }
                 group.addTask {
                     var watch = WatchStream.Options()
