@@ -119,6 +119,11 @@ struct RestoreSourceTests {
         }
         #expect(failure?.reason == "IncarnationUnclear")
         #expect(failure?.description.contains("i0, i1") == true)
+        for (index, id) in ["b", "b", "a"].enumerated() { listing.backups[index].cluster.id = id }
+        #expect(try RestoreSource.choose(from: listing, wish, "there", abandoned: [0xb]).name == "b0")
+        #expect(throws: RestoreFailure.self) {
+            try RestoreSource.choose(from: listing, wish, "there", abandoned: [0xa, 0xb])
+        }
     }
 
     @Test(

@@ -46,6 +46,19 @@ struct ClusterIdentityTests {
         #expect(record.status.clusterID == "b")
     }
 
+    @Test("Only a person's acceptance is noted as a choice, once, with the clusters before it")
+    func choice() {
+        var record = cluster(.imported, id: "a", incarnation: "a")
+        record.metadata.annotations[EtcdCluster.acceptedClusterID] = "b"
+        ClusterIdentity.leave("a", &record)
+        _ = ClusterIdentity.settle(&record, by: seen(0xb))
+        #expect(record.acceptances.isEmpty)
+        record.metadata.annotations[EtcdCluster.acceptedClusterID] = "a"
+        for _ in 0..<2 { _ = ClusterIdentity.settle(&record, by: seen(0xa)) }
+        #expect(record.acceptances.map { [$0.clusterID] + $0.before } == [["a", "a", "b"]])
+        #expect(record.formerClusterIDs == ["b"] && record.status.incarnation == "a")
+    }
+
     @Test("A cluster that the record has left gets its backups back only from a person")
     func former() {
         var record = cluster(.imported, id: "a", incarnation: "a")

@@ -41,6 +41,16 @@ struct NodeSyncPlanTests {
         }
     }
 
+    @Test("No sync leads back to an abandoned cluster, also before the accepted one answers")
+    mutating func abandoned() {
+        (facts.clusterID, facts.descendsFromRecord, facts.servingURL) = ("c", true, "https://new:2379")
+        facts.isAbandoned = true
+        #expect(plan().standing == .former)
+        (facts.isAbandoned, cluster.status.clusterID) = (false, "c")
+        cluster.metadata.annotations[EtcdCluster.acceptedClusterID] = "b"
+        #expect(plan().standing == .former && plan().record.wantedClusterID == "b")
+    }
+
     @Test("A sync without news writes once an hour, and only changed files ask for a backup")
     mutating func writes() {
         cluster[node: "removed"].files = "old"

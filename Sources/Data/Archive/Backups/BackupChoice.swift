@@ -68,7 +68,7 @@ package enum BackupChoice {
         var near: Set<StoredObject> = []
         let groups: [[StoredObject]] = Array(Dictionary(grouping: all, by: { $0.key.directory.dropLast() }).values)
         for group in groups {
-            // The first backup shows whether its source went on beside it.
+            // The first backup shows whether its source was still backed up beside it.
             if groups.count > 1 { near.formUnion(group.prefix(1)) }
             let times: [Timestamp] = group.compactMap { Self.time(in: $0.key.directory.last ?? "") }
             guard times.count == group.count else { return nil }

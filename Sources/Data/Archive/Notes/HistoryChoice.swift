@@ -20,7 +20,8 @@ package struct HistoryChoice: Structure {
         Field("sequence", \.sequence, "The number of the choice; a higher one replaces it.", required: true),
         Field("chosen", \.chosen, "The ID of the cluster that counts.", required: true),
         Field("abandoned", \.abandoned, "The IDs of all clusters that are abandoned now."),
-        Field("acceptances", \.acceptances, "The acceptances in a record that this choice or an earlier one has stored."),
+        Field(
+            "acceptances", \.acceptances, "The acceptances in a record that this choice or an earlier one has stored."),
         Field("time", \.time, "When the choice was stored; it orders nothing."),
     ]
 
@@ -67,7 +68,9 @@ package struct HistoryChoice: Structure {
             var left: ArraySlice<String> = Self.abandoned(by: acceptance)
             // A step to a restored cluster is no choice, unless that cluster was abandoned when the person accepted it.
             let isFresh: Bool = acceptance == all.last && lastBackup.map { $0 < acceptance.time } ?? true
-            if left.isEmpty, isFresh, next.abandoned.contains(acceptance.clusterID) { left = acceptance.before.suffix(1) }
+            if left.isEmpty, isFresh, next.abandoned.contains(acceptance.clusterID) {
+                left = acceptance.before.suffix(1)
+            }
             guard !left.isEmpty else { continue }
             next = next.choosing(acceptance.clusterID, over: left)
             next.acceptances = (next.acceptances + [acceptance.name]).sorted()

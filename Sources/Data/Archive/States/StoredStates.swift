@@ -137,7 +137,9 @@ package struct StoredStates: Sendable {
     }
 
     /// The incarnation in which a point lies, and the backup that it names.
-    private func incarnation(of point: PastPoint, in listing: BackupListing, _ abandoned: Set<ClusterID>) throws -> (String, BackupManifest?) {
+    private func incarnation(of point: PastPoint, in listing: BackupListing, _ abandoned: Set<ClusterID>) throws -> (
+        String, BackupManifest?
+    ) {
         func isWanted(_ id: BackupID) -> Bool { id.cluster.incarnation == point.incarnation ?? id.cluster.incarnation }
         let all: [BackupManifest] = listing.manifests.filter { isWanted($0.id) }
         let unread: [BackupListing.Unusable] = listing.unusable.filter { $0.manifest == nil && isWanted($0.id) }
@@ -148,16 +150,21 @@ package struct StoredStates: Sendable {
             throw unread.last { BackupChoice.isNamed($0.id.name, name) }?.error
                 ?? ArchiveError(.notFound, subject, "it has no backup \"\(name)\"")
         }
-        guard let chosen = point.incarnation ?? BackupChoice.incarnation(at: point, present: present, among: all, abandoned: abandoned),
+        guard
+            let chosen = point.incarnation
+                ?? BackupChoice.incarnation(at: point, present: present, among: all, abandoned: abandoned),
             !all.isEmpty
         else {
             if let own = unread.last(where: { all.isEmpty || $0.id.cluster.incarnation == present }) { throw own.error }
             let what: String = point.incarnation.map { " of incarnation \($0)" } ?? ""
             throw all.isEmpty
-                ? ArchiveError(.notFound, subject, "it has no backup\(what)\(listing.withdrawalNote)") : unclear(all, abandoned)
+                ? ArchiveError(.notFound, subject, "it has no backup\(what)\(listing.withdrawalNote)")
+                : unclear(all, abandoned)
         }
         // Only a change log shows that a time belongs to an incarnation; for other points, the choice would be a guess.
-        if point.time == nil, chosen != present, let other = BackupChoice.rival(of: chosen, among: unread, abandoned: abandoned) {
+        if point.time == nil, chosen != present,
+            let other = BackupChoice.rival(of: chosen, among: unread, abandoned: abandoned)
+        {
             throw ArchiveError(
                 other.error.code, subject,
                 "it also has the incarnation \(other.id.cluster.incarnation), whose backup \(other.id.name) cannot "
