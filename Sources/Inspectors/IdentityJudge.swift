@@ -30,10 +30,7 @@ struct IdentityJudge {
     private var unused: Finding? {
         guard !observation.unusedEndpoints.isEmpty, !observation.areEndpointsOutdated else { return nil }
         // A former member that returns has no quorum, so it answers no client either.
-        // With as many members as before, none is awaited: the owner has replaced that node.
-        if let cluster = remedies.cluster, !cluster.formerClusterIDs.isEmpty,
-            observation.members.count < cluster.formerSize ?? cluster.spec.endpoints.count
-        {
+        if let cluster = remedies.cluster, cluster.awaitsNodes(beside: observation.members.count) {
             return Finding(
                 .endpointsOutdated, .warning,
                 "the nodes at \(observation.unusedEndpoints.listed) have not joined since the recovery; they are off, or run with the former data",
@@ -93,6 +90,37 @@ struct IdentityJudge {
                 + "\(EtcdCluster.acceptedClusterID) to \"\(other)\".")
     }
 
+    /// The finding if a recovery has made one of the clusters from the other; it names the nodes with the former one.
+    private func afterRecovery(_ own: ClusterID, foreign: [MemberHealth], _ ids: [ClusterID]) -> Finding? {
+        guard let nodes = remedies.nodes else { return nil }
+        let others: [String] =
+            foreign.map(\.name)
+            + observation.strangers.filter { $0.clusterID != own }.map {
+                $0.member.isEmpty ? $0.endpoint : "\($0.member) (\($0.endpoint))"
+            }
+        let clusters: String = Set(ids).sorted().map(\.text).listed
+        func run(_ names: [String]) -> String { "\(names.listed) \(names.count == 1 ? "runs" : "run")" }
+        if ids.allSatisfy(isFormer) {
+            return Finding(
+                .differentClusters, .critical, members: foreign.map(\.name),
+                "\(run(others)) the former cluster \(clusters); this record is for cluster \(own)",
+                remedy: nodes.unite(others))
+        }
+        guard ids.allSatisfy(observation.restoredClusterIDs.contains), let follow = nodes.followRecovered(others)
+        else { return nil }
+        let former: [String] = observation.members.filter { $0.status.answer?.answer.clusterID == own }.map(\.name)
+        guard !former.isEmpty else {
+            return Finding(
+                .differentClusters, .critical, members: foreign.map(\.name),
+                "\(run(others)) the recovered cluster \(clusters), which has no backups yet; this record is still for cluster \(own)",
+                remedy: follow)
+        }
+        return Finding(
+            .differentClusters, .critical, members: former,
+            "\(run(former)) the former cluster \(own), which this record is still for; \(run(others)) the recovered cluster \(clusters)",
+            remedy: nodes.unite(former))
+    }
+
     /// The finding for members and endpoints of another cluster: clients that use them read and write elsewhere.
     private func foreign(to own: ClusterID) -> Finding? {
         let members = observation.members.filter { observation.isForeign($0) }
@@ -101,12 +129,7 @@ struct IdentityJudge {
             + observation.strangers.filter { $0.clusterID != own }.map { ($0.endpoint, $0.clusterID) }
         guard !places.isEmpty else { return nil }
         let found = places.map { "\($0) belongs to cluster \($1?.text ?? "?")" }.listed
-        if let nodes = remedies.nodes, places.allSatisfy({ isFormer($0.1) }) {
-            return Finding(
-                .differentClusters, .critical, members: members.map(\.name),
-                "\(found), the former one; this record is for cluster \(own)",
-                remedy: "Keep clients away from the former members. \(nodes.bringBack(places.map(\.0)))")
-        }
+        if let finding = afterRecovery(own, foreign: members, places.compactMap(\.1)) { return finding }
         let repair: Remedy =
             remedies.nodes.flatMap { $0.areKnown ? " \($0.bringBack(places.map(\.0)))" : nil } ?? Remedy()
         // If no member of the record's cluster answers, the cluster may have been created again.

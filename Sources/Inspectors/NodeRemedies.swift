@@ -89,6 +89,20 @@ struct NodeRemedies {
         return "To bring a member back, \(recover(on: Self.machines(places))). Its present data is kept."
     }
 
+    /// For the nodes of a former cluster beside a recovered one; only a person can say which writes count.
+    func unite(_ places: [String]) -> Remedy {
+        guard pods == nil else { return "Keep clients away from the former members. \(bringBack(places))" }
+        return "Let clients use only one of the clusters. Then \(recover(on: Self.machines(places))). "
+            + "If both clusters have writes of their own, the command shows both histories, and you choose."
+    }
+
+    /// For a recovered cluster that the record does not follow yet; nil for Pods.
+    func followRecovered(_ places: [String]) -> Remedy? {
+        guard pods == nil else { return nil }
+        return
+            "To let the record follow it, \(recover(on: Self.machines(Array(places.prefix(1))))), with the controller's kubeconfig."
+    }
+
     /// Begins the remedy for another cluster at all endpoints, which a recovery without the controller has made.
     var followRecovery: Remedy? {
         guard areKnown, pods == nil else { return nil }

@@ -44,6 +44,22 @@ struct ClusterIdentityFindingTests {
         #expect(unreachable.findings.contains { $0.remedy.contains("accept-cluster-id") })
     }
 
+    @Test("Beside a recovered cluster, the finding names the former nodes", arguments: [true, false])
+    func formerNodes(isFollowed: Bool) throws {
+        var cluster = EtcdCluster()
+        (cluster.metadata.name, cluster.metadata.namespace, cluster.spec.provider) = ("prod", "default", .imported)
+        var observation = HealthObservation(
+            takenAt: Timestamp(secondsSinceEpoch: 0),
+            members: [Self.member(1, .serving), Self.member(2, .serving, cluster: 8)],
+            expectedClusterID: isFollowed ? 8 : 7)
+        if isFollowed { cluster.formerClusterIDs = ["7"] } else { observation.restoredClusterIDs = [8] }
+        let judgement = HealthInspector(thresholds: HealthInspectorTests.thresholds, cluster: cluster).inspect(
+            observation)
+        let finding = try #require(judgement.findings.first { $0.code == .differentClusters })
+        #expect(finding.members == ["m1"] && finding.message.hasPrefix("m1 runs the former cluster 7"))
+        #expect(finding.remedy.contains("`lodestone recover prod --here` as root on the machine of m1"))
+    }
+
     @Test("If another cluster answers on known nodes, the remedy begins with a recovery", arguments: [true, false])
     func recovered(hasNodes: Bool) throws {
         var (cluster, node) = (EtcdCluster(), ClusterNode())

@@ -331,7 +331,9 @@ public struct ControllerAssembly: Sendable {
     package var states: StateSender { StateSender(store: store, access: access, reach: reach, archives: archives) }
 
     /// Takes the syncs of nodes; `records` is the store of the API, to which every controller may write.
-    package func nodeSyncer(writingTo records: RecordStore) -> NodeSyncer { NodeSyncer(store: records, access: access, archives: archives) }
+    package func nodeSyncer(writingTo records: RecordStore) -> NodeSyncer {
+        NodeSyncer(store: records, access: access, archives: archives)
+    }
 
     package var kubernetesProbe: KubernetesProbe { KubernetesProbe(access: access) }
 

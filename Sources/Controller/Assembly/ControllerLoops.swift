@@ -133,6 +133,7 @@ public enum ControllerLoops {
     /// Changes of an inspection that concern its cluster: a new run or a new spec.
     private static let verdicts = ChangeFilter { old, new in
         old[path: "status", "lastRunTime"] != new[path: "status", "lastRunTime"] || old["spec"] != new["spec"]
+            || old[path: "status", "verdict"] != new[path: "status", "verdict"]
     }
 
     /// Changes of a trial restore's cluster that concern the original cluster.

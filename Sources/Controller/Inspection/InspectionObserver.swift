@@ -21,16 +21,16 @@ struct InspectionObserver: Sendable {
     /// Takes the newest observation of the cluster, if this inspection has not judged it yet.
     func takeRun(of inspection: EtcdInspection, _ key: String) async -> InspectionRun? {
         let (board, reader) = (observer.board, inspection.metadata.uid)
-        let (facts, cluster, began): (InspectionFacts, EtcdCluster?, Timestamp)
+        let (facts, cluster, start): (InspectionFacts, EtcdCluster?, ObservationBoard.Start)
         switch inspection.spec.type {
         case .health:
             guard let seen = board.newHealth(of: key, by: reader) else { return nil }
-            (facts, cluster, began) = (
-                .health(seen.observation), try? await self.cluster(of: inspection), seen.start.time
+            (facts, cluster, start) = (
+                .health(seen.observation), try? await self.cluster(of: inspection), seen.start
             )
         case .consistency:
             guard let seen = board.newComparison(of: key, by: reader) else { return nil }
-            (cluster, began) = (try? await self.cluster(of: inspection), seen.start.time)
+            (cluster, start) = (try? await self.cluster(of: inspection), seen.start)
             let judgement = ConsistencyInspector(thresholds: inspection.spec.thresholds, cluster: cluster)
                 .inspect(seen.observation)
             facts = .comparison(
@@ -39,12 +39,14 @@ struct InspectionObserver: Sendable {
                 board.readingFailures(at: key)[.differences])
         case .checkup:
             guard let seen = board.newCheckup(of: key, by: reader) else { return nil }
-            (cluster, began) = (try? await self.cluster(of: inspection), seen.start.time)
+            (cluster, start) = (try? await self.cluster(of: inspection), seen.start)
             facts = .checkup(
                 await evidence(seen.observation, for: inspection, cluster), board.memory(of: key, for: reader),
                 board.readingFailures(at: key))
         }
-        return InspectionRun(facts, of: cluster, began: began, news: news(of: key))
+        var run: InspectionRun = InspectionRun(facts, of: cluster, began: start.time, news: news(of: key))
+        run.subject = start.subject ?? run.subject
+        return run
     }
 
     /// Observes the cluster, or joins a running observation.

@@ -68,9 +68,10 @@ struct ClusterObserver: Sendable {
                 if let record = Self.inspection(type, of: key) { wakeups.wake(record) }
             }
         }
+        if before.subject != nil, after.subject != before.subject { await wakeInspections(of: key) }
         if before.doubt == nil, after.doubt != nil {
             consistency.hurry(seen.members)
-            await wakeComparisons(of: key)
+            await wakeInspections(of: key, type: .consistency)
         }
         // The migration whose record does not mention this freeze lifts it.
         for owner in freezes.compactMap(noteFreeze) { wakeups.wake(owner) }
@@ -134,7 +135,7 @@ struct ClusterObserver: Sendable {
             // The last backup may be from the member that is wrong, and must not judge the next one.
             if verdict == .diverged { witness.forget(key) }
             if verdict != earlier.map({ judge.inspect($0).verdict }) ?? .consistent {
-                await wakeComparisons(of: key)
+                await wakeInspections(of: key, type: .consistency)
             }
         }
     }
@@ -171,13 +172,13 @@ struct ClusterObserver: Sendable {
         deferrable.forget([Self.consistency(key), Self.checkup(key)])
     }
 
-    /// Wakes all consistency inspections of a cluster, also those that users have created.
-    private func wakeComparisons(of key: String) async {
+    /// Wakes the inspections of a cluster, all or those of one type; also those that users have created.
+    private func wakeInspections(of key: String, type: InspectionType? = nil) async {
         guard let (namespace, cluster) = Self.parts(of: key) else { return }
         // If the store fails, the inspections run when they are due.
         let inspections = try? await store.list(
             EtcdInspection.self, in: namespace, labels: [EtcdCluster.label: cluster])
-        for inspection in inspections ?? [] where inspection.spec.type == .consistency {
+        for inspection in inspections ?? [] where inspection.spec.type == type ?? inspection.spec.type {
             wakeups.wake(RecordID(of: inspection))
         }
     }

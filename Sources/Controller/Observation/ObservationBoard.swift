@@ -12,6 +12,8 @@ final class ObservationBoard: Sendable {
         let time = Timestamp.now
         fileprivate let number: UInt64
         fileprivate let events: UInt64
+        /// What the last probe before it has seen.
+        let subject: InspectionSubject?
     }
 
     struct Seen<Observation: Sendable>: Sendable {
@@ -32,6 +34,7 @@ final class ObservationBoard: Sendable {
         /// What each checkup remembers, by the uid of its record.
         var memories: [String: CheckupMemory] = [:]
         var lastReturn: Timestamp?
+        var subject: InspectionSubject?
         /// The versions of etcd that the members last reported, and when these last changed.
         var versions: Set<String> = []
         var versionChange: Timestamp?
@@ -74,7 +77,7 @@ final class ObservationBoard: Sendable {
             state.count += 1
             let entry = state.entries[cluster] ?? Entry(first: state.count)
             state.entries[cluster] = entry
-            return Start(number: state.count, events: entry.events)
+            return Start(number: state.count, events: entry.events, subject: entry.subject)
         }
     }
 
@@ -113,7 +116,7 @@ final class ObservationBoard: Sendable {
             } else if entry.versions.isEmpty {
                 entry.noteVersions(in: health)
             }
-            entry.health = Seen(observation: health, start: start)
+            (entry.health, entry.subject) = (Seen(observation: health, start: start), health.subject)
             entry.clients.note(health)
             return entry.versionChange != formerChange
         }
@@ -176,9 +179,11 @@ final class ObservationBoard: Sendable {
     func news(of cluster: String) -> MemberNews {
         state.withLock { state in
             guard let entry = state.entries[cluster] else { return MemberNews(doubt: creationTime) }
-            return MemberNews(
+            var news: MemberNews = MemberNews(
                 doubt: entry.doubt?.since, isStale: entry.isHealthStale, lastReturn: entry.lastReturn,
                 versionChange: entry.versionChange)
+            news.subject = entry.subject
+            return news
         }
     }
 

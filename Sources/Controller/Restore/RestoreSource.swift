@@ -53,7 +53,8 @@ struct RestoreSource {
         }
         // The incarnation must be named; a guess could restore the wrong cluster.
         let rival =
-            wish.backup == nil ? BackupChoice.rival(of: newest.cluster.incarnation, among: listing.unusable, abandoned: abandoned) : nil
+            wish.backup == nil
+            ? BackupChoice.rival(of: newest.cluster.incarnation, among: listing.unusable, abandoned: abandoned) : nil
         let incarnations = Set(named.map(\.cluster.incarnation) + [rival?.id.cluster.incarnation].compactMap(\.self))
             .sorted()
         guard incarnations.count == 1 else {

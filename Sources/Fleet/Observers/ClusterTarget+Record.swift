@@ -38,6 +38,7 @@ extension ClusterTarget {
             lastMembers = seen.filter { $0.isVoter && !$0.id.isEmpty && !$0.endpoint.isEmpty }.map {
                 KnownMember(name: $0.name, endpoint: $0.endpoint)
             }
+            awaitsNodes = cluster.awaitsNodes(beside: cluster.status.members.count)
             isEdited = cluster.status.observedGeneration != cluster.metadata.generation
         }
         learners = cluster.status.learners.map {

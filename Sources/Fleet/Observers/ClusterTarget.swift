@@ -25,6 +25,8 @@ public struct ClusterTarget: Sendable, Equatable {
     public var endpointMap: [String: String]
     /// URLs at which members serve `/metrics`, if their client ports do not.
     public var metricsURLs: [String] = []
+    /// Whether nodes have not joined since a recovery, so that the member list can grow at any time.
+    package var awaitsNodes: Bool = false
     /// The certificates for TLS; nil for connections without TLS.
     public var tls: TLSOptions?
     /// The user for requests; nil if none is needed.

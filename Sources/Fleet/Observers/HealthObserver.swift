@@ -25,7 +25,7 @@ public struct HealthObserver: Sendable {
         _ target: ClusterTarget, named name: String, timeout: Duration, withLearners: Bool = false
     ) async -> HealthObservation {
         let (start, deadline) = (Timestamp.now, ContinuousClock.now + timeout)
-        var membership = await finder.members(of: target, named: name, timeout: timeout / 3)
+        var membership = await finder.members(of: target, named: name, timeout: timeout / 3, followsChanges: true)
         var members = await climbAll(membership, until: deadline)
         if members.contains(where: { $0.status.failure?.failureClass == .otherMember }) {
             // A member was replaced, or its URL leads to another one: the next list shows which.
@@ -54,6 +54,10 @@ public struct HealthObserver: Sendable {
                 of: own, target, named: name, timeout: min(timeout / 3, deadline - ContinuousClock.now))
         }
         (observation.separateEndpoints, observation.unusedEndpoints) = (membership.separate, membership.unused)
+        if let own = target.expectedClusterID {
+            observation.restoredClusterIDs = observation.clusterIDs.union(membership.strangers.map(\.clusterID))
+                .filter { $0 != own && RestoredCluster.isRestored($0, from: own) }
+        }
         observation.removedMembers = membership.removed
         observation.areEndpointsOutdated = membership.areEndpointsOutdated
         (observation.startedAt, observation.learners) = (start, learners)

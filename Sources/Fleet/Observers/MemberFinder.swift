@@ -54,6 +54,12 @@ public final class MemberFinder: Sendable {
         /// The members with their clients, once they were needed.
         var dialled: Membership?
 
+        /// Whether a member is about to start or to join.
+        var isChanging: Bool {
+            target.knownMembers.isEmpty && list.contains { $0.clientURLs.isEmpty }
+                || target.awaitsNodes && !silent.isEmpty
+        }
+
         /// The list, marked as old, so that it is read again next time.
         func outdated(by age: Duration) -> KnownList {
             var list = self
@@ -137,9 +143,16 @@ public final class MemberFinder: Sendable {
     ///   - timeout: The time limit for each endpoint.
     /// - Returns: The members, why the list may be incomplete, and the endpoints of other clusters.
     public func members(of target: ClusterTarget, named name: String, timeout: Duration) async -> Membership {
+        await members(of: target, named: name, timeout: timeout, followsChanges: false)
+    }
+
+    /// The same; a probe `followsChanges`, and reads a list again that is about to change. Other work need not wait for that.
+    func members(of target: ClusterTarget, named name: String, timeout: Duration, followsChanges: Bool) async
+        -> Membership
+    {
         let now = ContinuousClock.now
         let known = state.withLock { $0.lists[name] }
-        if let known, known.target == target, now - known.foundAt < listLifetime {
+        if let known, known.target == target, now - known.foundAt < listLifetime, !followsChanges || !known.isChanging {
             if let dialled = known.dialled { return dialled }
             let dialled: Membership = membership(known)
             state.withLock { if $0.lists[name]?.foundAt == known.foundAt { $0.lists[name]?.dialled = dialled } }

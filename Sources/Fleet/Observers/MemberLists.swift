@@ -87,8 +87,10 @@ struct MemberLists {
 
     /// The endpoints of other clusters; all that answered if the cluster is undecided.
     var strangers: [ForeignEndpoint] {
-        answers.filter { $0.clusterID != clusterID }.map {
-            ForeignEndpoint(endpoint: $0.endpoint, clusterID: $0.clusterID)
+        answers.filter { $0.clusterID != clusterID }.map { answer in
+            var stranger: ForeignEndpoint = ForeignEndpoint(endpoint: answer.endpoint, clusterID: answer.clusterID)
+            stranger.member = answer.members.first { $0.id == answer.memberID }?.name.inert ?? ""
+            return stranger
         }
     }
 

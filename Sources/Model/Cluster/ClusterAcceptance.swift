@@ -28,7 +28,9 @@ extension EtcdCluster {
             var decoding: Decoding = .ignoringUnknownFields
             return ((try? Value(json: text))?.array ?? []).compactMap { ClusterAcceptance.decode($0, &decoding) }
         }
-        set { metadata.annotations[Self.acceptancesKey] = newValue.isEmpty ? nil : Array(newValue.suffix(8)).encoded.json }
+        set {
+            metadata.annotations[Self.acceptancesKey] = newValue.isEmpty ? nil : Array(newValue.suffix(8)).encoded.json
+        }
     }
 
     /// Whether an Imported record has met more than one cluster.

@@ -434,6 +434,11 @@ extension EtcdCluster {
         set { metadata.annotations[Self.formerSizeKey] = newValue.map { String($0) } }
     }
 
+    /// Whether a recovered cluster with so many members lacks nodes; with as many as before, the owner has replaced them.
+    package func awaitsNodes(beside members: Int) -> Bool {
+        !formerClusterIDs.isEmpty && members < formerSize ?? spec.endpoints.count
+    }
+
     /// The command that repairs the member of the machine on which it runs.
     package var nodeRecovery: ShellCommand { metadata.command("recover \(metadata.name) --here") }
 }

@@ -108,6 +108,8 @@ public struct EtcdInspectionStatus: Structure {
     public var writes: WriteReport?
     public var connections: [MemberConnections] = []
     public var evidence: [MemberEvidence] = []
+    /// What the result is about; nil for a health inspection, and before the first probe.
+    @Indirect public var subject: InspectionSubject?
     /// Earlier verdicts, newest first; consecutive runs with the same verdict are one entry.
     public var history: [InspectionHistoryEntry] = []
     public var conditions: [Condition] = []
@@ -129,6 +131,10 @@ public struct EtcdInspectionStatus: Structure {
             "connections", \.connections,
             "The client connections of each member of a Local cluster, as the last run of a Checkup found them."),
         Field("evidence", \.evidence, "The observation of each member."),
+        Field(
+            "subject", indirect: \._subject,
+            "The cluster and the members that a comparison or a Checkup has judged. When they change, the verdict is "
+                + "Unknown until the next run."),
         Field(
             "history", \.history,
             "Earlier verdicts, newest first; consecutive runs with the same verdict are one entry."),

@@ -20,6 +20,8 @@ public struct HealthObservation: Sendable, Equatable {
     ///
     /// If endpoints belong to several clusters and it is unknown which one the record represents, all that answered.
     public var strangers: [ForeignEndpoint]
+    /// The other clusters that answer and were restored from the expected one.
+    public var restoredClusterIDs: Set<ClusterID> = []
     /// The names of planned members that are no longer in the member list.
     public var removedMembers: [String] = []
     /// Whether the members were found although no endpoint of the record answers or belongs to one of them.
@@ -84,6 +86,8 @@ public struct ForeignEndpoint: Sendable, Equatable {
     public var endpoint: String
     /// The cluster that answers there.
     public var clusterID: ClusterID
+    /// The name of the member that answers there; empty if it is unknown.
+    public var member: String = ""
 
     public init(endpoint: String, clusterID: ClusterID) {
         self.endpoint = endpoint

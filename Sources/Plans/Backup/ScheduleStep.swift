@@ -104,7 +104,8 @@ package struct ScheduleStep {
         step.record.status.conditions.set(ready, at: now, generation: cluster.metadata.generation)
         let isFormed = !cluster.status.clusterID.isEmpty && cluster.metadata.deletionTimestamp == nil
         // After a gap the change log needs a new backup; failures still delay it.
-        let isNeeded: Bool = need == .needsBackup || lacksEncryption(current, by: policy) || lacksChoice(of: cluster, current, at: now)
+        let isNeeded: Bool =
+            need == .needsBackup || lacksEncryption(current, by: policy) || lacksChoice(of: cluster, current, at: now)
         var next: Timestamp? = isNeeded && !plan.isRunning ? plan.retry(at: now) : due
         if let wanted = timeForNodeFiles(of: cluster, current, at: now) { next = next.map { min($0, wanted) } }
         // A first backup would lack the users, or fail because authentication is switched on while it runs.

@@ -14,6 +14,8 @@ package struct MemberNews: Sendable {
     package let lastReturn: Timestamp?
     /// When the members were last found to run other versions of etcd than before.
     let versionChange: Timestamp?
+    /// What the newest probe has seen; nil before the first one.
+    package var subject: InspectionSubject?
 
     package init(
         doubt: Timestamp?, isStale: Bool = false, lastReturn: Timestamp? = nil, versionChange: Timestamp? = nil
@@ -49,9 +51,12 @@ package struct InspectionRun: Sendable {
     let cluster: EtcdCluster?
     let began: Timestamp
     let news: MemberNews
+    /// What the last probe before the run has seen.
+    package var subject: InspectionSubject?
 
     package init(_ facts: InspectionFacts, of cluster: EtcdCluster?, began: Timestamp, news: MemberNews) {
         (self.facts, self.cluster, self.began, self.news) = (facts, cluster, began, news)
+        subject = news.subject
     }
 }
 

@@ -102,19 +102,30 @@ package enum InspectionStep: TimedStage {
         _ inspection: EtcdInspection, _ readings: EndedReadings, _ news: MemberNews, now: Timestamp
     ) -> Change {
         var step = Change(inspection)
+        SubjectChange(of: inspection, news)?.apply(to: &step.record, at: now)
         let isNew =
             inspection.status.observedGeneration != inspection.metadata.generation
             || readings.contains { $0.kind == .keyspace }
             || missesVersions(inspection, since: inspection.status.lastStart, news, at: now)
-        let isUrgent =
-            inspection.spec.type == .health ? news.isStale : isOutdated(inspection.status, by: news.lastReturn)
-        let pace = InspectionPace(inspection: inspection, doubt: news.doubt)
+        let early: Timestamp? = earlyRun(of: step.record, news, at: now)
+        let isUrgent: Bool = inspection.spec.type == .health ? news.isStale : early.map { $0 <= now } ?? false
+        let pace = InspectionPace(inspection: step.record, doubt: news.doubt)
         if let next = pace.nextRunTime, !isDue(next, at: now, pace.period), !isNew, !isUrgent, !isRequested(inspection)
         {
             step.record.status.nextRunTime = next
-            step.next = .again(after: next - now, because: "the next run is due")
+            step.next = .again(after: min(next, early ?? next) - now, because: "the next run is due")
         }
         return step
+    }
+
+    /// When a run is due because of what has happened to the members; nil if it is not.
+    private static func earlyRun(of inspection: EtcdInspection, _ news: MemberNews, at now: Timestamp) -> Timestamp? {
+        guard inspection.spec.type != .health, let start = inspection.status.lastStart else { return nil }
+        guard inspection.status.subject?.outdatedVerdict != nil else {
+            return isOutdated(inspection.status, by: news.lastReturn) ? now : nil
+        }
+        // A start in the future is from a changed clock.
+        return SubjectChange(of: inspection, news)?.dueTime(afterRunAt: min(start, now))
     }
 
     /// Judges a run, and ends the pass.
@@ -136,8 +147,18 @@ package enum InspectionStep: TimedStage {
         if let keyspace = result.keyspace { step.record.status.keyspace = keyspace }
         show(result.judgement, &step, at: result.ended)
         announce(since: inspection.status, of: run.cluster, &step)
+        step.record.status.subject = SubjectChange.subject(seen: run.subject, after: inspection)
         let outcome = planNext(after: result, run, &step.record, at: now)
         step.next = outcome
+        // The members may have changed during the run. The user who has asked for it gets its result first.
+        var checked: EtcdInspection = step.record
+        SubjectChange(of: checked, run.news)?.apply(to: &checked, at: now)
+        if checked.status.subject?.outdatedVerdict != nil {
+            step.next = .again(
+                after: isRequested(inspection) ? .seconds(1) : .zero, because: "the members changed during the run")
+            if isRequested(inspection) { return step }
+        }
+        step.record = checked
         return step
     }
 
@@ -241,7 +262,8 @@ package enum InspectionStep: TimedStage {
         }
         let status: EtcdInspectionStatus = step.record.status
         let isNew: Bool =
-            status.verdict != former.verdict || former.lastRunTime == nil || status.isStarting != former.isStarting
+            status.verdict != former.subject?.outdatedVerdict ?? former.verdict || former.lastRunTime == nil
+            || status.isStarting != former.isStarting
         guard !isExcused(status), isNew || isExcused(former) else { return }
         let reason: String = "Verdict\(status.verdict.rawValue)"
         if status.verdict.severity == nil {

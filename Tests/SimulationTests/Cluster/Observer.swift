@@ -40,7 +40,9 @@ final class Observer {
 
     func news(of cluster: EtcdCluster) -> MemberNews {
         let isStale = health.map { $0.generation != cluster.metadata.generation || $0.events != world.events }
-        return MemberNews(doubt: doubt, isStale: isStale ?? false, lastReturn: lastReturn)
+        var news = MemberNews(doubt: doubt, isStale: isStale ?? false, lastReturn: lastReturn)
+        news.subject = former?.subject
+        return news
     }
 
     func endDoubt() { doubt = nil }
@@ -51,7 +53,9 @@ final class Observer {
         let before = (doubt, lastReturn)
         if !seen.servingMembers.isSubset(of: former?.servingMembers ?? []) { lastReturn = seen.takenAt }
         if let former, seen.castsDoubt(after: former) { doubt = doubt ?? seen.takenAt }
-        if before != (doubt, lastReturn) { controller.inspections.reconsider(cluster) }
+        if before != (doubt, lastReturn) || seen.subject != former?.subject {
+            controller.inspections.reconsider(cluster)
+        }
         (health, former) = ((seen, cluster.metadata.generation, world.events), seen)
         return seen
     }

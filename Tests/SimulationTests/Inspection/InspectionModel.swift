@@ -32,7 +32,9 @@ final class InspectionModel {
         loop.didStore = promises.check
         controller.onKill { [unowned self] in memories = [:] }
         controller.clusters.loop.follow(store.inspections) { old, new in
-            let isNews = old?.status.lastRunTime != new?.status.lastRunTime || old?.spec != new?.spec
+            let isNews =
+                old?.status.lastRunTime != new?.status.lastRunTime || old?.spec != new?.spec
+                || old?.status.verdict != new?.status.verdict
             return isNews ? (new ?? old)?.metadata.ownerReferences.map(\.name) ?? [] : []
         }
     }
