@@ -57,7 +57,7 @@ struct SubjectChange {
             }
             return
         }
-        record.status.subject?.outdatedVerdict = record.status.verdict
+        record.status.subject?.outdatedVerdict = inspection.status.verdict
         // A member that differed stays accused until a comparison shows that it agrees, or that it has left.
         guard record.status.verdict != .diverged else { return }
         record.status.verdict = .unknown
