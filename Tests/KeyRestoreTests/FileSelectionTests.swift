@@ -43,6 +43,15 @@ struct FileSelectionTests {
         }
     }
 
+    @Test("A request keeps all bits of a lease", arguments: [0, 7_587_900_029_724_787_478, Int64.min])
+    func leases(id: Int64) {
+        let stored: KeyValue = KeyValue(key: [1], value: [0, 255], modRevision: 2, lease: id)
+        var keys: FileKeys = FileSelection(keys: []).content(parents: [stored]).keys
+        keys.revision = 2
+        var decoding: Decoding = Decoding()
+        #expect(FileKeys.decode(keys.encoded, &decoding)?.parents.map(\.stored) == [stored])
+    }
+
     @Test("Only the keys that remain count for the limit, and the refusal names prefixes")
     func limit() {
         let value: String = String(repeating: "x", count: 800_000)

@@ -8,24 +8,28 @@ package struct FileKeys: Structure {
         var key: EtcdKey = EtcdKey()
         var value: EtcdKey = EtcdKey()
         var revision: Int64 = 0
-        var lease: Int64 = 0
+        /// Text, because the numbers of a document have at most 60 bits.
+        var lease: String = "0"
 
         package init() {}
 
         init(_ stored: KeyValue) {
             (key, value) = (EtcdKey(stored.key), EtcdKey(stored.value))
-            (revision, lease) = (stored.modRevision, stored.lease)
+            (revision, lease) = (stored.modRevision, String(UInt64(bitPattern: stored.lease), radix: 16))
         }
 
         package static let fields: [Field<Entry>] = [
             Field("key", \.key, "The key, in base64url."),
             Field("value", \.value, "The value, in base64url."),
             Field("revision", \.revision, "The revision of the last write."),
-            Field("lease", \.lease, "The lease of the key; 0 for none."),
+            Field("lease", \.lease, "The ID of its lease in hexadecimal; 0 for none."),
         ]
 
+        /// The ID of the lease; nil if the text is none.
+        var leaseID: Int64? { UInt64(lease, radix: 16).map { Int64(bitPattern: $0) } }
+
         package var stored: KeyValue {
-            KeyValue(key: key.bytes, value: value.bytes, modRevision: revision, lease: lease)
+            KeyValue(key: key.bytes, value: value.bytes, modRevision: revision, lease: leaseID ?? 0)
         }
     }
 
@@ -82,6 +86,7 @@ package struct FileKeys: Structure {
         if all.contains(where: \.bytes.isEmpty) || deleted.contains(where: \.bytes.isEmpty) {
             return "file: a key is empty"
         }
+        if (entries + parents).contains(where: { $0.leaseID == nil }) { return "file: a lease is not hexadecimal" }
         if Set(all).count < all.count { return "file: a key occurs twice" }
         let selection: FileSelection = FileSelection(request, after: afterRevision)
         return entries.first { !selection.selects($0.key.bytes, at: $0.revision) }

@@ -131,6 +131,9 @@ package struct KeyRestorer: Sendable {
         var plan = try await subject.plan(reader(of: cluster, members, at: revision))
         var report = subject.report
         report.obstacle = try await obstacle(to: plan, cluster, members) ?? ""
+        if request.file != nil, report.obstacle.isEmpty, !plan.writes.isEmpty {
+            report.obstacle = try await obstacleToUndo(of: cluster) ?? ""
+        }
         guard let token else {
             report.token = PlanToken(revision: revision, digest: plan.digest, point: subject.point).description
             (report.entries, report.notes) = (plan.writes.map(\.entry) + plan.left, report.notes + plan.notes)
@@ -274,6 +277,16 @@ package struct KeyRestorer: Sendable {
         let migrations = try await store.list(EtcdMigration.self, in: cluster.metadata.namespace)
         let bytes = plan.writes.reduce(0) { $0 + $1.size }
         return RestoreObstacle.of(cluster, migrations: migrations, alarms: alarms, space: space, bytes: bytes)
+    }
+
+    /// The keys of a file need no backups, but their undo record is stored beside them.
+    private func obstacleToUndo(of cluster: EtcdCluster) async throws -> String? {
+        do {
+            _ = try await archive(cluster)
+            return nil
+        } catch let error as KeyReadingError {
+            return "the former values for an undo are stored beside the backups, but \(error.message)"
+        }
     }
 
     // MARK: Writing
