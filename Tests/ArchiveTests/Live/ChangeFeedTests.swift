@@ -168,13 +168,11 @@ struct ChangeFeedTests {
                 let client = EtcdClient(engine: engine, endpoint: try Endpoint(url: "http://127.0.0.1:\(proxy.port)"))
                 try await ChangeFeed.with(EtcdEndpoints(client), after: source.base, care: Self.care(source)) { feed in
                     try await eventually("the watch is open") { feed.isEstablished }
-                    proxy.set(.dropRequests)
-                    try await proxy.resetConnections()
+                    proxy.set(.cut(afterBytes: 0))
                     try await eventually("the watch is broken") { !feed.isEstablished }
                     let head = try await Self.write(1200, to: source.client)
                     let sent = try await MemberWork(of: member).events
                     proxy.set(.none)
-                    try await proxy.resetConnections()
                     #expect(try await Self.read(feed, through: head).count == 1200)
                     #expect(try await MemberWork(of: member).events == sent)
                 }

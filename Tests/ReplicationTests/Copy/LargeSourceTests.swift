@@ -40,6 +40,10 @@ struct LargeSourceTests {
                 }
             }
             try await follow()
+            try await eventually("the member has ended the watch") {
+                try await LoopbackHTTP.get(port: member.healthPort, path: "/metrics").body.split(separator: "\n")
+                    .contains("etcd_debugging_mvcc_watcher_total 0")
+            }
             for index in 0..<300 { try await from.preferred.put("/a/new/\(index)", "later") }
             try await follow()
             var comparing = KeyspaceComparison.Options()
