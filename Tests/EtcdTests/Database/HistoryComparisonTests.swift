@@ -166,7 +166,10 @@ struct HistoryComparisonTests {
             try await lines.write("base") { await act(60, at: $0) }
             try await lines.write("ahead", after: "base") { await act(600, at: $0) }
             let changes = try lines.tail(of: "ahead", after: "base")
-            #expect(changes.count > 100 && changes.last?.revision == (try lines.file("ahead").summary().revision))
+            let revision = try lines.file("ahead").summary().revision
+            #expect(changes.count > 100 && changes.last?.revision == revision)
+            let (base, ahead) = (DatabaseOutline(try lines.file("base")), DatabaseOutline(try lines.file("ahead")))
+            #expect(try HistoryComparison.writes(of: ahead, missingIn: base, otherTail: changes).isNone)
             #expect(try lines.writes(of: "base", changes, notIn: "ahead").isNone)
             #expect(try lines.writes(of: "base", changes, notIn: "base").count == changes.count)
             let dropped = try lines.writes(of: "base", changes, isAcknowledged: false, notIn: "base")

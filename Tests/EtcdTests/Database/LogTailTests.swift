@@ -21,6 +21,22 @@ struct LogTailTests {
         }
     }
 
+    @Test("etcd starts on the directory of a trial, and serves no client", arguments: RealEtcd.availableVersions)
+    func trial(version: RealEtcd.Version) async throws {
+        try await withRealEtcd(version: version) { etcd in
+            let member = "\(etcd.members[0].dataDirectory)/member"
+            try await etcd.stop(0)
+            try File.removeTree(member)
+            try File.makeDirectory("\(member)/snap")
+            try TailReplay.prepareEmpty(member)
+            #expect(!TailReplay.isFinished(in: member))
+            try await etcd.launch(0)
+            try await eventually("etcd has started", timeout: .seconds(60)) { TailReplay.isFinished(in: member) }
+            #expect(await code { try await etcd.client(timeout: .seconds(1)).put("a", "1") } != nil)
+            try await etcd.kill(0)
+        }
+    }
+
     @Test(
         "etcd applies the log after an older database to the same keys, leases and users",
         arguments: RealEtcd.availableVersions)

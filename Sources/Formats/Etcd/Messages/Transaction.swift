@@ -36,6 +36,18 @@ public struct Transaction: Sendable, Hashable {
 
     /// Whether the transaction only reads, so that it can be safely repeated.
     public var isReadOnly: Bool { success.allSatisfy(\.isReadOnly) && failure.allSatisfy(\.isReadOnly) }
+
+    /// This transaction and all that are nested in it.
+    var levels: [Transaction] {
+        var all: [Transaction] = [self]
+        for case .transaction(let inner) in success + failure { all += inner.levels }
+        return all
+    }
+
+    /// The puts of all branches.
+    var puts: [PutRequest] {
+        levels.flatMap { $0.success + $0.failure }.compactMap { if case .put(let put) = $0 { put } else { nil } }
+    }
 }
 
 extension Transaction: EncodableMessage {

@@ -18,6 +18,19 @@ public struct WatchEvent: Sendable, Hashable {
         self.previous = previous
     }
 
+    /// The message of the record that etcd stores for this event.
+    var storedMessage: [UInt8] {
+        var message: ProtobufWriter = ProtobufWriter(capacity: keyValue.key.count + keyValue.value.count + 48)
+        message.bytes(1, keyValue.key)
+        guard kind == .put else { return message.bytes }
+        message.int64(2, keyValue.createRevision)
+        message.int64(3, keyValue.modRevision)
+        message.int64(4, keyValue.version)
+        message.bytes(5, keyValue.value)
+        message.int64(6, keyValue.lease)
+        return message.bytes
+    }
+
     /// Copies the content of a view.
     public init(_ view: WatchEventView) {
         self.init(

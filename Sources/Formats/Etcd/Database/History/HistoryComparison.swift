@@ -22,14 +22,15 @@ package struct HistoryComparison {
     /// Without `isTailAcknowledged`, raft may have dropped or etcd refused those changes, so they prove no fork.
     package static func writes(
         of own: DatabaseOutline, followedBy tail: [RevisionChange] = [], isTailAcknowledged: Bool = true,
-        missingIn other: DatabaseOutline
+        missingIn other: DatabaseOutline, otherTail: [RevisionChange] = []
     ) throws(DatabaseError) -> UnsharedWrites {
-        var comparison: HistoryComparison = HistoryComparison(other: try HistoryCursor(of: other.file))
+        var comparison: HistoryComparison = HistoryComparison(
+            other: try HistoryCursor(of: other.file, followedBy: otherTail))
         let lastWrite: Int64 = try HistoryCursor(of: own.file).lastWrite
         try own.file.forEachEntry { (entry, record) throws(DatabaseError) in
             // A record without a key is the marker of a restore with a higher revision.
             guard !record.content.key.isEmpty else { return }
-            try comparison.add(record.revision, entry.messageChecksum, key: [UInt8](record.content.key))
+            try comparison.add(record.revision, MessagePrint(of: entry).checksum, key: [UInt8](record.content.key))
         }
         // Older releases remove a deletion at the compact revision; revision 1 is no write.
         if lastWrite > max(1, comparison.result.lastRevision) {
@@ -38,12 +39,18 @@ package struct HistoryComparison {
         for change in tail {
             for (sub, event) in zip(Int64(0)..., change.events) {
                 try comparison.add(
-                    RecordRevision(main: change.revision, sub: sub), event.storedChecksum, key: event.keyValue.key,
+                    RecordRevision(main: change.revision, sub: sub), MessagePrint(of: event).checksum,
+                    key: event.keyValue.key,
                     isAcknowledged: isTailAcknowledged)
             }
         }
         try comparison.lookUpHiddenKeys(in: other.file)
         return comparison.result
+    }
+
+    /// The revision of the last write in a database, which is lower than its own after a raise.
+    package static func lastWrite(in file: DatabaseFile) throws(DatabaseError) -> Int64 {
+        try HistoryCursor(of: file).lastWrite
     }
 
     private mutating func add(
@@ -87,21 +94,4 @@ package struct HistoryComparison {
         result.count += count
         result.unverified -= count
     }
-}
-
-extension WatchEvent {
-    /// The message of the record that etcd stores for this event.
-    var storedMessage: [UInt8] {
-        var message: ProtobufWriter = ProtobufWriter(capacity: keyValue.key.count + keyValue.value.count + 48)
-        message.bytes(1, keyValue.key)
-        guard kind == .put else { return message.bytes }
-        message.int64(2, keyValue.createRevision)
-        message.int64(3, keyValue.modRevision)
-        message.int64(4, keyValue.version)
-        message.bytes(5, keyValue.value)
-        message.int64(6, keyValue.lease)
-        return message.bytes
-    }
-
-    var storedChecksum: UInt32 { storedMessage.withUnsafeBytes { MessagePrint(of: $0).checksum } }
 }

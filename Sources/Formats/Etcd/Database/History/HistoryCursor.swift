@@ -22,11 +22,19 @@ struct HistoryCursor {
     private let skipped: SkippedRevisions
     private var records: ArraySlice<Record> = []
     private var hasEnded: Bool = false
+    /// The records that follow those of the file.
+    private let tail: [Record]
 
     private static let batchSize: Int = 1 << 16
 
-    init(of file: DatabaseFile) throws(DatabaseError) {
+    init(of file: DatabaseFile, followedBy changes: [RevisionChange] = []) throws(DatabaseError) {
         self.file = file
+        tail = changes.flatMap { change in
+            zip(Int64(0)..., change.events).map {
+                Record(
+                    revision: RecordRevision(main: change.revision, sub: $0), checksum: MessagePrint(of: $1).checksum)
+            }
+        }
         compacted = try file.compactRevision()
         var skipped: SkippedRevisions = SkippedRevisions(try SystemContent(of: file))
         if compacted >= RevisionRaise.usual, !skipped.contains(compacted) {
@@ -39,7 +47,8 @@ struct HistoryCursor {
             if isUnknownRaise { skipped.add(from: last, to: compacted) }
         }
         self.skipped = skipped
-        lastWrite = skipped.lastWrite(at: try BucketList(of: file).latestRevision())
+        let revision: Int64 = try BucketList(of: file).latestRevision()
+        lastWrite = changes.last?.revision ?? skipped.lastWrite(at: revision)
     }
 
     /// `checksum` is that of the record's message; nil if only the revision is known.
@@ -65,20 +74,16 @@ struct HistoryCursor {
                     throw DatabaseError(.damaged, path: path, page: page, "a record has no revision")
                 }
                 guard revision >= start else { return }
-                batch.append(Record(revision: revision, checksum: entry.messageChecksum))
+                batch.append(Record(revision: revision, checksum: MessagePrint(of: entry).checksum))
                 if batch.count == Self.batchSize {
                     throw DatabaseError(.cancelled, path: path, "the batch is complete")
                 }
             }
             hasEnded = true
+            batch += tail.filter { $0.revision >= start }
         } catch {
             guard batch.count == Self.batchSize else { throw error }
         }
         records = batch[...]
     }
-}
-
-extension Page.Entry {
-    /// The checksum of a record's whole message, also in an outline.
-    var messageChecksum: UInt32 { (original ?? MessagePrint(of: value)).checksum }
 }

@@ -25,7 +25,7 @@ package enum RequestSearch {
             var event: WatchEvent = WatchEvent(kind: .put, keyValue: KeyValue(record.content))
             for candidate in candidates where candidate.request > found.request {
                 event.keyValue.value = candidate.value
-                guard event.storedChecksum == entry.messageChecksum else { continue }
+                guard MessagePrint(of: event).checksum == MessagePrint(of: entry).checksum else { continue }
                 return found = (candidate.request, record.revision.main)
             }
         }

@@ -6,7 +6,7 @@
 struct SkippedRevisions: Equatable {
     private(set) var raises: [Range<Int64>] = []
 
-    fileprivate static let key: [UInt8] = Array("lodestoneSkippedRevisions1".utf8)
+    static let key: [UInt8] = Array("lodestoneSkippedRevisions1".utf8)
 
     init(_ content: SystemContent) {
         let bytes: [UInt8] = content.buckets["meta"]?[Self.key] ?? []
@@ -32,17 +32,7 @@ struct SkippedRevisions: Equatable {
         raises.reversed().reduce(revision) { $1.contains($0 - 1) ? $1.lowerBound : $0 }
     }
 
-    fileprivate var bytes: [UInt8] {
+    var bytes: [UInt8] {
         raises.flatMap { [$0.lowerBound, $0.upperBound] }.flatMap { withUnsafeBytes(of: $0.bigEndian, Array.init) }
-    }
-}
-
-extension SystemContent {
-    /// Lets a database of one revision start at a higher one, with all its history compacted.
-    package mutating func raise(from revision: Int64, to raised: Int64) {
-        var skipped: SkippedRevisions = SkippedRevisions(self)
-        skipped.add(from: revision, to: raised)
-        buckets["meta"]?[SkippedRevisions.key] = skipped.bytes
-        compact(at: raised)
     }
 }

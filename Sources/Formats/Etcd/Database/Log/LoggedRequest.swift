@@ -113,17 +113,3 @@ enum LoggedRequest: Sendable, Equatable {
         subscript(bytes field: Int) -> [UInt8] { contents[field] ?? [] }
     }
 }
-
-extension Transaction {
-    /// This transaction and all that are nested in it.
-    var levels: [Transaction] {
-        var all: [Transaction] = [self]
-        for case .transaction(let inner) in success + failure { all += inner.levels }
-        return all
-    }
-
-    /// The puts of all branches.
-    var puts: [PutRequest] {
-        levels.flatMap { $0.success + $0.failure }.compactMap { if case .put(let put) = $0 { put } else { nil } }
-    }
-}

@@ -41,7 +41,7 @@ public struct DatabaseOutline: Sendable {
         try file.forEachEntry { (entry, record) throws(DatabaseError) in
             defer { ordinal += 1 }
             guard !record.content.key.isEmpty else { return }
-            body(record, entry.messageChecksum, summary.liveRecords.contains(ordinal))
+            body(record, MessagePrint(of: entry).checksum, summary.liveRecords.contains(ordinal))
         }
     }
 }

@@ -12,6 +12,8 @@ package struct SystemContent: Sendable, Equatable {
     /// The buckets that stay as they are.
     private static let large: [String] = ["key", "lease"]
 
+    init(buckets: [String: [[UInt8]: [UInt8]]]) { self.buckets = buckets }
+
     /// Reads the buckets of a file.
     ///
     /// - Throws: `DatabaseError`.
@@ -29,6 +31,14 @@ package struct SystemContent: Sendable, Equatable {
     /// Marks all history before a revision as compacted; etcd starts at that revision if no record has a higher one.
     package mutating func compact(at revision: Int64) {
         for key in Self.compactionKeys { buckets["meta"]?[key] = RecordRevision(main: revision, sub: 0).bytes }
+    }
+
+    /// Lets a database of one revision start at a higher one, with all its history compacted.
+    package mutating func raise(from revision: Int64, to raised: Int64) {
+        var skipped: SkippedRevisions = SkippedRevisions(self)
+        skipped.add(from: revision, to: raised)
+        buckets["meta"]?[SkippedRevisions.key] = skipped.bytes
+        compact(at: raised)
     }
 
     /// Makes these voters the only members that the database remembers.

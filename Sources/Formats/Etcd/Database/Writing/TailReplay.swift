@@ -25,6 +25,12 @@ package enum TailReplay {
         try state.write(into: directory)
     }
 
+    /// Prepares a directory without keys, which shows only whether etcd starts.
+    package static func prepareEmpty(_ directory: String) throws(DatabaseError) {
+        try SystemContent(buckets: ["meta": [:]]).writeWithoutKeys(to: "\(directory)/snap/db")
+        try prepare(directory, with: LogTail(files: [], last: 0))
+    }
+
     /// Whether etcd has applied all requests, and has written their result to the database.
     package static func isFinished(in directory: String) -> Bool {
         // A file that etcd changes meanwhile is read again later.
