@@ -45,12 +45,42 @@ struct NodeChoiceTests {
         return facts
     }
 
-    private func choice(_ sightings: [PeerSighting]..., gone: String = "", change: (inout NodeFacts) -> Void = { _ in })
-        -> String
-    {
-        var facts = Self.facts(sightings.flatMap(\.self), gone: gone)
+    /// Compares the lines that the choice asks for: `own` has the writes that only a line has, by its name.
+    ///
+    /// Any other line is a beginning of one history, in which a raised revision counts as the one before the raise.
+    private func measured(
+        _ sightings: [PeerSighting], gone: String = "", own: [String: MeasuredWrites] = [:],
+        change: (inout NodeFacts) -> Void = { _ in }
+    ) -> NodeFacts {
+        var facts = Self.facts(sightings, gone: gone)
         change(&facts)
-        switch NodeChoice(facts) {
+        func describe(_ line: HistoryLine) -> (name: String, revision: Int64) {
+            if let group = facts.lines.group(of: line) { return (group.names.joined(), group.revision ?? 0) }
+            return line == .disk
+                ? ("disk", facts.disk.reach ?? facts.ownSighting?.revision ?? 0)
+                : ("storage", facts.stored?.revision ?? 0)
+        }
+        while let pair = NodeChoice.missingComparison(in: facts) {
+            let (line, other) = (describe(pair.line), describe(pair.other))
+            let (last, reach) = (line.revision % 1_000_000_000, other.revision % 1_000_000_000)
+            let ahead = UnsharedWrites(
+                count: Int(max(0, last - reach)), sharedRevision: min(last, reach), lastRevision: last)
+            facts.comparisons[pair] = own[line.name] ?? .compared(ahead)
+        }
+        return facts
+    }
+
+    private static func writes(_ count: Int, unverified: Int = 0, after shared: Int64 = 50) -> MeasuredWrites {
+        .compared(UnsharedWrites(count: count, unverified: unverified, sharedRevision: shared, lastRevision: 100))
+    }
+
+    private func choice(
+        _ sightings: [PeerSighting]..., gone: String = "", own: [String: MeasuredWrites] = [:],
+        change: (inout NodeFacts) -> Void = { _ in }
+    ) -> String {
+        let plan = RepairPlan(measured(sightings.flatMap(\.self), gone: gone, own: own, change: change))
+        guard plan.unchosenLoss.isEmpty else { return "asks" }
+        switch plan.choice {
         case .join(let group, let former): return "join \(group.names.joined()) -\(former.map(\.name).joined())"
         case .found(let fromDisk): return fromDisk ? "disk" : "storage"
         case .refuse(.silent(let names)): return "silent \(names.joined())"
@@ -131,29 +161,104 @@ struct NodeChoiceTests {
         #expect(choice(gone: "bc") { ($0.disk.revision, $0.disk.pending, $0.stored) = (1, 3, nil) } == "disk")
     }
 
-    @Test("A node that returns joins the new cluster, also if the former one has a majority again")
+    @Test("A node that returns joins the new cluster, if its disk and its former cluster have no writes of their own")
     func returning() {
-        let successor = Self.seen("b", 1_000_000_090, of: "b", in: Self.new)
+        let successor = Self.seen("b", 1_000_000_100, of: "b", in: Self.new)
         #expect(choice(successor, gone: "bc") == "join b -")
-        #expect(choice(successor, Self.seen("ac", 500)) { $0.recorded = Self.new } == "join b -")
-        #expect(choice(successor, Self.seen("ac", 500)) == "severalClusters")
+        #expect(choice(successor, Self.seen("ac")) { $0.recorded = Self.new } == "join b -")
+        #expect(choice(successor, own: ["disk": Self.writes(0, unverified: 3)]) == "join b -")
+        #expect(choice(successor, own: ["disk": Self.writes(1)]) == "twoHistories")
         #expect(
-            choice(Self.seen("b", 2_000_000_000, of: "b", in: Self.successor(of: Self.new))) {
+            choice(Self.seen("b", 2_000_000_100, of: "b", in: Self.successor(of: Self.new))) {
                 $0.history.insert(Self.new)
             } == "join b -")
         #expect(choice(gone: "bc") { $0.successors = [.init(cluster: Self.new, member: "b")] } == "silentSuccessor")
-        #expect(choice(gone: "bc") { $0.stored = .init(cluster: Self.new, revision: 95) } == "storage")
+        #expect(choice(gone: "bc") { $0.stored = .init(cluster: Self.new, revision: 1_000_000_100) } == "storage")
+    }
+
+    @Test("Neither the ID, the revision, descent nor the backups choose between two histories")
+    func twoHistories() {
+        let (successor, forced) = (Self.seen("c", 1_000_000_060, of: "c", in: Self.new), Self.seen("b", 900, of: "b"))
+        let both = ["ab": Self.writes(55), "c": Self.writes(2)]
+        func follow(_ facts: inout NodeFacts) {
+            (facts.recorded, facts.stored) = (Self.new, .init(cluster: Self.new, revision: 1_000_000_060))
+        }
+        #expect(choice(Self.seen("ab"), successor, own: both, change: follow) == "twoHistories")
+        #expect(choice(Self.seen("ab"), successor, change: follow) == "nothing")
+        #expect(choice(Self.seen("ab"), successor, own: ["ab": .failed(""), "c": .failed("")]) == "twoHistories")
+        #expect(choice(Self.seen("ab"), own: ["storage": Self.writes(2)], change: follow) == "twoHistories")
+        #expect(choice(Self.seen("ab"), successor, own: both) { $0.abandoned = [Self.new] } == "nothing")
+        #expect(choice(Self.seen("ab"), successor, own: both) { $0.chosen = Self.members("c")[0] } == "join c -")
+        #expect(choice(forced, own: ["disk": Self.writes(5)]) == "twoHistories")
+        #expect(choice(forced, own: ["disk": Self.writes(5)]) { $0.replaces = true } == "join b -")
+        #expect(choice(forced, gone: "bc", own: ["disk": Self.writes(5)]) { $0.keeps = true } == "disk")
+        #expect(choice(Self.seen("bc", 900), own: ["disk": Self.writes(5)]) == "twoHistories")
+
+        let fork = ["disk": Self.writes(57), "storage": Self.writes(2)]
+        #expect(choice(gone: "bc", change: follow) == "disk")
+        #expect(choice(gone: "bc", own: fork, change: follow) == "twoHistories")
+        #expect(choice(gone: "bc", own: fork) { $0.keeps = true } == "disk")
+        #expect(choice(gone: "bc", own: fork) { $0.replaces = true } == "storage")
+    }
+
+    @Test("A loss that no option has chosen needs a person's own yes")
+    func approval() {
+        let successor = Self.seen("b", 1_000_000_100, of: "b", in: Self.new)
+        #expect(choice(Self.seen("abc"), own: ["disk": Self.writes(1)]) { $0.outvoted = ["a"] } == "asks")
+        #expect(choice(successor, own: ["disk": Self.writes(1)]) { $0.abandoned = [Self.old] } == "asks")
         #expect(
-            choice(Self.seen("bc", 500)) {
-                $0.disk = .init(identity: RaftIdentity(member: 1, cluster: Self.new), revision: 1_000_000_090)
-            }
-                == "otherCluster")
+            choice(Self.seen("bc"), own: ["disk": Self.writes(1, after: 0)]) { $0.disk.members = Self.members("a") }
+                == "asks")
+    }
+
+    @Test("All that can be tried comes before the first step that cannot be taken back")
+    func steps() {
+        func steps(_ facts: NodeFacts) -> String {
+            RepairPlan(facts).steps.map { "\($0)".prefix(while: \.isLetter) }.joined(separator: " ")
+        }
+        let joining = "addLearner setAside start promote"
+        #expect(
+            steps(measured(Self.seen("bc")) { $0.hasFailedToStart = true })
+                == "stop writeFiles tryEtcd remove \(joining)")
+        #expect(steps(measured(Self.seen("abc")) { $0.replaces = true }) == "remove stop writeFiles \(joining)")
+        #expect(
+            steps(
+                measured(Self.seen("a", 1_000_000_090, of: "a", in: Self.new) + Self.seen("bc")) {
+                    $0.disk = .init(identity: RaftIdentity(member: 97, cluster: Self.new), members: Self.members("a"))
+                }) == "stop confirmLoss writeFiles storeChoice remove \(joining)")
+        #expect(
+            steps(measured([], gone: "bc")) == "stop awaitTurn writeFiles tryEtcd build awaitTurn claim setAside start")
+
+        func tight(_ facts: inout NodeFacts) {
+            facts.room = .init(free: .mebibytes(300), overhead: .mebibytes(200))
+            (facts.disk.byteCount, facts.hasFailedToStart) = (101 << 20, true)
+            for index in facts.sightings.indices { facts.sightings[index].databaseSize = 101 << 20 }
+        }
+        #expect(choice(Self.seen("bc"), change: tight) == "noRoom" && choice(gone: "bc", change: tight) == "noRoom")
+        #expect(choice(Self.seen("bc", of: "abcD")) { $0.disk = .init() } == "otherLearners")
+    }
+
+    @Test("Of two founders that see each other go silent, one gives way")
+    func turn() {
+        func turn(of name: String, before: [PeerSighting], now: [PeerSighting]) -> String {
+            var planned = Self.facts(before)
+            planned.own = Self.members(name)[0]
+            var later = planned
+            later.sightings = now
+            return String("\(FoundingTurn(planned: planned, now: later))".prefix(while: \.isLetter))
+        }
+        let both = Self.seen("ab", of: "abcde", serves: false)
+        #expect(turn(of: "a", before: both, now: [both[1]]) == "go")
+        #expect(turn(of: "a", before: both, now: []) == "wait" && turn(of: "b", before: both, now: []) == "giveWay")
+        #expect(turn(of: "a", before: both, now: Self.seen("b", of: "b", in: Self.new)) == "changed")
+        #expect(turn(of: "a", before: [], now: Self.seen("c", 101, serves: false)) == "changed")
+        #expect(turn(of: "a", before: [], now: Self.seen("c", 1, serves: false)) == "go")
     }
 
     @Test("An erased node that starts with its first flags joins the cluster of a second recovery")
     func twoRecoveries() {
         let newest = Self.successor(of: Self.new)
-        let found = choice(Self.seen("b", 2_000_000_000, of: "b", in: newest), Self.seen("a", 1, serves: false)) {
+        let found = choice(Self.seen("b", 2_000_000_100, of: "b", in: newest), Self.seen("a", 1, serves: false)) {
             ($0.stored, $0.disk.revision) = (nil, 1)
             ($0.history, $0.recorded, $0.left) = ([newest], newest, [Self.old, Self.new])
         }
@@ -168,13 +273,13 @@ struct NodeChoiceTests {
         }
         #expect(choice(empty, Self.seen("bc"), change: blind) == "join bc -a")
         #expect(choice(empty, Self.seen("b", serves: false), change: blind) == "otherCluster")
-        #expect(choice(Self.seen("a", 200, of: "a"), Self.seen("bc"), change: blind) == "severalClusters")
-        #expect(choice(empty, gone: "bc") == "otherCluster")
+        #expect(choice(Self.seen("a", 200, of: "a"), Self.seen("bc"), change: blind) == "twoHistories")
+        #expect(choice(empty, gone: "bc") == "twoHistories")
         #expect(choice(empty, change: blind) == "otherCluster")
         #expect(choice(empty, gone: "bc") { $0.replaces = true } == "storage")
         #expect(choice(Self.seen("b", 1, of: "b"), gone: "c") { $0.stored = nil } == "otherCluster")
         #expect(choice(Self.seen("b", 1, of: "b"), gone: "bc") == "disk")
-        #expect(choice(Self.seen("bc", 1)) { $0.stored = nil } == "otherCluster")
+        #expect(choice(Self.seen("bc", 1)) { $0.stored = nil } == "twoHistories")
         #expect(choice(Self.seen("x", 900, of: "x", in: 8)) == "otherCluster")
         #expect(choice(Self.seen("x", 900, of: "x", in: 8)) { $0.chosen = Self.members("x")[0] } == "join x -")
     }

@@ -118,7 +118,7 @@ struct NodeDiagnosisTests {
         let tight = diagnosis {
             $0.end(); full(&$0, 30)
         }
-        #expect(tight.obstacles == [] && tight.lacksRoom)
+        #expect(tight.obstacles == [] && tight.room.map { $0.free < $0.overhead } == true)
         #expect(diagnosis { $0.end(.diskFull) }.findings.map(\.code) == [.memberStopped])
     }
 

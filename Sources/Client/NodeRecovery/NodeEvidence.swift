@@ -117,6 +117,33 @@ struct NodeEvidence {
 
     var survey: PeerSurvey { nodeSurvey.peers }
 
+    /// The option for the namespace of the record, unless it is the usual one.
+    var namespaceArguments: [String] {
+        let namespace: String? =
+            controller?.connection.namespace ?? storage?.plan.backup.cluster.namespace ?? link?.namespace
+        return NodeRecoveryOptions.arguments([("namespace", namespace == "default" ? nil : namespace)])
+    }
+
+    /// Adds the comparisons that the choice and its loss depend on.
+    func measure(_ facts: inout NodeFacts) async throws {
+        let comparer: LineComparer = LineComparer(
+            survey: nodeSurvey, storage: storage, scratch: session.path(options.storage.reading.scratch))
+        var asked: Set<LinePair> = []
+        while true {
+            if let pair = NodeChoice.missingComparison(in: facts) {
+                if facts.comparisons.isEmpty { try session.console.note("comparing the data, write by write") }
+                facts.comparisons[pair] = try await comparer.measure(pair, facts)
+                continue
+            }
+            // The change log is asked last, because that costs a restore.
+            guard let line = RepairPlan(facts).givenUp.first(where: { $0.pair.line == .disk }),
+                asked.insert(line.pair).inserted, let revision = facts.lines.revisionForChangeLog(line.pair),
+                let logged = await comparer.askChangeLog(about: line.pair, at: revision, facts)
+            else { return try Task.checkCancellation() }
+            facts.comparisons[line.pair] = line.measured.completed(by: logged)
+        }
+    }
+
     /// Looks until the answers are steady: an election or a start takes some seconds.
     func look(hasFailedToStart: Bool) async throws -> NodeFacts {
         var facts: NodeFacts = try await lookOnce()
@@ -144,6 +171,7 @@ struct NodeEvidence {
         machine.etcdVersion = storage?.plan.backup.etcdVersion
         let diagnosis: NodeDiagnosis = NodeDiagnosis(facts, machine, commands)
         facts.hasFailedToStart = facts.hasFailedToStart || diagnosis.needsNewData
+        facts.room = diagnosis.room
         return diagnosis
     }
 
@@ -163,15 +191,21 @@ struct NodeEvidence {
         var facts: NodeFacts = NodeFacts(own: node.member, stored: storage?.stored, storageProblem: storageProblem)
         facts.recorded = controller.flatMap { ClusterID(text: $0.record.wantedClusterID) }
         facts.left = (controller?.record.formerClusterIDs ?? []).compactMap { ClusterID(text: $0) }
-        (facts.gone, facts.replaces) = (options.gone, options.replaces)
+        (facts.gone, facts.replaces, facts.keeps) = (options.gone, options.replaces, options.keeps)
         facts.isMoving = options.address != nil && preparation.writer != nil
         facts.remembered = [storage?.members, controller?.members, link?.members].flatMap { $0 ?? [] }
         facts.history = (storage?.history ?? []).union(
             ([controller?.cluster] + notes.map { ClusterID(text: $0.clusterID) }).compactMap(\.self))
         facts.history.formUnion((link?.lineage ?? []).compactMap { ClusterID(text: $0) })
-        facts.successors = notes.filter { $0.peerURLs != node.member.peerURLs }.map {
-            NodeFacts.Successor(cluster: ClusterID(text: $0.clusterID) ?? 0, member: $0.member)
+        facts.successors = notes.map {
+            NodeFacts.Successor(
+                cluster: ClusterID(text: $0.clusterID) ?? 0, member: $0.member,
+                isOwn: $0.peerURLs == node.member.peerURLs,
+                sourceRevision: $0.sourceRevision)
         }
+        // A record leaves a cluster for one that was restored from it, or else by a person's choice.
+        let followed: [ClusterID] = facts.recorded.map(facts.lineage) ?? []
+        facts.abandoned = storage?.abandoned ?? Set(facts.left).subtracting(followed)
         let noted: [EtcdMember] = notes.map {
             EtcdMember(name: $0.member, peerURLs: $0.peerURLs, clientURLs: $0.clientURLs)
         }

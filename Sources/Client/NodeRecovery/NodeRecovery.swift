@@ -17,6 +17,8 @@ struct NodeRecovery {
     private let session: Session
     /// The cures that this run has performed.
     private var cured: [NodeCure] = []
+    /// Whether this run has changed something before its present plan.
+    private var hasActed: Bool = false
 
     private var preparation: NodePreparation { evidence.preparation }
 
@@ -54,7 +56,7 @@ struct NodeRecovery {
         var next: NodeRecovery = NodeRecovery(
             command, try evidence.rereading(starter.machine), on: starter.machine, until: starter.deadline,
             at: starter.time, in: session)
-        next.cured = cured
+        (next.cured, next.hasActed) = (cured, hasActed)
         return next
     }
 
@@ -70,82 +72,129 @@ struct NodeRecovery {
     }
 
     private func run(hasFailedToStart: Bool) async throws -> ExitCode {
-        var facts: NodeFacts = try await evidence.look(hasFailedToStart: hasFailedToStart)
-        var diagnosis: NodeDiagnosis = try await evidence.diagnose(&facts, text(facts).commands)
+        var (facts, diagnosis): (NodeFacts, NodeDiagnosis) = try await look(hasFailedToStart: hasFailedToStart)
         guard diagnosis.cures.isEmpty else { return try await cure(diagnosis, facts) }
         guard diagnosis.obstacles.isEmpty else {
-            try show(text(facts).rows(with: diagnosis) + text(facts).rows(for: []))
-            throw CommandFailure(
-                text(facts).text(of: diagnosis.obstacles, hasActed: hasFailedToStart || !cured.isEmpty))
+            try show(text(facts).rows(for: []) + text(facts).rows(with: diagnosis))
+            throw refusal(RefusalText(recovery: text(facts)).text(of: diagnosis.obstacles))
         }
-        if case .found = NodeChoice(facts), let storage = evidence.storage {
-            try session.console.note("no majority answers; checking that the storage gets no new changes")
-            guard try await !storage.keepsGrowing(facts) else {
-                throw CommandFailure(
-                    "the cluster still writes: its change log has grown to revision \(storage.plan.revision); nothing was changed\n"
-                        + "if this node is cut off from the serving members, repair the network, or name one of them with --join URL\n"
-                        + "if the storage has just returned from an outage, these may be old changes; run the command again in a minute"
-                )
+        // A comparison with the storage is worth its time only when the log has ended.
+        if !Self.founds(facts) { try await evidence.measure(&facts) }
+        if Self.founds(facts) {
+            if try await requireEndedLog(facts) {
+                (facts, diagnosis) = try await look(hasFailedToStart: hasFailedToStart)
             }
-            facts = try await evidence.look(hasFailedToStart: hasFailedToStart)
-            diagnosis = try await evidence.diagnose(&facts, text(facts).commands)
+            try await evidence.measure(&facts)
         }
-        if case .found = NodeChoice(facts), !facts.sightings.contains(where: \.serves) {
-            try await requireSilenceAtController()
+        if Self.founds(facts), facts.groups.isEmpty { try await requireSilenceAtController() }
+
+        let plan: RepairPlan = RepairPlan(facts)
+        try show(text(facts).rows(for: plan) + text(facts).rows(with: diagnosis))
+        if case .refuse(let cause) = plan.choice { throw refusal(RefusalText(recovery: text(facts)).text(of: cause)) }
+        if case .nothing(let group) = plan.choice, plan.steps.isEmpty {
+            let isSound: Bool = !diagnosis.findings.contains {
+                $0.severity > .info && $0.members.contains(facts.own.label)
+            }
+            return try await ending(plan, facts).conclude(in: group, isSound: isSound)
         }
-        let choice: NodeChoice = NodeChoice(facts)
-        let text: NodeRecoveryText = text(facts)
-        try show(text.rows(with: diagnosis) + text.rows(for: choice))
-        if case .refuse(let refusal) = choice { throw CommandFailure(text.text(of: refusal)) }
-        if case .nothing(let group) = choice {
-            return try await conclude(
-                group, facts, hasActed: false,
-                isSound: !diagnosis.findings.contains { $0.severity > .info && $0.members.contains(facts.own.label) })
+        if let server = preparation.node.server, plan.steps.contains(where: \.concernsMember) {
+            for (number, step) in zip(1..., await text(facts).steps(of: server, for: plan.choice)) {
+                try session.console.state("\(number). \(step)", besides: command.output)
+            }
+            throw refusal("\(server.program) manages its members itself; follow the steps above")
         }
-        if let server = preparation.node.server {
-            for (number, step) in zip(1..., await text.steps(of: server, for: choice)) { try say("\(number). \(step)") }
-            throw CommandFailure(
-                "\(server.program) manages its members itself, so nothing was changed; follow the steps above")
+        return try await perform(plan, facts, diagnosis)
+    }
+
+    private func look(hasFailedToStart: Bool) async throws -> (NodeFacts, NodeDiagnosis) {
+        var facts: NodeFacts = try await evidence.look(hasFailedToStart: hasFailedToStart)
+        let diagnosis: NodeDiagnosis = try await evidence.diagnose(&facts, text(facts).commands)
+        return (facts, diagnosis)
+    }
+
+    private static func founds(_ facts: NodeFacts) -> Bool {
+        if case .found = NodeChoice(facts) { true } else { false }
+    }
+
+    /// Proves what can be proven, asks, and acts.
+    private func perform(_ plan: RepairPlan, _ planned: NodeFacts, _ diagnosis: NodeDiagnosis) async throws -> ExitCode
+    {
+        var facts: NodeFacts = planned
+        let refusals: RefusalText = RefusalText(recovery: text(facts))
+        if plan.steps.contains(.stop), !diagnosis.dangers.isEmpty {
+            throw refusal(refusals.text(of: diagnosis.dangers))
         }
-        try requireFit(choice, facts, diagnosis)
-        guard !command.isDryRun else { return .success }
-        try await requireApproval(facts)
-        let kept: [String]
+        var run: RepairRun = RepairRun(
+            plan, facts, preparation: preparation, starter: starter, survey: evidence.nodeSurvey,
+            storage: evidence.storage,
+            revisionBump: command.revisionBump)
         do {
-            kept = try await perform(choice, facts)
-        } catch let failure as NodeFailure where choice == .start && failure.kind != .timedOut {
-            try session.warnOnce("a plain start has failed (\(failure.description.prefix { $0 != ";" }))")
-            return try await run(hasFailedToStart: true)
+            try await run.rehearse()
+        } catch  where !Task.isCancelled {
+            throw refusal("\(error)")
         }
-        if !kept.isEmpty { try say("The former data is in \(kept.listed).") }
-        if choice == .start, preparation.writer != nil { try await rereading().movePeerURL() }
-        await evidence.nodeSurvey.lookAgain(&facts, at: facts.peers.map(\.member))
-        guard let group = ServingGroup.all(among: facts.sightings).first(where: { $0.isServed(by: facts.own) }) else {
+        guard !command.isDryRun else { return .success }
+        if command.isApproved, let line = plan.unchosenLoss.first { throw refusal(refusals.text(ofUnchosen: line)) }
+        try await requireApproval(facts)
+        do {
+            try await run.perform()
+        } catch let failure as NodeFailure where plan.isPlainStart && failure.kind != .timedOut {
+            try session.warnOnce("a plain start has failed (\(failure.description.prefix { $0 != ";" }))")
+            var next: NodeRecovery = self
+            next.hasActed = true
+            return try await next.run(hasFailedToStart: true)
+        } catch  where !Task.isCancelled {
+            let state: RepairStateText = RepairStateText(
+                plan: plan, progress: run.progress, name: facts.own.label, again: text(facts).again { _ in })
+            throw CommandFailure(
+                (["\(error)"] + state.lines).joined(separator: "\n"), code: ExitCode(of: error) ?? .failure)
+        }
+        if !run.progress.kept.isEmpty {
+            try session.console.state("The former data is in \(run.progress.kept.listed).", besides: command.output)
+        }
+        if plan.isPlainStart, preparation.writer != nil { try await rereading().movePeerURL() }
+        await evidence.nodeSurvey.lookAgain(&facts, at: planned.sightings.map(\.member))
+        guard let group = facts.groups.first(where: { $0.isServed(by: facts.own) }) else {
             throw CommandFailure("\(facts.own.name.inert) has served, but serves no longer; run the command again")
         }
-        return try await conclude(group, facts, hasActed: true)
+        if case .found = plan.choice, case .changed(let rival) = FoundingTurn(planned: planned, now: facts),
+            rival.serves
+        {
+            throw CommandFailure(
+                "\(rival.member.label) has begun to serve at the same time, so there are two clusters; run \(text(facts).elsewhere) here and there"
+            )
+        }
+        return try await ending(plan, facts).conclude(in: group)
     }
 
     private func text(_ facts: NodeFacts) -> NodeRecoveryText {
-        NodeRecoveryText(command: command, evidence: evidence, facts: facts)
+        NodeRecoveryText(command: command, evidence: evidence, facts: facts, time: starter.time)
+    }
+
+    private func ending(_ plan: RepairPlan, _ facts: NodeFacts) -> RecoveryEnding {
+        RecoveryEnding(plan: plan, text: text(facts), starter: starter, isCured: !cured.isEmpty, session: session)
+    }
+
+    /// The failure of a run that ends before the steps of its plan.
+    private func refusal(_ cause: String?) -> CommandFailure {
+        let state: String = hasActed ? "nothing more was changed" : "nothing was changed"
+        return CommandFailure([cause, state].compactMap(\.self).joined(separator: "\n"))
     }
 
     private func requireApproval(_ facts: NodeFacts) async throws {
         guard !command.isApproved else { return }
-        guard try session.console.ask("Continue?", to: "recover") else {
-            throw CommandFailure(cured.isEmpty ? "nothing was changed" : "nothing more was changed")
-        }
+        guard try session.console.ask("Continue?", to: "recover") else { throw refusal(nil) }
         try await requireSame(as: facts)
     }
 
     /// Removes the causes that need no new data, and begins again.
     private func cure(_ diagnosis: NodeDiagnosis, _ facts: NodeFacts) async throws -> ExitCode {
-        try show(text(facts).rows(with: diagnosis) + text(facts).rows(for: diagnosis.cures))
+        try show(text(facts).rows(for: diagnosis.cures) + text(facts).rows(with: diagnosis))
         if let repeated = diagnosis.cures.first(where: cured.contains) {
             throw CommandFailure("this step has had no effect: \(repeated.step)")
         }
         for case .setFlags(let flags, _) in diagnosis.cures {
-            _ = try FlagEditor(node: preparation.node, files: preparation.files).edited(flags)
+            try FlagEditor(node: preparation.node, files: preparation.files).rehearse(flags)
         }
         guard !command.isDryRun else { return .success }
         try await requireApproval(facts)
@@ -155,6 +204,7 @@ struct NodeRecovery {
         }
         var next: NodeRecovery = try rereading()
         next.cured += diagnosis.cures
+        next.hasActed = true
         return try await next.run(hasFailedToStart: false)
     }
 
@@ -167,37 +217,29 @@ struct NodeRecovery {
         }
     }
 
+    /// Returns whether it has watched the log; a serving cluster that the user has given up may still write to it.
+    private func requireEndedLog(_ facts: NodeFacts) async throws -> Bool {
+        guard let storage = evidence.storage, !facts.groups.contains(where: { $0.cluster == facts.stored?.cluster })
+        else {
+            return false
+        }
+        try session.console.note("no majority answers; checking that the storage gets no new changes")
+        guard try await storage.keepsGrowing(facts) else { return true }
+        throw refusal(
+            "the cluster still writes: its change log has grown to revision \(storage.plan.revision)\n"
+                + "if this node is cut off from the serving members, repair the network, or name one of them with --join URL\n"
+                + "if the storage has just returned from an outage, these may be old changes; run the command again in a minute"
+        )
+    }
+
     /// The controller may reach the members that this node does not reach, also if nothing is written.
     private func requireSilenceAtController() async throws {
         guard let controller = evidence.controller else { return }
-        await recovery(at: controller, waits: false).observe()
+        await controller.recovery(command, waits: false, in: session).observe()
         guard let record = try? await RecoveryRecord(of: controller.record.metadata.name, controller.connection).record,
             record.status.observedTime != controller.record.status.observedTime, ImportedProgress.serves(record)
         else { return }
-        throw CommandFailure(
-            "the controller still sees a majority serve; nothing was changed; repair the network of this node")
-    }
-
-    private func recovery(at controller: RecoveryRecord, waits: Bool) -> ImportedRecovery {
-        var command: RecoverCommand = command
-        (command.named, command.waits, command.connection.namespace) = (
-            controller.record.metadata.name, waits, controller.connection.namespace
-        )
-        return ImportedRecovery(command: command, connection: controller.connection, session: session)
-    }
-
-    /// Fails before any change if the member could not start afterwards.
-    private func requireFit(_ choice: NodeChoice, _ facts: NodeFacts, _ diagnosis: NodeDiagnosis) throws {
-        if case .promote = choice { return }
-        guard diagnosis.dangers.isEmpty else {
-            throw CommandFailure(text(facts).text(of: diagnosis.dangers, hasActed: !cured.isEmpty))
-        }
-        guard choice != .start else { return }
-        guard !diagnosis.lacksRoom else {
-            throw CommandFailure("nothing was changed, because the disk has no room for new data; free space first")
-        }
-        let editor: FlagEditor = FlagEditor(node: preparation.node, files: preparation.files)
-        _ = try editor.edited(editor.joining([facts.own, EtcdMember(name: "other", peerURLs: ["http://other:1"])]))
+        throw refusal("the controller still sees a majority serve; repair the network of this node")
     }
 
     /// The answer to the question may have taken long.
@@ -206,120 +248,11 @@ struct NodeRecovery {
         let now: NodeFacts = try await evidence.lookOnce()
         guard now.peers.map(\.cluster) == facts.peers.map(\.cluster),
             now.sightings.map(\.serves) == facts.sightings.map(\.serves),
-            now.stored == facts.stored, now.successors == facts.successors
+            now.stored?.revision == facts.stored?.revision, now.successors == facts.successors
         else {
-            throw CommandFailure(
-                "the members or the backups have changed since the plan; nothing was changed; run the command again")
+            throw refusal("the members or the backups have changed since the plan; run the command again")
         }
     }
-
-    /// Returns the paths of the former data when the member serves.
-    private func perform(_ choice: NodeChoice, _ facts: NodeFacts) async throws -> [String] {
-        func rejoin(_ group: ServingGroup) -> MemberRejoin {
-            MemberRejoin(
-                own: facts.own, group: group, preparation: preparation, starter: starter, survey: evidence.survey,
-                outvoted: facts.outvoted)
-        }
-        var kept: [String] = []
-        switch choice {
-        case .nothing, .refuse: break
-        case .promote(let group, let id): try await rejoin(group).promote(id)
-        case .join(let group, let former): kept = try await rejoin(group).run(removing: former)
-        case .found(let fromDisk):
-            kept = try await ClusterFounding(
-                facts: facts, fromDisk: fromDisk, preparation: preparation, starter: starter, storage: evidence.storage,
-                revisionBump: command.revisionBump
-            ).run()
-        case .start:
-            try await starter.stop()
-            try preparation.write(at: starter.time)
-            // Files from a backup or for a new address were not cured.
-            if preparation.node.flags["force-new-cluster"] == "true" {
-                try await starter.set(["force-new-cluster": "false"])
-            }
-            kept = try HeldData(of: starter).release()
-            try await starter.start()
-        }
-        let end: ContinuousClock.Instant = .now + .seconds(180)
-        try await starter.wait(for: "the member serves", patience: .seconds(choice == .start ? 60 : 240)) {
-            guard choice != .start || .now < end else { throw NodeFailure("the member finds no majority") }
-            return await evidence.nodeSurvey.serves()
-        }
-        return kept
-    }
-
-    /// Says what serves and what is left to do, and lets the record follow.
-    private func conclude(_ group: ServingGroup, _ facts: NodeFacts, hasActed: Bool, isSound: Bool = true) async throws
-        -> ExitCode
-    {
-        let text: NodeRecoveryText = text(facts)
-        let apart: [PeerSighting] = facts.peers.filter {
-            $0.cluster != group.cluster || $0.serves && !group.isServed(by: $0.member)
-        }
-        let down: [String] = group.members.filter { !$0.isLearner && !group.isServed(by: $0) }.map(\.label)
-        let state: String =
-            "\(facts.own.name) serves\(group.revision.map { " revision \($0)" } ?? "") in cluster \(group.cluster), which has "
-            + (group.members.count == 1
-                ? "no other member." : "the members \(group.members.map(\.label).sorted().listed).")
-        let isWhole: Bool = apart.isEmpty && down.isEmpty && preparation.writer == nil
-        let verdict: String =
-            !isSound
-            ? "this member needs no repair: " : isWhole ? "nothing is wrong: " : "nothing is wrong with this member: "
-        try say((hasActed || !cured.isEmpty ? "" : verdict) + state)
-        if !hasActed, let writer = preparation.writer {
-            try session.warnOnce(
-                "this node lacks \(writer.plan.writes.count) files of the backup; write them with `lodestone restore member --only-node-files`"
-            )
-        }
-        for seen in apart {
-            try session.warnOnce(
-                "\(seen.member.label.inert) runs in another cluster\(seen.serves ? ", and clients can write to it" : ""); run \(text.elsewhere) there"
-            )
-        }
-        if !down.isEmpty { try say("Run \(text.elsewhere) on \(down.listed).") }
-        if hasActed,
-            (facts.disk.members + facts.remembered).contains(where: { !group.members.map(\.name).contains($0.name) })
-        {
-            let further: ShellCommand = "\(text.elsewhere) --join \(group.urls.first ?? "")"
-            try say(
-                "On each further node, one after the other, run \(further).\(command.source == nil ? " An erased node also needs --from LOCATION --key-file FILE." : "")"
-            )
-        }
-        for line in await text.followUp(in: group, on: starter.machine, hasActed: hasActed) { try say(line) }
-        guard !command.isDryRun else { return .success }
-        if hasActed, group.cluster != facts.stored?.cluster {
-            try await evidence.storage?.note(group.cluster, facts.own, at: group.revision ?? 0)
-        }
-        var isSynced: Bool = false
-        // A recovery needs no controller, and the timer repeats the sync.
-        if var link = command.link(in: starter.machine) {
-            link.lineage = facts.lineage(of: group.cluster).map(\.text)
-            try link.save()
-            isSynced = (try? await link.resume(in: session)) != nil
-        }
-        guard let controller = evidence.controller else {
-            guard hasActed, !isSynced, group.cluster != facts.stored?.cluster ?? facts.disk.identity?.cluster else {
-                return .success
-            }
-            try say(
-                "If the controller does not follow by itself, run `lodestone recover \(evidence.cluster ?? "NAME") --here` on a node with its kubeconfig."
-            )
-            try say("If the controller's machine was lost, there are no backups until you restore the controller.")
-            return .success
-        }
-        let isNew: Bool
-        do {
-            isNew = try await controller.follow(group, facts, moved: preparation.savedMembers)
-        } catch  where !Task.isCancelled {
-            throw CommandFailure("the member serves, but the record does not follow: \(error)")
-        }
-        guard isNew else { return .success }
-        // Further nodes should not wait for a backup.
-        return try await recovery(at: controller, waits: command.waits && !hasActed && down.isEmpty).confirm(
-            group.cluster.text, until: starter.deadline)
-    }
-
-    private func say(_ sentence: String) throws { try session.console.state(sentence, besides: command.output) }
 
     private func show(_ rows: [NodeRecoveryText.Row]) throws {
         guard !command.output.isDocument else {

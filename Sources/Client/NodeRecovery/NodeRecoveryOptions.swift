@@ -11,6 +11,7 @@ struct NodeRecoveryOptions: Sendable {
     var member: String?
     var address: String?
     var replaces: Bool = false
+    var keeps: Bool = false
     var files: NodeFileWish.Mode = .missing
     var access: MemberOptions = MemberOptions()
     var storage: StateOptions = StateOptions()
@@ -20,7 +21,9 @@ struct NodeRecoveryOptions: Sendable {
         CommandOption("gone", \.gone, placeholder: "MEMBER", "On a node: members whose machines or data are lost"),
         CommandOption(
             "join", \.join, placeholder: "URL",
-            "On a node: client URL of the cluster to join, if the command does not find or choose it"),
+            "On a node: client URL of the cluster whose writes count; it accepts the loss of any other history"),
+        CommandOption(
+            "keep", \.keeps, "On a node: the data of this member counts; it accepts the loss of any other history"),
         CommandOption(
             "replace", \.replaces, "On a node: do not use the data of this member, even if it serves; the data is kept"),
         CommandOption(
@@ -45,6 +48,7 @@ struct NodeRecoveryOptions: Sendable {
         if let join, (try? Endpoint(url: join)) == nil {
             return "\"--join\": \"\(join)\" is not a client URL; write it like https://10.0.0.5:2379"
         }
+        if keeps, replaces || join != nil { return "\"--keep\" cannot be used with \"--replace\" or \"--join\"" }
         if let address, !LocalAddress.isNumeric(address) { return "\"--address\": \"\(address)\" is not an IP address" }
         if let member, !FlagEditor.isPlain(member) {
             return "\"--member\": use only letters, digits, dots and dashes"
@@ -63,7 +67,7 @@ struct NodeRecoveryOptions: Sendable {
             ("member", member), ("address", address), ("join", join),
             ("node-files", files == .missing ? nil : files.rawValue),
             ("gone", gone.isEmpty ? nil : gone.joined(separator: ",")),
-        ]) + (replaces ? ["--replace"] : [])
+        ]) + (replaces ? ["--replace"] : []) + (keeps ? ["--keep"] : [])
     }
 
     static func arguments(_ values: [(String, String?)]) -> [String] {

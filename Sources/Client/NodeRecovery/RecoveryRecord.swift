@@ -22,6 +22,15 @@ struct RecoveryRecord {
     }
     var cluster: ClusterID? { ClusterID(text: record.status.clusterID) }
 
+    /// The part of the command that watches this record.
+    func recovery(_ given: RecoverCommand, waits: Bool, in session: Session) -> ImportedRecovery {
+        var command: RecoverCommand = given
+        (command.named, command.waits, command.connection.namespace) = (
+            record.metadata.name, waits, connection.namespace
+        )
+        return ImportedRecovery(command: command, connection: connection, session: session)
+    }
+
     /// The endpoints of a record after a recovery.
     ///
     /// Those of lost members stay, so that the controller reports one that returns; a member that has moved takes its own along.
@@ -40,11 +49,15 @@ struct RecoveryRecord {
                 \.clientURLs.first)
     }
 
-    /// Gives the record the addresses of the cluster, and lets it accept one that was restored from its own.
+    /// Gives the record the addresses of the cluster, and lets it accept one that was restored from its own, or that was chosen over it.
     ///
     /// - Returns: Whether the cluster is new to the record.
-    func follow(_ group: ServingGroup, _ facts: NodeFacts, moved: [EtcdMember]) async throws -> Bool {
-        let isNew: Bool = facts.descends(group.cluster, from: cluster)
+    func follow(_ group: ServingGroup, _ facts: NodeFacts, moved: [EtcdMember], isChosen: Bool) async throws -> Bool {
+        let wanted: ClusterID? = ClusterID(text: record.wantedClusterID)
+        let isOverruled: Bool = isChosen || wanted.map(facts.abandoned.contains) == true
+        let isNew: Bool =
+            facts.descends(group.cluster, from: cluster)
+            || isOverruled && group.cluster != wanted && facts.areRelated(group.cluster, wanted)
         guard isNew || [group.cluster.text, ""].contains(record.wantedClusterID) else {
             throw CommandFailure(
                 "it is for the cluster \(record.status.clusterID.inert), and nothing shows that \(group.cluster) was restored from that\n"

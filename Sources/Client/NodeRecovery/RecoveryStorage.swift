@@ -4,18 +4,21 @@ import Diagnosis
 import Etcd
 import Glibc
 import Model
+import NodeReading
 import NodeRepair
 import System
 import Transport
 
 /// The backups of a cluster as a recovery reads them: in a storage, or through the controller.
-final class RecoveryStorage: FoundingStorage {
+final class RecoveryStorage: RepairStorage, StoredLine {
     /// The newest state.
     private(set) var plan: StatePlan = StatePlan()
     private(set) var sets: [NodeFileSet] = []
     private(set) var notes: [RecoveryNote] = []
     /// The IDs of the clusters that have backups.
     private(set) var history: Set<ClusterID> = []
+    /// The clusters against which a person has chosen; nil if the controller reads the storage.
+    private(set) var abandoned: Set<ClusterID>?
     /// All that may be members in the newest state, once it is fetched.
     private(set) var members: [EtcdMember] = []
 
@@ -37,11 +40,10 @@ final class RecoveryStorage: FoundingStorage {
         let backups: [BackupManifest] = try await BackupArchive(storage: location.storage).backupsAlone(
             namespace: location.namespace, cluster: location.cluster
         ).manifests
-        options.past.incarnation = given.past.incarnation ?? location.point.incarnation
-        if options.past.incarnation == nil {
-            options.past.incarnation = BackupChoice.lastIncarnation(
-                among: backups, abandoned: try await HistoryChoice.abandoned(at: location, keys: keys))
-        }
+        abandoned = try await HistoryChoice.abandoned(at: location, keys: keys)
+        options.past.incarnation =
+            given.past.incarnation ?? location.point.incarnation
+            ?? BackupChoice.lastIncarnation(among: backups, abandoned: abandoned ?? [])
         history = Set(backups.compactMap { ClusterID(text: $0.cluster.id) })
         try await refresh()
     }
@@ -55,7 +57,9 @@ final class RecoveryStorage: FoundingStorage {
     deinit { for descriptor in descriptors { close(descriptor) } }
 
     var stored: NodeFacts.Stored {
-        NodeFacts.Stored(cluster: ClusterID(text: plan.backup.cluster.id) ?? 0, revision: plan.revision)
+        NodeFacts.Stored(
+            cluster: ClusterID(text: plan.backup.cluster.id) ?? 0, revision: plan.revision,
+            byteCount: fetched.map { Int64($0.summary.byteCount) } ?? plan.backup.file.size)
     }
 
     /// Reads the newest state and the notes again.
@@ -91,16 +95,35 @@ final class RecoveryStorage: FoundingStorage {
         try session.console.note("reading the backup \(plan.backup.name.inert) and its change log")
         var latest: StateOptions = options
         latest.isLatest = true
+        let (path, file): (String, StateFile) = try await write(latest)
+        fetched = (path, file.summary)
+        members = BackupMembers(of: file).candidates
+        return (path, file.summary)
+    }
+
+    func newestState() async throws -> String { try await fetch().path }
+
+    func state(of cluster: ClusterID, at revision: Int64) async throws -> String {
+        try session.console.note("reading revision \(revision) from the backups and the change log")
+        var past: StateOptions = options
+        past.past.revision = Int(revision)
+        // The incarnation of an Imported cluster is its ID.
+        if cluster != stored.cluster { past.past.incarnation = cluster.text }
+        let (path, file): (String, StateFile) = try await write(past)
+        guard file.plan.backup.cluster.id == cluster.text, file.plan.backup.replaced == nil else {
+            throw CommandFailure("revision \(revision) may be of another history")
+        }
+        return path
+    }
+
+    private func write(_ state: StateOptions) async throws -> (String, StateFile) {
         let path: String =
             "\(session.path(options.reading.scratch))/lodestone-recover-\(Hex.encode(RandomBytes.make(count: 8))).db"
-        let file: StateFile = try await StateFile.write(feed(latest, false), to: path, isSnapshot: false)
+        let file: StateFile = try await StateFile.write(feed(state, false), to: path, isSnapshot: false)
         defer { unlink(path) }
         let descriptor: Int32 = try Files<FileError>.open(path, O_RDONLY)
         descriptors.append(descriptor)
-        let state: (String, DatabaseSummary) = ("/proc/self/fd/\(descriptor)", file.summary)
-        fetched = state
-        members = BackupMembers(of: file).candidates
-        return state
+        return ("/proc/self/fd/\(descriptor)", file)
     }
 
     /// Writes the database of the newest backup without the change log, so that it has its own raft index.
@@ -113,19 +136,26 @@ final class RecoveryStorage: FoundingStorage {
     /// Notes a new cluster before it starts.
     ///
     /// - Throws: `CommandFailure` if another node has noted one since the plan was made.
-    func claim(_ cluster: ClusterID, for member: EtcdMember, at revision: Int64) async throws {
-        try await requireNoRival(of: member)
-        try await note(cluster, member, at: revision)
-        try await requireNoRival(of: member)
+    func claim(_ note: RecoveryNote) async throws {
+        try await requireNoRival(of: note.member)
+        try await store(note)
+        try await requireNoRival(of: note.member)
+    }
+
+    func store(chosen: ClusterID, abandoned: Set<ClusterID>) async throws {
+        guard let place else { return }
+        do {
+            try await HistoryChoice.store(
+                chosen: chosen, abandoned: abandoned, at: place.location, keys: place.keys, time: session.now())
+        } catch let error as ArchiveError {
+            try session.warnOnce("the storage does not take the choice, so a later repair asks again (\(error))")
+        }
     }
 
     /// Notes the addresses of a member, unless a note has them.
-    func note(_ cluster: ClusterID, _ member: EtcdMember, at revision: Int64) async throws {
-        guard let place, !notes.contains(where: { $0.clusterID == cluster.text && $0.peerURLs == member.peerURLs })
+    func store(_ note: RecoveryNote) async throws {
+        guard let place, !notes.contains(where: { $0.clusterID == note.clusterID && $0.peerURLs == note.peerURLs })
         else { return }
-        var note: RecoveryNote = RecoveryNote()
-        (note.clusterID, note.member, note.revision) = (cluster.text, member.name, revision)
-        (note.peerURLs, note.clientURLs) = (member.peerURLs, member.clientURLs)
         notes.append(note)
         do {
             try await note.store(at: place.location, keys: place.keys, time: session.now())
@@ -135,14 +165,14 @@ final class RecoveryStorage: FoundingStorage {
         }
     }
 
-    private func requireNoRival(of member: EtcdMember) async throws {
+    private func requireNoRival(of member: String) async throws {
         guard let place,
             let rival = try await RecoveryNote.all(at: place.location, keys: place.keys).first(where: {
                 !notes.contains($0)
             })
         else { return }
         throw CommandFailure(
-            "\(rival.member.inert) is starting the cluster too; when it has ended, run the command again, so that \(member.name.inert) joins it"
+            "\(rival.member.inert) is starting the cluster too; when it has ended, run the command again, so that \(member.inert) joins it"
         )
     }
 }

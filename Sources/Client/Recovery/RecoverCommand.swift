@@ -25,12 +25,16 @@ struct RecoverCommand: Command {
     static let summary = "Repair the member on this node, or a cluster that has lost most members"
     static let discussion = """
         On a node of an Imported cluster, run the command as root, with --here or without a name. It needs no controller.
-        It asks the other members, this disk and the storage, shows its plan and the loss, and asks before it acts. It
+        It asks the other members, this disk and the storage, shows the loss and its plan, and asks before it acts. It
         stops and starts a static Pod or a service of systemd itself, and prints the steps for k3s and RKE2.
 
         If a majority serves, this member joins it again. Otherwise, name the lost members with --gone: this member then
         starts a new cluster from the newest data, and the same command brings each further node in. An erased node gets
         its files from the backups, also at a new address. Former data is kept. After an interruption, run it again.
+
+        Before a disk is set aside, it is compared write by write with the data that will count. If two histories both have
+        writes of their own, the command shows them side by side, and you choose with --join, --keep or --replace.
+        Without one of these options, --yes accepts no measured loss.
 
         A Local cluster whose majority lost its data cannot serve by itself. The command compares what is left: the
         data of every member, the newest backup and its change log. It shows what each choice loses, and asks before it

@@ -1,3 +1,4 @@
+package import Etcd
 package import Model
 
 /// What a node leaves beside the backups when it starts a cluster again.
@@ -10,8 +11,14 @@ package struct RecoveryNote: Structure {
     package var peerURLs: [String] = []
     package var clientURLs: [String] = []
     package var revision: Int64 = 0
+    package var sourceRevision: Int64?
 
     package init() {}
+
+    package init(of member: EtcdMember, in cluster: ClusterID, at revision: Int64) {
+        (clusterID, self.member, self.revision) = (cluster.text, member.name, revision)
+        (peerURLs, clientURLs) = (member.peerURLs, member.clientURLs)
+    }
 
     package static let fields: [Field<RecoveryNote>] = [
         Field("formatVersion", \.formatVersion, "The format of this document.", required: true),
@@ -20,6 +27,7 @@ package struct RecoveryNote: Structure {
         Field("peerURLs", \.peerURLs, "Its peer URLs."),
         Field("clientURLs", \.clientURLs, "Its client URLs."),
         Field("revision", \.revision, "A revision that the new cluster has reached."),
+        Field("sourceRevision", \.sourceRevision, "The revision of the data with which this node has started it."),
     ]
 
     private static let prefix: String = "recovery-"

@@ -29,7 +29,12 @@ struct DiskCauses {
             + [locked, filledQuota ?? alarm].compactMap(\.self)
     }
 
-    var lacksRoom: Bool { machine.volumes.contains { $0.available < Self.room || !$0.hasFreeInodes } }
+    /// The space for a new database; a log on a file system of its own only has to fit there.
+    var room: NodeFacts.Room? {
+        let free: [ByteCount] = machine.volumes.map { $0.hasFreeInodes ? $0.available : ByteCount(0) }
+        guard let first = free.first, let least = free.min() else { return nil }
+        return NodeFacts.Room(free: least < Self.room ? least : first, overhead: Self.room)
+    }
 
     private var unmounted: [NodeCause] {
         machine.lacks.compactMap { lack in

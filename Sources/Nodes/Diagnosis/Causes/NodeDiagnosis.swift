@@ -21,8 +21,8 @@ package struct NodeDiagnosis: Sendable {
 
     /// The causes, most severe first.
     package let causes: [NodeCause]
-    /// Whether the disk has too little room for the data of a new member.
-    package let lacksRoom: Bool
+    /// The space for the data of a new member; nil if it is unknown.
+    package let room: NodeFacts.Room?
     private let state: String
     private let isSeen: Bool
 
@@ -53,7 +53,7 @@ package struct NodeDiagnosis: Sendable {
         let forbidsRestart: Bool = all.contains { [.danger, .obstacle, .newData].contains($0.treatment) }
         let safe: [NodeCause] = all.map { forbidsRestart ? Self.postponingRestart($0) : $0 }
         causes = [Severity.critical, .warning, .info].flatMap { level in safe.filter { $0.finding.severity == level } }
-        lacksRoom = disk.lacksRoom
+        room = disk.room
         isSeen = node.serves
         state = node.serves ? "\(node.name) serves" : "\(node.name) was not seen to serve"
     }

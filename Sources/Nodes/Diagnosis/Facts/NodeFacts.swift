@@ -20,6 +20,8 @@ package struct NodeFacts: Sendable {
         package var isUnstarted: Bool = false
         /// Whether a running etcd has lost its files.
         package var isDeleted: Bool = false
+        /// The size of the database's file, also of a damaged one.
+        package var byteCount: Int64 = 0
         /// What was found, for people.
         package var text: String = ""
 
@@ -36,6 +38,8 @@ package struct NodeFacts: Sendable {
             self.text = text
         }
 
+        /// Whether there is anything to set aside; an etcd whose files were deleted still has its data.
+        package var hasData: Bool { identity != nil || revision != nil || byteCount > 0 || isDeleted }
         /// The highest revision that the data can have.
         package var reach: Int64? { revision.map { $0 + Int64(pending) } }
         /// Whether no key was ever written, as after a start of etcd on an erased disk.
@@ -46,21 +50,42 @@ package struct NodeFacts: Sendable {
     package struct Stored: Sendable, Equatable {
         package var cluster: ClusterID
         package var revision: Int64
+        /// The size of its database.
+        package var byteCount: Int64
 
-        package init(cluster: ClusterID, revision: Int64) {
+        package init(cluster: ClusterID, revision: Int64, byteCount: Int64 = 0) {
             self.cluster = cluster
             self.revision = revision
+            self.byteCount = byteCount
         }
     }
 
-    /// A cluster that another node has started, by its note in the storage.
+    /// A cluster that a node has started or joined, by its note in the storage.
     package struct Successor: Sendable, Equatable {
         package var cluster: ClusterID
         package var member: String
+        /// Whether the note is of this node.
+        package var isOwn: Bool
+        /// The revision of the data with which the cluster has started; nil if the note does not say.
+        package var sourceRevision: Int64?
 
-        package init(cluster: ClusterID, member: String) {
+        package init(cluster: ClusterID, member: String, isOwn: Bool = false, sourceRevision: Int64? = nil) {
             self.cluster = cluster
             self.member = member
+            self.isOwn = isOwn
+            self.sourceRevision = sourceRevision
+        }
+    }
+
+    /// The space for new data on this node.
+    package struct Room: Sendable, Equatable {
+        package let free: ByteCount
+        /// What a member needs besides its database.
+        package let overhead: ByteCount
+
+        package init(free: ByteCount, overhead: ByteCount) {
+            self.free = free
+            self.overhead = overhead
         }
     }
 
@@ -82,6 +107,13 @@ package struct NodeFacts: Sendable {
     /// The clusters that the record has left; they link a disk to a cluster that is several recoveries later.
     package var left: [ClusterID] = []
     package var successors: [Successor] = []
+    /// The clusters against which a person has chosen.
+    package var abandoned: Set<ClusterID> = []
+    package var comparisons: [LinePair: MeasuredWrites] = [:]
+    /// Nil if it is unknown.
+    package var room: Room?
+    /// The number of learners that etcd allows.
+    package var mostLearners: Int = 1
     /// The members whose data differs from that of a majority.
     package var outvoted: [String] = []
     /// Whether members differ, and no majority shows which are right.
@@ -94,6 +126,8 @@ package struct NodeFacts: Sendable {
     package var isMoving: Bool = false
     /// Whether the user gives up the data of this member.
     package var replaces: Bool = false
+    /// Whether the user chooses the data of this member over any other history.
+    package var keeps: Bool = false
     /// The member of the cluster that the user has chosen.
     package var chosen: EtcdMember?
 
@@ -107,9 +141,17 @@ package struct NodeFacts: Sendable {
     /// The other members that answer.
     package var peers: [PeerSighting] { sightings.filter { $0.cluster != nil && !$0.member.matches(own) } }
 
+    package var groups: [ServingGroup] { ServingGroup.all(among: sightings) }
+    package var lines: KnownLines { KnownLines(self) }
+    /// The cluster that the record or the backups are for.
+    var followed: ClusterID? { recorded ?? stored?.cluster }
+    var isOutvoted: Bool { outvoted.contains(own.name) }
+    /// Whether the member of this node is a serving cluster of its own.
+    var servesAlone: Bool { groups.contains { $0.members.allSatisfy(own.matches) } }
+
     /// The serving members of the cluster that this node's data belongs to; without data, of any cluster.
     package var ownGroup: ServingGroup? {
-        let all: [ServingGroup] = ServingGroup.all(among: sightings)
+        let all: [ServingGroup] = groups
         let cluster: ClusterID? = ownSighting?.cluster ?? disk.identity?.cluster
         return all.first { $0.isServed(by: own) } ?? all.first { $0.cluster == cluster ?? $0.cluster }
     }
@@ -117,6 +159,11 @@ package struct NodeFacts: Sendable {
     /// Whether the user has named a member as lost, by its name or its ID.
     func isGone(_ member: EtcdMember) -> Bool {
         gone.contains(member.label) || member.id != 0 && gone.contains(member.id.text)
+    }
+
+    /// Whether the user has named all serving members of a cluster as lost.
+    func isGivenUp(_ group: ServingGroup) -> Bool {
+        group.sightings.allSatisfy { $0.member.matches(own) ? replaces : isGone($0.member) }
     }
 
     /// The known clusters from whose data one was restored step by step, oldest first, and then that cluster.
@@ -136,7 +183,9 @@ package struct NodeFacts: Sendable {
         return lineage(of: later).contains { RestoredCluster.isRestored($0, from: earlier) }
     }
 
+    /// Whether the data of two clusters goes back to the same one.
     package func areRelated(_ one: ClusterID?, _ other: ClusterID?) -> Bool {
-        one == other || descends(one, from: other) || descends(other, from: one)
+        guard let one, let other else { return one == other }
+        return !Set(lineage(of: one)).isDisjoint(with: lineage(of: other))
     }
 }

@@ -14,6 +14,8 @@ package struct PeerSighting: Sendable, Equatable {
     /// The URL at which it has confirmed a read with a majority; nil if it has not.
     package var servingURL: String?
     package var isLeader: Bool = false
+    /// The size of its database's file; 0 if it is unknown.
+    package var databaseSize: Int64 = 0
     package var alarms: [String] = []
     /// Why TLS has failed; such a member is alive, and may serve.
     package var distrust: String?
@@ -102,6 +104,7 @@ package struct ServingGroup: Sendable, Equatable {
         return voters < 3 || (sightings.count - 1) * 2 > voters
     }
     package var revision: Int64? { sightings.compactMap(\.revision).max() }
+    var databaseSize: Int64 { sightings.map(\.databaseSize).max() ?? 0 }
     package var names: [String] { sightings.map(\.member.label) }
     package var urls: [String] { sightings.compactMap(\.servingURL) }
 

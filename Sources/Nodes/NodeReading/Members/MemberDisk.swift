@@ -33,6 +33,20 @@ package struct MemberDisk: Sendable {
     /// The IDs of the member and its cluster; nil without a readable log.
     package var identity: RaftIdentity? { logFiles.compactMap(RaftIdentity.init(logFile:)).last }
 
+    /// The database, and the changes that only the write-ahead log has; this blocks the thread.
+    package func history() throws(DatabaseError) -> (DatabaseFile, [RevisionChange]) {
+        let file: DatabaseFile = try DatabaseFile(path: database, isLockIgnored: true)
+        let tail: LogTail = LogTail(files: logFiles, after: try file.storedMembers().index)
+        return (file, try TailChanges(of: tail, after: file).changes)
+    }
+
+    /// The revision of the last write; this blocks the thread.
+    package func lastWrite() throws(DatabaseError) -> Int64 {
+        let (file, tail): (DatabaseFile, [RevisionChange]) = try history()
+        if let last = tail.last { return last.revision }
+        return try HistoryComparison.lastWrite(in: file)
+    }
+
     /// The members of raft, by all files of the member; nil if the database cannot be read.
     ///
     /// This reads the write-ahead log since the last raft snapshot.

@@ -33,7 +33,7 @@ package struct NodeSurvey: Sendable {
             isPlanned: written != nil, environment: environment)
     }
 
-    private var disk: MemberDisk { MemberDisk(node.dataDirectory ?? "", logDirectory: node.logDirectory) }
+    package var disk: MemberDisk { MemberDisk(node.dataDirectory ?? "", logDirectory: node.logDirectory) }
 
     /// Adds the answers of the members and the state of the disk; `further` members are asked besides the node's own.
     package func look(_ facts: inout NodeFacts, further: [EtcdMember]) async throws {
@@ -61,7 +61,10 @@ package struct NodeSurvey: Sendable {
         if !isOfPackage, facts.ownSighting?.serves != true {
             facts.disk = try await BlockingTask.run { NodeFacts.Disk(reading: disk, stored: stored) }
         }
+        facts.disk.byteCount = Int64(File.size(disk.database) ?? 0)
         if !isOfPackage, stored?.isInDoubt == false { facts.disk.leftovers = stored?.leftovers ?? [] }
+        facts.mostLearners =
+            (node.flags["max-learners"] ?? node.flags["experimental-max-learners"]).flatMap { Int($0) } ?? 1
         // A member that catches up has passed the answers from before the disk was read.
         if facts.peers.contains(where: { $0.serves && $0.revision ?? .max < facts.disk.revision ?? 0 }) {
             await sight(known, as: id, &facts)

@@ -59,6 +59,17 @@ package struct FlagEditor {
         }
     }
 
+    /// Writes the edited files as hidden copies, and deletes these again; files that are only planned are left out.
+    package func rehearse(_ flags: [String: String]) throws {
+        for (path, bytes) in try edited(flags) where FormerFile.exists(path) {
+            let copy: String = "\(FormerFile.hidden(path)).trial"
+            defer { unlink(copy) }
+            // This fails for an immutable file.
+            if access(path, W_OK) != 0, [EPERM, EROFS].contains(errno) { throw FileError(path, errno: errno) }
+            try Self.keep(bytes, of: path, as: copy)
+        }
+    }
+
     /// Sets the flags; each file is kept once as a hidden one with the time.
     ///
     /// The kubelet and systemd ignore hidden files, so the member may run meanwhile.

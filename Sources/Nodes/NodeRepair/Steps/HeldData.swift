@@ -67,6 +67,18 @@ package struct HeldData: Sendable {
         try Files<FileError>.makeDirectory("\(draft)/snap")
     }
 
+    /// Deletes a copy that was installed, and gives the former data its place again.
+    func putBack() throws {
+        for part in parts.reversed() where File.isDirectory(part + MemberDisk.heldMark) {
+            // Without its raft snapshot, a half-deleted copy is still not taken for the member's data.
+            try Files<FileError>.removeTree("\(part)/snap")
+            try Files<FileError>.removeTree(part)
+            if rmdir(part + MemberDisk.heldMark) != 0 {
+                try Files<FileError>.rename(part + MemberDisk.heldMark, to: part)
+            }
+        }
+    }
+
     /// Gives the former data its lasting names, and returns them.
     package func release() throws -> [String] {
         try parts.reversed().filter { rmdir($0 + MemberDisk.heldMark) != 0 }.compactMap {

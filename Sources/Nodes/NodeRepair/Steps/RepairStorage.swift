@@ -2,8 +2,8 @@ package import Archive
 package import Etcd
 package import Model
 
-/// The backups from which a node can start a new cluster.
-package protocol FoundingStorage {
+/// The backups from which a node can start a new cluster, and beside which it notes what it has decided.
+package protocol RepairStorage {
     /// The newest state.
     var plan: StatePlan { get }
     /// The clusters that nodes have started.
@@ -14,5 +14,7 @@ package protocol FoundingStorage {
     /// Writes the database of the newest backup without the change log, so that it has its own raft index.
     func fetchBackup(to path: String) async throws
     /// Notes a new cluster before it starts, and fails if another node has noted one since the plan was made.
-    func claim(_ cluster: ClusterID, for member: EtcdMember, at revision: Int64) async throws
+    func claim(_ note: RecoveryNote) async throws
+    /// Stores which clusters no longer count.
+    func store(chosen: ClusterID, abandoned: Set<ClusterID>) async throws
 }

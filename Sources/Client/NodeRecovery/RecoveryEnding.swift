@@ -1,0 +1,101 @@
+import Archive
+import Diagnosis
+import Etcd
+import Inspectors
+import Model
+import NodeReading
+import NodeRepair
+
+/// The end of a recovery on a node whose member serves: says what is left to do, and lets the record follow.
+struct RecoveryEnding {
+    let plan: RepairPlan
+    let text: NodeRecoveryText
+    let starter: MemberStarter
+    let isCured: Bool
+    let session: Session
+
+    private var command: RecoverCommand { text.command }
+    private var evidence: NodeEvidence { text.evidence }
+    private var facts: NodeFacts { text.facts }
+    private var preparation: NodePreparation { evidence.preparation }
+    private var hasActed: Bool { plan.steps.contains(where: \.concernsMember) }
+
+    func conclude(in group: ServingGroup, isSound: Bool = true) async throws -> ExitCode {
+        let apart: [PeerSighting] = facts.peers.filter {
+            $0.cluster != group.cluster || $0.serves && !group.isServed(by: $0.member)
+        }
+        let joining: ShellCommand = "\(text.elsewhere) --join \(group.urls.first ?? "")"
+        let down: [String] = group.members.filter { !$0.isLearner && !group.isServed(by: $0) }.map(\.label)
+        let state: String =
+            "\(facts.own.name) serves\(group.revision.map { " revision \($0)" } ?? "") in cluster \(group.cluster), which has "
+            + (group.members.count == 1
+                ? "no other member." : "the members \(group.members.map(\.label).sorted().listed).")
+        let isWhole: Bool = apart.isEmpty && down.isEmpty && preparation.writer == nil
+        let verdict: String =
+            !isSound
+            ? "this member needs no repair: " : isWhole ? "nothing is wrong: " : "nothing is wrong with this member: "
+        try say((hasActed || isCured ? "" : verdict) + state)
+        if !hasActed, let writer = preparation.writer {
+            try session.warnOnce(
+                "this node lacks \(writer.plan.writes.count) files of the backup; write them with `lodestone restore member --only-node-files`"
+            )
+        }
+        for seen in apart {
+            try session.warnOnce(
+                "\(seen.member.label.inert) runs in another cluster\(seen.serves ? ", and clients can write to it" : ""); run \(facts.chosen == nil ? text.elsewhere : joining) there"
+            )
+        }
+        if !down.isEmpty { try say("Run \(text.elsewhere) on \(down.listed).") }
+        if hasActed,
+            (facts.disk.members + facts.remembered).contains(where: { !group.members.map(\.name).contains($0.name) })
+        {
+            try say(
+                "On each further node, one after the other, run \(joining).\(command.source == nil ? " An erased node also needs --from LOCATION --key-file FILE." : "")"
+            )
+        }
+        for line in await text.followUp(in: group, on: starter.machine, hasActed: hasActed) { try say(line) }
+        guard !command.isDryRun else { return .success }
+        // Further nodes should not wait for a backup.
+        return try await record(group, waits: command.waits && !hasActed && down.isEmpty)
+    }
+
+    /// Lets the storage, the link of this node and the controller know the cluster.
+    private func record(_ group: ServingGroup, waits: Bool) async throws -> ExitCode {
+        if hasActed, group.cluster != facts.stored?.cluster {
+            try await evidence.storage?.store(RecoveryNote(of: facts.own, in: group.cluster, at: group.revision ?? 0))
+        }
+        if !plan.abandoning.isEmpty, evidence.storage == nil, evidence.controller == nil {
+            try session.warnOnce("without --from, the choice is not stored, so a later repair may ask again")
+        }
+        var isSynced: Bool = false
+        // A recovery needs no controller, and the timer repeats the sync.
+        if var link = command.link(in: starter.machine) {
+            link.lineage = facts.lineage(of: group.cluster).map(\.text)
+            try link.save()
+            isSynced = (try? await link.resume(in: session)) != nil
+        }
+        guard let controller = evidence.controller else {
+            guard hasActed, !isSynced, group.cluster != facts.stored?.cluster ?? facts.disk.identity?.cluster else {
+                return .success
+            }
+            try say(
+                "If the controller does not follow by itself, run `lodestone recover \(evidence.cluster ?? "NAME") --here` on a node with its kubeconfig."
+            )
+            try say("If the controller's machine was lost, there are no backups until you restore the controller.")
+            return .success
+        }
+        let isChosen: Bool =
+            facts.chosen != nil || facts.keeps || !plan.abandoning.isEmpty || hasActed && plan.choice.group == nil
+        let isNew: Bool
+        do {
+            isNew = try await controller.follow(group, facts, moved: preparation.savedMembers, isChosen: isChosen)
+        } catch  where !Task.isCancelled {
+            throw CommandFailure("the member serves, but the record does not follow: \(error)")
+        }
+        guard isNew else { return .success }
+        return try await controller.recovery(command, waits: waits, in: session).confirm(
+            group.cluster.text, until: starter.deadline)
+    }
+
+    private func say(_ sentence: String) throws { try session.console.state(sentence, besides: command.output) }
+}

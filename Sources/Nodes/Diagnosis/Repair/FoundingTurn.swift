@@ -1,0 +1,36 @@
+import Etcd
+
+/// Whether a node may start a new cluster, by a look at the peers after it has stopped its own etcd.
+///
+/// Each founder stops its etcd first and looks then, so of two that had seen each other, at least one sees the other go
+/// silent. The one with the later peer URL gives way, and starts its etcd again; the other one waits for that.
+package enum FoundingTurn: Sendable, Equatable {
+    case go
+    /// These members have gone silent, and will answer again if they give way.
+    case wait([String])
+    /// These members have gone silent, and go first.
+    case giveWay([String])
+    /// This member serves now, or has newer data than the plan knew.
+    case changed(PeerSighting)
+
+    package init(planned: NodeFacts, now: NodeFacts) {
+        let newest: Int64 = max(planned.disk.reach ?? 1, planned.stored?.revision ?? 1)
+        let changed: PeerSighting? = now.peers.first { peer in
+            let before: PeerSighting? = planned.peers.first {
+                $0.member.matches(peer.member) && $0.cluster == peer.cluster
+            }
+            return peer.serves ? before?.serves != true : before == nil && peer.revision ?? .max > newest
+        }
+        let silent: [EtcdMember] = planned.peers.map(\.member).filter { member in
+            !now.peers.contains { $0.member.matches(member) }
+        }
+        let goesFirst: Bool = silent.allSatisfy { planned.own.peerURLs.min() ?? "" < $0.peerURLs.min() ?? "" }
+        if let changed {
+            self = .changed(changed)
+        } else if silent.isEmpty {
+            self = .go
+        } else {
+            self = goesFirst ? .wait(silent.map(\.label)) : .giveWay(silent.map(\.label))
+        }
+    }
+}

@@ -1,0 +1,84 @@
+import Etcd
+package import Model
+
+/// What the facts of a node show about its lines without a comparison, and which comparisons are worth making.
+package struct KnownLines {
+    private let facts: NodeFacts
+    private var disk: NodeFacts.Disk { facts.disk }
+
+    init(_ facts: NodeFacts) { self.facts = facts }
+
+    package func group(of line: HistoryLine) -> ServingGroup? { facts.groups.first { HistoryLine($0) == line } }
+
+    package func cluster(of line: HistoryLine) -> ClusterID? {
+        switch line {
+        case .disk: disk.identity?.cluster ?? facts.ownSighting?.cluster
+        case .storage: facts.stored?.cluster
+        case .cluster(let id, _): id
+        }
+    }
+
+    /// The member whose data stands for a serving cluster: one that is not in doubt, and rather another node's follower.
+    package func witness(of line: HistoryLine) -> PeerSighting? {
+        let right: [PeerSighting] = (group(of: line)?.sightings ?? []).filter {
+            !facts.outvoted.contains($0.member.name)
+        }
+        let others: [PeerSighting] = right.filter { !$0.member.matches(facts.own) }
+        return others.first { !$0.isLeader } ?? others.first ?? right.first
+    }
+
+    /// Whether raft has led from the data of this disk to a serving cluster, because most of its voters are still there.
+    func isContinued(by group: ServingGroup) -> Bool {
+        let voters: [MemberID] = disk.members.filter { !$0.isLearner }.map(\.id)
+        let kept: Int = voters.count(where: group.members.map(\.id).contains)
+        let isListed: Bool = group.members.contains { $0.id == disk.identity?.member }
+        // A damaged database shows no members.
+        return group.cluster == disk.identity?.cluster
+            && (voters.isEmpty ? isListed : kept > 1 && kept * 2 > voters.count)
+    }
+
+    /// Whether what only the write-ahead log of this disk has may be acknowledged writes that the other line loses.
+    package func isTailAcknowledged(in pair: LinePair) -> Bool {
+        if pair.other == .storage { return disk.revision != nil || !mayContinueBackupWithLog }
+        return group(of: pair.other).map(isContinued) != true
+    }
+
+    /// The log outlives a damaged database, and may continue the backup further than the change log does.
+    package var mayContinueBackupWithLog: Bool {
+        let isOfStoredCluster: Bool = disk.identity != nil && disk.identity?.cluster == facts.stored?.cluster
+        return !facts.replaces && !facts.isOutvoted && !disk.isWhole && isOfStoredCluster
+    }
+
+    /// Whether the storage has to be compared with a serving cluster.
+    ///
+    /// It does not if it has only recorded that cluster, or if an earlier repair or a person has already decided.
+    func storageMayBeAhead(of group: ServingGroup) -> Bool {
+        guard let stored = facts.stored, !facts.abandoned.contains(stored.cluster) else { return false }
+        guard stored.cluster != group.cluster else { return stored.revision > group.revision ?? .max }
+        let isStartedFromIt: Bool =
+            RestoredCluster.isRestored(group.cluster, from: stored.cluster)
+            && sourceRevision(of: group.cluster) ?? 0 >= stored.revision
+        return facts.recorded != group.cluster && !isStartedFromIt
+    }
+
+    /// The revision at which the change log can show what a compaction has hidden of a pair; nil if it cannot.
+    ///
+    /// The log has to be that of the line that counts, and a cluster that was forced apart keeps its ID.
+    package func revisionForChangeLog(_ pair: LinePair) -> Int64? {
+        guard pair.line == .disk, let stored = facts.stored, let writes = facts.comparisons[pair]?.writes,
+            writes.unverified > 0, writes.comparedRequests == nil, let own = cluster(of: .disk),
+            let other = cluster(of: pair.other)
+        else { return nil }
+        if other == own {
+            let isOneLine: Bool = group(of: pair.other).map(isContinued) ?? true
+            return isOneLine && stored.cluster == own ? min(writes.lastRevision, stored.revision) : nil
+        }
+        guard RestoredCluster.isRestored(other, from: own), let start = sourceRevision(of: other) else { return nil }
+        return min(writes.lastRevision, start)
+    }
+
+    /// The revision of the data with which a node has started a cluster; nil if no note says so.
+    private func sourceRevision(of cluster: ClusterID) -> Int64? {
+        facts.successors.filter { $0.cluster == cluster }.compactMap(\.sourceRevision).last
+    }
+}
