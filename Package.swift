@@ -281,7 +281,8 @@ let package = Package(
             ],
             swiftSettings: strict),
         .testTarget(
-            name: "SimulationTests", dependencies: ["Model", "Inspectors", "Plans", "Hosts", "TestSupport"],
+            name: "SimulationTests",
+            dependencies: ["Model", "Inspectors", "Plans", "Hosts", "Etcd", "Archive", "Diagnosis", "TestSupport"],
             swiftSettings: strict),
         .testTarget(name: "DocsTests", dependencies: ["TestSupport", "Inspectors"], swiftSettings: strict),
         tests(of: "ControllerRuntime", ["Model", "Store", "Telemetry", "TestSupport"]),

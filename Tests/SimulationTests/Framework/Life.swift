@@ -117,6 +117,9 @@ enum Invariant: String, Sendable {
     case deletedOnPurpose = "no missing list or answer of Kubernetes causes a deletion"
     case oneRenewal = "at most one Pod that serves is taken for a renewal"
     case hostsBounded = "the number of hosts stays bounded"
+    case provenFirst = "a repair that fails without a new fault has removed no voter, and has set no data aside"
+    case oneFounder = "of survivors that have seen each other, at most one founds a cluster"
+    case personChooses = "only a person's options give up a write, and what they gave up never returns by default"
     case modelled = "the model knows every effect that a step asks for"
 }
 

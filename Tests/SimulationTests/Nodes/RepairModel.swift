@@ -1,0 +1,185 @@
+import Diagnosis
+import Etcd
+import Model
+
+/// One run of `lodestone recover --here --yes`: the real choice and the real plan, with modelled facts and steps.
+final class RepairModel {
+    /// A part of the design that a test takes out, to show that the simulation depends on it.
+    enum Guard: CaseIterable {
+        case room, trial, secondLook, comparison, confirmation, approval, storedChoice
+    }
+
+    struct Options {
+        var gone: [String] = []
+        var join: String?
+        var keeps = false
+        var replaces = false
+
+        var chooses: Bool { join != nil || keeps || replaces || !gone.isEmpty }
+    }
+
+    enum Outcome { case running, done, refused, failed }
+
+    let node: NodeSite.Node
+    let facts: NodeFacts
+    let plan: RepairPlan
+    private(set) var outcome = Outcome.running
+    /// The steps that were performed.
+    private(set) var done: [RepairStep] = []
+    /// The data that each line had when the plan was made.
+    let lines: [HistoryLine: NodeData]
+
+    private let site: NodeSite
+    private let missing: Guard?
+    private var built: NodeData?
+    private var waits = 0
+    private var life: Life { site.life }
+
+    init(on node: NodeSite.Node, _ options: Options, hasFailedToStart: Bool, in site: NodeSite, without missing: Guard?)
+    {
+        (self.node, self.site, self.missing) = (node, site, missing)
+        let abandoned = missing == .storedChoice ? [] : site.abandoned
+        let state = site.newestState(knowing: abandoned)
+        var facts = NodeFacts(
+            own: site.entry(of: node), stored: state.map { .init(cluster: $0.cluster, revision: $0.revision) })
+        if node.data == nil { facts.own.id = 0 }
+        (facts.sightings, facts.disk, facts.abandoned) = (site.sightings(from: node), site.disk(of: node), abandoned)
+        (facts.gone, facts.keeps, facts.replaces) = (options.gone, options.keeps, options.replaces)
+        facts.chosen = options.join.map { url in
+            facts.sightings.first { $0.member.clientURLs == [url] }?.member ?? EtcdMember(clientURLs: [url])
+        }
+        facts.remembered = state?.members ?? []
+        facts.history = Set((site.stored ?? []).map(\.data.cluster) + site.notes.map(\.cluster))
+        facts.successors = site.notes.map {
+            .init(cluster: $0.cluster, member: $0.node, isOwn: $0.node == node.name, sourceRevision: $0.sourceRevision)
+        }
+        facts.hasFailedToStart = hasFailedToStart || node.isDamaged
+        if missing != .room { facts.room = .init(free: .gibibytes(node.lacksRoom ? 0 : 9), overhead: .mebibytes(200)) }
+        var lines: [HistoryLine: NodeData] = [:]
+        (lines[.disk], lines[.storage]) = (node.data, state)
+        for group in facts.groups { lines[HistoryLine(group)] = site.node(at: group.sightings[0].member)?.data }
+        while let pair = NodeChoice.missingComparison(in: facts) {
+            guard let own = lines[pair.line], let other = lines[pair.other],
+                !node.isDamaged || ![pair.line, pair.other].contains(.disk)
+            else {
+                facts.comparisons[pair] = .failed("it cannot be read")
+                continue
+            }
+            let guessed = UnsharedWrites(count: Int(min(9, max(0, own.revision - other.revision))))
+            facts.comparisons[pair] = .compared(missing == .comparison ? guessed : own.compared(with: other))
+        }
+        (self.facts, self.lines, plan) = (facts, lines, RepairPlan(facts))
+        if case .refuse = plan.choice { outcome = .refused }
+        if !plan.unchosenLoss.isEmpty, missing != .approval { outcome = .refused }
+        if outcome == .running, plan.steps.isEmpty { outcome = .done }
+    }
+
+    var next: RepairStep? { outcome == .running ? plan.steps[done.count] : nil }
+
+    /// Performs the next step, or waits.
+    func advance() {
+        guard let step = next else { return }
+        guard let isDone = perform(step) else {
+            waits += 1
+            return
+        }
+        life.note("\(node.name): \(step.name)\(isDone ? "" : " fails")")
+        guard isDone else {
+            life.count("\(step.name) fails")
+            if plan.goesBack(after: done, facts) { site.start(node) }
+            outcome = .failed
+            return
+        }
+        done.append(step)
+        if done.count == plan.steps.count { outcome = node.serves ? .done : .failed }
+        guard outcome == .done, let cluster = node.data?.cluster else { return }
+        if site.stored != nil, cluster != facts.stored?.cluster, built == nil {
+            site.notes.append((cluster, node.name, nil))
+        }
+        // The record follows a choice.
+        if facts.chosen != nil || facts.keeps || !plan.abandoning.isEmpty || built != nil { site.followed = cluster }
+    }
+
+    /// The members of the chosen cluster that serve now, and that this node reaches.
+    private var group: [NodeSite.Node]? {
+        let asked = plan.choice.group?.sightings.compactMap { site.node(at: $0.member) } ?? []
+        return asked.first {
+            $0 !== node && $0.serves && $0.side == node.side && $0.data?.cluster == plan.choice.group?.cluster
+        }?
+        .companions
+    }
+
+    /// Nil while the step waits.
+    private func perform(_ step: RepairStep) -> Bool? {
+        switch step {
+        case .storeChoice(let abandoned):
+            guard site.stored != nil, let chosen = built?.cluster ?? plan.choice.group?.cluster else { return true }
+            site.abandoned = site.abandoned.union(abandoned).subtracting([chosen])
+        case .stop: site.stop(node)
+        case .confirmLoss(let last): return missing == .confirmation || node.data?.writes.last?.revision ?? 0 <= last
+        case .awaitTurn: return missing == .secondLook ? true : turn()
+        case .writeFiles: break
+        case .tryEtcd: return missing == .trial || !node.cannotStart
+        case .remove(let member): return changeMembers { $0.removeAll { $0.id == member.id } }
+        case .addLearner: return addLearner()
+        case .build(let fromDisk):
+            built = (fromDisk ? node.data : lines[.storage])?.restored(as: node.member, life)
+            return built != nil
+        case .claim:
+            guard site.stored != nil, let built else { return true }
+            guard site.notes.count == facts.successors.count || missing == .secondLook else { return false }
+            site.notes.append((built.cluster, node.name, built.skipped.last?.lowerBound))
+        case .setAside:
+            (node.data, node.isDamaged) = (built, false)
+            if let built { node.id = built.members[0].id }
+        case .start: return start()
+        case .promote:
+            guard node.answers, !node.companions.isEmpty else { return false }
+            return changeMembers {
+                for index in $0.indices where $0[index].id == node.id { $0[index].isLearner = false }
+            }
+        }
+        return true
+    }
+
+    private func turn() -> Bool? {
+        var now = facts
+        now.sightings = site.sightings(from: node)
+        switch FoundingTurn(planned: facts, now: now) {
+        case .go: return true
+        case .wait where waits < 30: return nil
+        case .wait, .giveWay, .changed: return false
+        }
+    }
+
+    private func changeMembers(_ body: (inout [EtcdMember]) -> Void) -> Bool {
+        guard let group else { return false }
+        site.change(group) { $0.change(life, body) }
+        return true
+    }
+
+    private func addLearner() -> Bool {
+        guard let members = group?.first?.data?.members else { return false }
+        // etcd refuses a second learner, a second member at an address, and any addition beside a silent voter.
+        let isPossible = members.allSatisfy { site.node(at: $0)?.serves == true && !$0.hasAddress(of: node.member) }
+        var learner = node.member
+        (learner.id, learner.isLearner) = (MemberID(UInt64(100 + life.serialNumber())), true)
+        return isPossible && changeMembers { $0.append(learner) }
+    }
+
+    private func start() -> Bool {
+        let isNew = plan.steps.contains(.setAside)
+        if node.data == nil, let data = group?.first?.data, let own = data.members.first(where: node.member.hasAddress),
+            !node.lacksRoom, !node.cannotStart
+        {
+            (node.id, node.data) = (own.id, NodeData(cluster: data.cluster, members: data.members))
+        }
+        guard !isNew || !node.lacksRoom else { return false }
+        site.start(node)
+        return node.isRunning
+    }
+}
+
+extension RepairStep {
+    var name: String { String("\(self)".prefix(while: \.isLetter)) }
+}

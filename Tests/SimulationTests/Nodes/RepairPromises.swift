@@ -1,0 +1,98 @@
+import Diagnosis
+import Etcd
+import Model
+
+/// What must hold of the repairs on nodes, judged by the true data.
+final class RepairPromises {
+    private let site: NodeSite
+    private var life: Life { site.life }
+    /// The writes whose loss a plan has stated.
+    private var stated: Set<NodeData.Write> = []
+    /// The writes of clusters against which a person has chosen, with a storage that keeps the choice.
+    private var rejected: Set<NodeData.Write> = []
+    private var founders: [RepairModel] = []
+
+    init(_ site: NodeSite) { self.site = site }
+
+    /// Judges the step that a run is about to perform.
+    func check(_ run: RepairModel) {
+        guard run.next == .setAside, let kept = keptData(of: run) else { return }
+        if let disk = run.node.data { checkLoss(of: .disk, disk.writes(notIn: kept), run) }
+        if let stored = run.lines[.storage], run.plan.choice.group == nil {
+            checkLoss(of: .storage, stored.writes(notIn: kept), run)
+        }
+        guard case .found(let fromDisk) = run.plan.choice else { return }
+        let isDefault = !run.facts.keeps && !fromDisk
+        life.require(
+            !isDefault || rejected.isDisjoint(with: kept.writes), .personChooses,
+            "\(run.node.name) founds a cluster with writes that a person has given up")
+        let rival = founders.first {
+            $0.facts.peers.contains { $0.member.matches(run.facts.own) } && hasSeen($0, by: run)
+        }
+        life.require(rival == nil, .oneFounder, "\(rival?.node.name ?? "") and \(run.node.name) both found a cluster")
+        founders.append(run)
+    }
+
+    /// Judges a run that has ended without a new fault; `voters` served before it in the cluster that it has chosen.
+    func checkEnd(_ run: RepairModel, servingBefore voters: [NodeSite.Node]) {
+        let hasChanged = run.done.contains { $0.name == "remove" || $0 == .setAside }
+        life.require(
+            run.outcome != .failed || !hasChanged, .provenFirst, "the repair of \(run.node.name) has failed half-way")
+        let lost = voters.filter { !$0.serves }
+        life.require(lost.isEmpty, .quorumKept, "\(lost.map(\.name)) served before the repair of \(run.node.name)")
+        guard run.outcome == .done, let kept = run.node.data else { return }
+        if let stored = run.lines[.storage], run.plan.choice.group != nil,
+            !site.abandoned.contains(stored.cluster) || run.plan.abandoning.contains(stored.cluster)
+        {
+            checkLoss(of: .storage, stored.writes(notIn: kept), run)
+        }
+    }
+
+    /// Notes what a person has chosen, also if the run has not come to its end.
+    func noteChoice(_ run: RepairModel) {
+        guard site.stored != nil, run.done.contains(where: { !$0.concernsMember }), let kept = keptData(of: run) else {
+            return
+        }
+        rejected.subtract(kept.writes)
+        for line in run.plan.givenUp {
+            guard let data = run.lines[line.pair.line], run.plan.abandoning.contains(data.cluster) else { continue }
+            rejected.formUnion(data.writes(notIn: kept))
+        }
+    }
+
+    func endNight() { founders = [] }
+
+    private func hasSeen(_ other: RepairModel, by run: RepairModel) -> Bool {
+        run.facts.peers.contains {
+            $0.member.matches(other.facts.own) && $0.cluster == other.facts.ownSighting?.cluster
+        }
+    }
+
+    private func keptData(of run: RepairModel) -> NodeData? {
+        if let group = run.plan.choice.group { return run.lines[HistoryLine(group)] }
+        return run.plan.choice == .found(fromDisk: true) ? run.lines[.disk] : run.lines[.storage]
+    }
+
+    private func checkLoss(of line: HistoryLine, _ lost: [NodeData.Write], _ run: RepairModel) {
+        let fresh = lost.filter { !stated.contains($0) && !isInServingCluster($0, of: run) }
+        stated.formUnion(lost)
+        guard !fresh.isEmpty else { return }
+        let givenUp = run.plan.givenUp.first { $0.pair.line == line }
+        // A member that serves goes on writing, so its plan counts a minimum.
+        let counted = givenUp.map { $0.measured.writes.map { $0.count + $0.unverified } ?? .max } ?? 0
+        let planned = lost.count { run.lines[line]?.writes.contains($0) == true }
+        life.count("writes of \(line == .disk ? "a disk" : "the storage") are dropped")
+        life.require(
+            counted >= max(1, planned), .writesKept,
+            "\(run.node.name) drops \(lost.count) writes of \(line), and its plan counts \(counted)")
+        life.require(
+            givenUp?.measured.hasOwn != true || givenUp?.isChosen == true, .personChooses,
+            "--yes has accepted the loss of \(lost.count) writes on \(run.node.name)")
+    }
+
+    /// The chosen cluster has gone on since the plan.
+    private func isInServingCluster(_ write: NodeData.Write, of run: RepairModel) -> Bool {
+        let members = run.plan.choice.group?.sightings.compactMap { site.node(at: $0.member) } ?? []
+        return members.contains { $0 !== run.node && $0.data?.writes.contains(write) == true }
+    }
+}
