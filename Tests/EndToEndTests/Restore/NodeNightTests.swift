@@ -20,6 +20,9 @@ struct NodeNightTests {
         "killed_command users refused_login",
         "full_disk taken_port stale_peer_url forced_cluster unstarted_member new_address",
         "other_cluster removed_member unpromoted_learner full_quota",
+        "forced_apart little_room unknown_cause",
+        "healed_partition",
+        "day_of_compactions two_administrators",
     ]
     static let kubeadmNights: [String] = [
         "first_day", "certificate_times",

@@ -41,10 +41,14 @@ erase() { # N [ADDRESS]
     install_programs "$1"
 }
 
-break_data() {
-    power_off "$1"
+damage_data() {
     damage="damaged after $SECONDS s."
     printf "$damage%.0s" {1..1000} | dd of="cp$1$data/member/snap/db" conv=notrunc status=none
+}
+
+break_data() {
+    power_off "$1"
+    damage_data "$1"
     power_on "$1"
 }
 
@@ -318,7 +322,7 @@ story_users() {
 kill_after_plan() { # N SECONDS
     local pid
     read -r pid
-    sed -u '/^Loss/q'
+    sed -u '/^Storage/q'
     timeout "$2" cat || on "$1" kill -s KILL "$pid" || echo "it has just ended"
     cat
 }
