@@ -29,6 +29,7 @@ public struct ControllerAssembly: Sendable {
     let checkup: CheckupObserver
     let observations = ObservationBoard()
     let observer: BackgroundObserver
+    let userWatch: UserWatch
     let observing: ClusterObserver
     let probes: QuietProbes
     let idleTimes: IdleTimes
@@ -118,6 +119,7 @@ public struct ControllerAssembly: Sendable {
         witness = BackupWitness(scratch: archives.scratchDirectory)
         checkup = CheckupObserver(finder: members, selection: CheckCatalogue.selection)
         observer = BackgroundObserver(wakeups: wakeups)
+        userWatch = UserWatch(observer)
         self.local = local
         self.archives = archives
         self.spools = spools
@@ -309,7 +311,8 @@ public struct ControllerAssembly: Sendable {
 
     var users: UserKeeper {
         UserKeeper(
-            store: store, access: access, finder: members, jobs: changes, observations: observations, events: events)
+            store: store, access: access, finder: members, jobs: changes, observations: observations, events: events,
+            watch: userWatch)
     }
 
     // MARK: Restores

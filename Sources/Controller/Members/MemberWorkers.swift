@@ -38,7 +38,9 @@ extension ShutdownEffect: SharedEffect {
         case .members(let effect): try await parts.local.executor.perform(effect, for: cluster)
         case .cancelJobs: if await parts.restores.forget(cluster) { _ = await parts.changes.forget(cluster) }
         case .endChangeLog: _ = await parts.logs.forget(cluster)
-        case .keepUsers: try await parts.users.keepUnfinishedChange(of: cluster)
+        case .keepUsers:
+            try await parts.users.keepUnfinishedChange(of: cluster)
+            parts.users.watch.forget(cluster)
         case .forgetCertificates: parts.local.processes.use([:], for: cluster)
         }
     }

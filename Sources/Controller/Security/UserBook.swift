@@ -22,6 +22,8 @@ struct UserBook: Equatable, Sendable {
     var formerRootPasswords: [String] = []
     /// The users that the controller has deleted; recovered data may still have them.
     var formerUsers: Set<String> = []
+    /// etcd's auth revision after the users were applied; nil if it is unknown.
+    var authRevision: Int64?
 
     /// How many former passwords are kept; a recovery uses the newest backup.
     private static let passwordLimit: Int = 32
@@ -38,17 +40,19 @@ struct UserBook: Equatable, Sendable {
         book.roles = Set((state["roles"]?.array ?? []).compactMap(\.string))
         book.formerRootPasswords = (state["formerRootPasswords"]?.array ?? []).compactMap(\.string)
         book.formerUsers = Set((state["formerUsers"]?.array ?? []).compactMap(\.string))
+        book.authRevision = state["authRevision"]?.integer
         return book
     }
 
     func write(for cluster: EtcdCluster, _ store: RecordStore) async throws {
         var members = Value.Members()
         for (name, fingerprint) in users.sorted(by: { $0.key < $1.key }) { members.append(name, .string(fingerprint)) }
-        let state: Value = [
+        var state: Value = [
             "users": .object(members), "roles": .array(roles.sorted().map { .string($0) }),
             "formerRootPasswords": .array(formerRootPasswords.map { .string($0) }),
             "formerUsers": .array(formerUsers.sorted().map { .string($0) }),
         ]
+        if let authRevision { state["authRevision"] = .integer(authRevision) }
         try await OwnedSecrets(store: store, cluster: cluster).put(
             cluster.usersSecret, ["password": rootPassword, "applied": applied, "state": state.json])
     }
@@ -65,9 +69,20 @@ struct UserBook: Equatable, Sendable {
     /// Stands for a password that may have been set, and can be set again.
     static let unconfirmed = "unconfirmed"
 
+    /// Whether the last change of the users has ended.
+    var isApplied: Bool { !applied.isEmpty && applied != Self.unknown }
+
+    /// The book after a person has changed users in etcd; only passwords that etcd then rejects are set again.
+    var distrusted: UserBook {
+        var book: UserBook = self
+        book.applied = Self.unknown
+        book.users = users.mapValues { $0.isEmpty || $0 == Self.unknown ? $0 : Self.unconfirmed }
+        return book
+    }
+
     /// The passwords of which etcd requires one from root, unless a person has changed it there.
     var possibleRootPasswords: [String] {
-        [rootPassword] + (applied.isEmpty || applied == Self.unknown ? formerRootPasswords : [])
+        [rootPassword] + (isApplied ? [] : formerRootPasswords)
     }
 
     /// The book while steps are taken, which may be interrupted.

@@ -13,6 +13,7 @@ struct UserKeeper: Sendable {
     let jobs: JobBoard<Never, ChangeResult>
     let observations: ObservationBoard
     let events: EventRecorder
+    let watch: UserWatch
 
     /// Whether users are being changed; no member gets another version meanwhile.
     func isWorking(on cluster: EtcdCluster) async -> Bool { await jobs.peek(UserWork.name, for: cluster).isUnderway }
@@ -80,8 +81,10 @@ struct UserKeeper: Sendable {
 
     func facts(of cluster: EtcdCluster) async throws -> UserFacts {
         var facts = UserFacts()
-        facts.applied = try await UserBook.read(of: cluster, store)?.applied
+        let book: UserBook? = try await UserBook.read(of: cluster, store)
+        facts.applied = book?.applied
         facts.job = await jobs.peek(UserWork.name, for: cluster)
+        if let book, case .absent = facts.job { facts.reading = await watch.reading(of: cluster, book, access, finder) }
         if let auth = UserStep.wanted(by: cluster, facts) {
             facts.passwords = try await read(auth, of: cluster)
             guard case .complete(let passwords) = facts.passwords else { return facts }
@@ -111,6 +114,9 @@ struct UserKeeper: Sendable {
         case .beginBook(let password): try await UserBook(rootPassword: password).write(for: cluster, store)
         case .apply(let passwords):
             try await start(cluster.spec.auth.map { WantedUsers($0, passwords, in: cluster) }, for: cluster)
+        case .distrust:
+            try await UserBook.read(of: cluster, store)?.distrusted.write(for: cluster, store)
+            watch.forget(cluster)
         case .disable: try await start(nil, for: cluster)
         case .forgetObservations: observations.invalidate(cluster.displayName)
         case .collect: _ = await jobs.collect(UserWork.name, for: cluster)

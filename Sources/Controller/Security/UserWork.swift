@@ -70,7 +70,10 @@ struct UserWork: Job {
             strangers.isEmpty
             ? "" : "; not in the record and left unchanged: \(strangers.prefix(10).joined(separator: ", "))"
         let enabled = isNew ? "authentication is enabled; " : ""
-        return (book.applying(wanted), "\(enabled)\(wanted.summary) match the record\(left)")
+        var new: UserBook = book.applying(wanted)
+        // A new password of root has ended the session. Without the revision, the users are applied once more.
+        new.authRevision = try? await UserWatch.revision(of: cluster, at: login([wanted.rootPassword]))
+        return (new, "\(enabled)\(wanted.summary) match the record\(left)")
     }
 
     /// Leaves out the passwords that are only unconfirmed and that etcd accepts, because setting one ends its tokens.

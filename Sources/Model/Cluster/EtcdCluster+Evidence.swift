@@ -10,6 +10,9 @@ extension EtcdCluster {
     /// unknown.
     public static let evidenceLimit = Duration.seconds(120)
 
+    /// The reason of UsersReady after a person has disabled authentication in etcd.
+    package static let disabledAuthReason: String = "AuthenticationDisabled"
+
     /// The interval at which members are observed: that of the health inspection, but at most `longestLookInterval`;
     /// 30 s if the health inspection is disabled.
     public var lookInterval: Duration {

@@ -80,6 +80,8 @@ package struct UserFacts: Sendable {
     /// The fingerprint of what the record asks for, and the same in words; both need complete passwords.
     package var fingerprint: String = ""
     package var summary: String = ""
+    /// What etcd has shown since the users were applied; nil before the first reading.
+    package var reading: UserReading?
     /// The migrations of the namespace; needed only if there is something to apply or to disable.
     package var migrations: [EtcdMigration] = []
 
@@ -95,6 +97,8 @@ package enum UserEffect: Equatable, Sendable {
     case beginBook(rootPassword: String)
     /// Starts the job that applies users and roles, and enables authentication.
     case apply(UserPasswords)
+    /// Notes in the book that etcd may have other users and passwords, so that those of the record are applied again.
+    case distrust
     /// Starts the job that disables authentication and removes the book.
     case disable
     /// Drops the observations, so that clients with the former password or without one are replaced.
@@ -117,6 +121,8 @@ package struct UserStep {
         /// In this pass, with new facts.
         case now
     }
+
+    private static let changedReason: String = "ChangedInEtcd"
 
     package private(set) var step: Step<EtcdCluster, UserEffect>
     package private(set) var sequel: Sequel = .later
@@ -155,7 +161,10 @@ package struct UserStep {
             step.record.status.conditions.removeAll { $0.type == .usersReady }
             return
         }
-        guard Self.mayChange(cluster) else { return }
+        guard Self.mayChange(cluster) else {
+            if isNews(facts.reading) { confirm(by: facts.reading, "the users are as they were applied") }
+            return
+        }
         switch facts.passwords {
         case nil where UserTiming.isFollowing(cluster, by: facts.migrations): awaitWayBack()
         case nil: step.effects.append(.disable)
@@ -188,7 +197,10 @@ package struct UserStep {
         let versions = UserTiming.mixedVersions(in: step.record.status)
         if facts.applied == facts.fingerprint {
             // A restart lost the result, or a Secret that could not be used is as before.
-            if condition?.status != .true { set(.true, "Applied", "\(facts.summary) match the record") }
+            confirm(by: facts.reading, "\(facts.summary) match the record")
+            guard facts.reading == .changed || facts.reading == .disabled else { return }
+            step.effects.append(.distrust)
+            sequel = .nextPass
         } else if UserTiming.isFrozen(step.record, by: facts.migrations) {
             set(
                 .false, "Frozen",
@@ -209,7 +221,39 @@ package struct UserStep {
             set(.false, "Applying", "users and roles are created")
             sequel = .nextPass
         } else {
+            // Most changes by hand concern other users, which is no reason to take Ready back.
+            if let condition, condition.status != .false, condition.reason != Self.changedReason {
+                set(.false, "Applying", "users and roles are changed")
+            }
             step.effects.append(.apply(passwords))
+        }
+    }
+
+    /// Whether a reading changes the condition during a pause, in which the present spec is not compared.
+    private func isNews(_ reading: UserReading?) -> Bool {
+        guard let reading, let condition = step.record.status.conditions[.usersReady] else { return false }
+        let wasDisabled: Bool = condition.reason == EtcdCluster.disabledAuthReason
+        guard reading == .same else { return reading == .disabled || condition.status != .false || wasDisabled }
+        return condition.status == .unknown
+    }
+
+    /// Shows whether etcd still has the users that were applied.
+    private mutating func confirm(by reading: UserReading?, _ summary: String) {
+        let former: Condition? = step.record.status.conditions[.usersReady]
+        switch reading {
+        case .disabled:
+            let message: String = "authentication was disabled in etcd, so every client has all rights"
+            let reason: String = EtcdCluster.disabledAuthReason
+            if former?.reason != reason { step.warning(reason, message) }
+            set(.false, reason, message)
+        case .changed: set(.unknown, Self.changedReason, "users or roles may have changed in etcd")
+        case .failed(let cause): set(.unknown, "NotObserved", "the users cannot be read from etcd: \(cause)")
+        case .same, nil:
+            guard ![.quorumLost, .failed, .unknown].contains(step.record.status.phase) else {
+                return set(.unknown, "NotObserved", "the users cannot be read while no quorum serves")
+            }
+            // The message of the job says more than the summary.
+            set(.true, "Applied", former.flatMap { $0.status == .true ? $0.message : nil } ?? summary)
         }
     }
 

@@ -94,6 +94,15 @@ struct EncryptedClusterTests {
                 try await Self.etcdctl(fixture, encrypted, ["get", "traffic/a"], of: "orders-client-auditor")
             }
             #expect(audited.contains("traffic/a"))
+            let root = ["--user", "root:\(try await Self.secret("orders-root", fixture).text("password") ?? "")"]
+            try await ClientAccess.succeed("a person disables authentication") {
+                try await Self.etcdctl(fixture, encrypted, root + ["auth", "disable"])
+            }
+            try await eventually("authentication is enabled again", timeout: .seconds(90)) {
+                _ = try await fixture.lodestone("inspect", "orders", "consistency")
+                return try await Self.etcdctl(fixture, encrypted, app + ["put", "x", "2"]).errors.contains("denied")
+            }
+            _ = try await Self.cluster("has users", fixture) { $0.status.conditions["UsersReady"]?.status == .true }
             try await fixture.waitForCluster("orders")
 
             // Off again: first the users, then TLS.

@@ -164,6 +164,10 @@ extension UserStage: ModelledStage {
             controller.life.count("a password is made")
         case .beginBook(let password): controller.users.write(UserModel.Book(rootPassword: password), of: cluster)
         case .apply(let passwords): controller.users.start(passwords.root, for: cluster)
+        case .distrust:
+            guard var book = controller.users.book(of: cluster) else { return }
+            book.applied = UserModel.Book.unknown
+            controller.users.write(book, of: cluster)
         case .disable: controller.users.start(nil, for: cluster)
         case .forgetObservations: controller.clusters.observer(of: cluster).forgetObservation()
         }

@@ -41,7 +41,7 @@ package enum StoppedWork {
             let remedy: Remedy = StoppedWorkRemedy(cluster: cluster).deletion(message ?? "", among: migrations)
             return deletion(of: EtcdCluster.kind, metadata, message, remedy, at: now)
         }
-        guard !cluster.spec.paused else { return [] }
+        guard !cluster.spec.paused else { return disabledAuthentication(of: cluster) }
         var found: [Condition] = []
         for case let condition? in cluster.status.conditions.map({ unmet($0, of: cluster, at: now) })
         where !found.contains(where: { $0.reason == condition.reason }) {
@@ -96,6 +96,18 @@ package enum StoppedWork {
         case .ready where ![.pending, .creating].contains(status.phase): return nil
         default: return condition.status == .false && hasLasted(condition, patience, at: now) ? condition : nil
         }
+    }
+
+    /// The finding about a paused cluster that is open to all; without a pause, the controller corrects that at once.
+    private static func disabledAuthentication(of cluster: EtcdCluster) -> [Finding] {
+        guard let users = cluster.status.conditions[.usersReady], users.reason == EtcdCluster.disabledAuthReason
+        else { return [] }
+        let edit: ShellCommand = cluster.metadata.command("edit ec \(cluster.metadata.name)")
+        var finding: Finding = Finding(
+            .workStopped, .warning, users.message,
+            remedy: "To enable authentication again, run \(edit) and set spec.paused to false.")
+        finding.since = users.lastTransitionTime
+        return [finding]
     }
 
     /// One finding for the backups that cannot begin, which all wait for the same settings.
