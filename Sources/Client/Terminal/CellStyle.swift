@@ -22,7 +22,7 @@ enum CellStyle {
         case (EtcdCluster.kind, "phase"): ClusterPhase(rawValue: word)?.style
         case (EtcdCluster.kind, "ready"): style(ofShare: word)
         case (EtcdCluster.kind, "consistency"), (EtcdInspection.kind, "verdict"): Verdict(rawValue: word)?.style
-        case (EtcdBackup.kind, "phase"): BackupPhase(rawValue: word)?.style
+        case (EtcdBackup.kind, "phase"): word == EtcdBackup.withdrawnReason ? .red : BackupPhase(rawValue: word)?.style
         case (EtcdMigration.kind, "phase"): MigrationPhase(rawValue: word)?.style
         case (EtcdMigration.kind, "proof"): MigrationVerdict(rawValue: word)?.style
         case (EtcdGateway.kind, "state"): style(ofGateway: word)

@@ -43,7 +43,10 @@ public struct EtcdBackup: SpecifiedResource {
 
     public static let columns: [Column<EtcdBackup>] = [
         Column("Cluster", "The cluster that was backed up.") { record in .string(record.spec.clusterRef.name) },
-        Column("Phase", "The phase of the backup.") { record in .string(record.status.phase.rawValue) },
+        Column("Phase", "The phase of the backup, or Withdrawn if its member held wrong data.") { record in
+            let phase: BackupPhase = record.status.phase
+            return .string(phase == .succeeded && record.isWithdrawn ? withdrawnReason : phase.rawValue)
+        },
         Column("Revision", "The revision of the backup.", type: .integer) { record in
             record.status.revision.map { .integer($0) } ?? .null
         },

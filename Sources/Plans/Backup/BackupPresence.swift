@@ -153,7 +153,6 @@ package enum BackupPresence {
             step.record.status.phase = .succeeded
             step.record.status.checkedTime = now.wholeSeconds
             noteLock(try? result.get(), &step, at: now)
-            set(.ready, .true, "BackupSucceeded", step.record.status.message, &step.record, now)
             if before == .lost {
                 step.normal("BackupFound", "the backup is in its storage again")
             }

@@ -41,6 +41,7 @@ package struct BackupStep: TimedStage {
         if backup.metadata.deletionTimestamp == nil { plan.status.observedGeneration = backup.metadata.generation }
         if let job = facts.endedJob { plan.step.effects.append(.collect(job)) }
         let next = plan.advance(by: facts)
+        if backup.metadata.deletionTimestamp == nil { plan.step.record.showReadiness(at: now) }
         plan.step.next = next
         return plan.step
     }
@@ -273,7 +274,6 @@ package struct BackupStep: TimedStage {
             "revision \(stored.heldRevision) with \(stored.keys) keys in \(ByteCount(stored.size).rounded), "
             + "verified\(packed)\(encrypted)" + (stored.isInDoubt ? "; may hold wrong data: \(stored.doubt)" : "")
         let reason = stored.isInDoubt ? "BackupInDoubt" : "BackupSucceeded"
-        set(Condition(.ready, .true, reason: reason, message: status.message))
         if let condition = stored.nodeFiles { set(condition) }
         if stored.isInDoubt {
             set(

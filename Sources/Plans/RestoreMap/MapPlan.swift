@@ -84,6 +84,7 @@ struct MapPlan {
             let generation: Int64? = record.metadata.generation
             record.status.conditions.set(condition, at: now, generation: generation)
             record.status.message = "withdrawn: \(fault.message)"
+            record.showReadiness(at: now)
             step.effects.append(.withdraw(record))
             step.warning("BackupWithdrawn", fault.message)
         }

@@ -45,7 +45,9 @@ export function actions({ report, record, backups, inspections, notifiers, versi
   const { namespace, name } = report, { spec, status = {} } = record, members = report.members ?? [];
   const isLocal = report.provider === "Local", isFormed = Boolean(status.clusterID), rests = spec.hibernated || report.phase === "Hibernated";
   const runs = isFormed && !rests && !spec.paused;
-  const good = backups.filter((backup) => backup.status?.phase === "Succeeded").sort((a, b) => (a.status.completionTime < b.status.completionTime ? 1 : -1));
+  const isWithdrawn = ({ status }) => status.conditions?.some((one) => one.reason === "Withdrawn");
+  const good = backups.filter((backup) => backup.status?.phase === "Succeeded" && !isWithdrawn(backup))
+    .sort((a, b) => (a.status.completionTime < b.status.completionTime ? 1 : -1));
   const largest = Math.max(0, ...members.map((member) => size(member.dbSize) ?? 0));
   const request = (type, more) => annotate("etcdclusters", namespace, name, "operation", JSON.stringify({ id: `${moment()}-ui`, type, ...more }));
   const which = (first, all = members) => choice("Members", [["", first], ...all.map((member) => [member.name, `${member.name}, ${member.role}`])], "");
