@@ -11,15 +11,22 @@ data:
         end
         local ready = conditions.Ready or {status = "Unknown", message = "Ready is not reported yet"}
         local accepted = conditions.Accepted or {}
+        local progress = conditions.Progressing or {}
         local health = "Progressing"
         local failed = {QuorumLost = true, Failed = true, Lost = true}
+        -- The reasons of Ready with which the data is in doubt.
+        local wrong = {MembersDiffer = true, BackupInDoubt = true, Withdrawn = true}
+        local isStopped = progress.status == "False" and progress.reason ~= "UpToDate"
+          and progress.observedGeneration == obj.metadata.generation
         if accepted.status == "False" and accepted.observedGeneration == obj.metadata.generation then
           -- These two end without a person.
           if accepted.reason ~= "Waiting" and accepted.reason ~= "RecordDeleting" then
             health = "Degraded"
           end
-        elseif ready.status == "False" and failed[status.phase or ""] then
+        elseif ready.status == "False" and (failed[status.phase or ""] or wrong[ready.reason or ""] or isStopped) then
           health = "Degraded"
+        elseif ready.reason == "Paused" then
+          health = "Suspended"
         elseif status.observedGeneration ~= obj.metadata.generation then
           health = "Progressing"
         elseif ready.status == "True" then

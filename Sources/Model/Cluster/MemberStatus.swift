@@ -60,6 +60,8 @@ public struct MemberStatus: Structure {
     public var raftTerm: Int64?
     public var raftIndex: Int64?
     public var raftAppliedIndex: Int64?
+    /// When the figures were read; nil if they are from the last observation.
+    public var figuresTime: Timestamp?
     /// How far it is behind, if it stays a learner.
     public var lag: LearnerLag?
     public var restarts: Int64 = 0
@@ -112,6 +114,9 @@ public struct MemberStatus: Structure {
         Field("raftTerm", \.raftTerm, "The member's raft term when last observed."),
         Field("raftIndex", \.raftIndex, "The member's committed raft index when last observed."),
         Field("raftAppliedIndex", \.raftAppliedIndex, "The member's applied raft index when last observed."),
+        Field(
+            "figuresTime", \.figuresTime,
+            "When revision, sizes and raft figures were read; only while the member does not answer."),
         Field("lag", \.lag, "How far a member of spec.learners is behind the voting members."),
         Field("restarts", \.restarts, "How many times the process was restarted after it ended unexpectedly."),
         Field("memoryKills", \.memoryKills, "How often the kernel has killed the process for lack of memory."),

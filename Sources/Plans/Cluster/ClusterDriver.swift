@@ -41,6 +41,8 @@ package struct ClusterDriver {
 
     /// The record to store, however far the pass came; its spec is the stored one.
     package var result: EtcdCluster {
+        var cluster: EtcdCluster = cluster
+        ClusterReadiness.conclude(&cluster, stored: stored.status.conditions[.ready], at: pass.now)
         var record: EtcdCluster = stored
         if record.metadata != cluster.metadata { record.metadata = cluster.metadata }
         record.status = cluster.status

@@ -2,8 +2,8 @@ import Model
 
 /// The status of a custom resource: that of its record, in the generations of the resource.
 ///
-/// Tools that wait compare `observedGeneration` with the resource's generation, and then read Ready. So both stay behind
-/// until the record has carried out the present spec, and Ready is False for a refused one.
+/// Tools that wait compare `observedGeneration` with the resource's generation, and then read Ready. The record decides
+/// both; this type translates the generations, and adds what only the resource can lack, such as an accepted spec.
 struct ResourceStatus {
     /// What stays while the resource has no record; ``RecordManifest`` needs it then.
     private static let memory: [String] = ResourceMemory.fields + ["poolUID"]
@@ -44,7 +44,8 @@ struct ResourceStatus {
         var conditions: [Condition] = own.map { condition in
             var shown: Condition = condition
             shown.observedGeneration =
-                isCurrent(condition.observedGeneration.map(Value.integer)) ? reached : resource.generation - 1
+                isCurrent(condition.observedGeneration.map(Value.integer))
+                ? resource.generation : resource.generation - 1
             return shown
         }
         if let ready = ready(

@@ -102,7 +102,7 @@ package enum InspectionStep: TimedStage {
         _ inspection: EtcdInspection, _ readings: EndedReadings, _ news: MemberNews, now: Timestamp
     ) -> Change {
         var step = Change(inspection)
-        SubjectChange(of: inspection, news)?.apply(to: &step.record, at: now)
+        SubjectChange(of: inspection, seen: news.subject)?.apply(to: &step.record, at: now)
         let isNew =
             inspection.status.observedGeneration != inspection.metadata.generation
             || readings.contains { $0.kind == .keyspace }
@@ -125,7 +125,7 @@ package enum InspectionStep: TimedStage {
             return isOutdated(inspection.status, by: news.lastReturn) ? now : nil
         }
         // A start in the future is from a changed clock.
-        return SubjectChange(of: inspection, news)?.dueTime(afterRunAt: min(start, now))
+        return SubjectChange(of: inspection, seen: news.subject)?.dueTime(afterRunAt: min(start, now))
     }
 
     /// Judges a run, and ends the pass.
@@ -152,7 +152,7 @@ package enum InspectionStep: TimedStage {
         step.next = outcome
         // The members may have changed during the run. The user who has asked for it gets its result first.
         var checked: EtcdInspection = step.record
-        SubjectChange(of: checked, run.news)?.apply(to: &checked, at: now)
+        SubjectChange(of: checked, seen: run.news.subject)?.apply(to: &checked, at: now)
         if checked.status.subject?.outdatedVerdict != nil {
             step.next = .again(
                 after: isRequested(inspection) ? .seconds(1) : .zero, because: "the members changed during the run")

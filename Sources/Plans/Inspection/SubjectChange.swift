@@ -3,7 +3,8 @@ import Model
 /// Decides whether the result of an inspection is still about the cluster that the newest probe has seen.
 ///
 /// An outdated result becomes Unknown and loses its findings, until a run replaces it. A health inspection needs no
-/// such rule, because it judges each probe itself.
+/// such rule, because it judges each probe itself. The pass over the cluster applies the rule too, so that Consistent
+/// never waits for the loop of the inspection.
 struct SubjectChange {
     /// After so many runs in a row that followed a change, a member is flapping, and runs keep a distance.
     private static let mostRuns: Int = 5
@@ -15,8 +16,8 @@ struct SubjectChange {
     private let present: InspectionSubject
 
     /// Nil if one of the two subjects is unknown, as in a record of an earlier release.
-    init?(of inspection: EtcdInspection, _ news: MemberNews) {
-        guard let judged = inspection.status.subject, let present = news.subject else { return nil }
+    init?(of inspection: EtcdInspection, seen present: InspectionSubject?) {
+        guard let judged = inspection.status.subject, let present else { return nil }
         (self.inspection, self.judged, self.present) = (inspection, judged, present)
     }
 

@@ -73,7 +73,7 @@ package enum RecoveryStep {
         }
     }
 
-    /// Takes back that the cluster serves: its members are not observed while a recovery has them.
+    /// Takes back all that was found about the members: they are not observed while a recovery has them.
     ///
     /// The request can come before the controller has noticed the loss, and a survey can take long.
     private static func withdrawClaims(of cluster: inout EtcdCluster, at now: Timestamp) {
@@ -85,11 +85,16 @@ package enum RecoveryStep {
             isBegun
             ? ("Recovering", "the members are created again")
             : ("EvidenceOld", "the members are not observed while their data is compared")
-        for type in [ConditionType.ready, .available, .learnersReady]
+        let ofService: [ConditionType] = [.ready, .available, .learnersReady]
+        for type in ofService + [.consistent, .usersReady, .logged, .resourcesEnforced, .storageApplied]
         where cluster.status.conditions[type]?.status == .true {
+            let status: ConditionStatus = isBegun && ofService.contains(type) ? .false : .unknown
             cluster.status.conditions.set(
-                Condition(type, isBegun ? .false : .unknown, reason: reason, message: message), at: now,
+                Condition(type, status, reason: reason, message: message), at: now,
                 generation: cluster.metadata.generation)
+        }
+        for (index, summary) in cluster.status.inspections.enumerated() where summary.verdict.severity == nil {
+            (cluster.status.inspections[index].verdict, cluster.status.inspections[index].message) = (.unknown, message)
         }
         if [.running, .standby, .degraded].contains(cluster.status.phase) {
             cluster.status.phase = isBegun ? .quorumLost : .unknown
@@ -304,7 +309,8 @@ package enum RecoveryStep {
         status.incarnation = incarnation
         (status.clusterID, status.leader, status.readyMembers) = ("", "", 0)
         (status.action, status.rollout, status.restore) = (nil, nil, ClusterRestoreStatus())
-        status.observedTime = nil
+        (status.observedTime, status.alarms) = (nil, [])
+        status.conditions.removeAll { $0.type == .slow }
         cluster.status = status
         cluster.metadata.annotations[EtcdCluster.acceptedClusterID] = nil
     }

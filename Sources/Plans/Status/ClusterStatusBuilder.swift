@@ -40,6 +40,10 @@ package struct ClusterStatusBuilder {
         updateInspections(&cluster.status)
         let quorum = voters(cluster) / 2 + 1
         let phase = self.phase(cluster)
+        // Ready can be False while all members serve, but findings and retries need the time at which an outage began.
+        if cluster.status.phase == .running, phase != .running {
+            cluster.status.conditions.removeAll { $0.type == .ready }
+        }
         if cluster.status.isFollowing { cluster.showStandby(as: phase) } else { cluster.status.phase = phase }
         cluster.status.conditions.set(ready(cluster), at: now, generation: generation)
         cluster.status.conditions.set(available(cluster, quorum: quorum), at: now, generation: generation)
@@ -68,7 +72,7 @@ package struct ClusterStatusBuilder {
                 apply(processes[status.members[index].name], to: &status.members[index])
                 status.members[index].role = .unknown
             }
-            status.readyMembers = 0
+            (status.readyMembers, status.leader) = (0, "")
             return
         }
         var seen: [MemberStatus] = []
@@ -99,6 +103,11 @@ package struct ClusterStatusBuilder {
             entry.message = "was removed from the cluster"
             return entry
         }
+        for index in seen.indices {
+            let hasAnswered: Bool = health.members.contains { $0.name == seen[index].name && $0.status.answer != nil }
+            seen[index].figuresTime =
+                hasAnswered || seen[index].revision == nil ? nil : seen[index].figuresTime ?? status.observedTime
+        }
         status.members = seen.sorted { $0.name < $1.name }
         status.readyMembers = health.members.count {
             !$0.isLearner && $0.linearizableRead.answer != nil && !health.isForeign($0)
@@ -107,7 +116,8 @@ package struct ClusterStatusBuilder {
         let samples = health.members.filter { !health.isForeign($0) }.compactMap { $0.status.answer?.answer }
         status.revision = samples.map(\.revision).max() ?? status.revision
         status.version = samples.compactMap { EtcdVersion($0.version) }.min()?.description ?? status.version
-        status.alarms = health.alarms
+        // Silence ends no alarm.
+        if !samples.isEmpty { status.alarms = health.alarms }
         status.observedTime = health.takenAt.wholeSeconds
     }
 
@@ -159,7 +169,8 @@ package struct ClusterStatusBuilder {
     }
 
     private func updateInspections(_ status: inout EtcdClusterStatus) {
-        status.inspections = inspections.sorted { $0.metadata.name < $1.metadata.name }.map { inspection in
+        status.inspections = inspections.sorted { $0.metadata.name < $1.metadata.name }.map { stored in
+            let inspection: EtcdInspection = current(stored)
             var summary = InspectionSummary()
             summary.name = inspection.metadata.name
             summary.type = inspection.spec.type
@@ -168,6 +179,20 @@ package struct ClusterStatusBuilder {
             summary.message = inspection.status.message
             return summary
         }
+    }
+
+    /// An inspection without a result that no longer counts; its own record may follow only later.
+    private func current(_ stored: EtcdInspection) -> EtcdInspection {
+        guard stored.spec.type != .health, stored.status.verdict != .unknown else { return stored }
+        var inspection: EtcdInspection = stored
+        SubjectChange(of: stored, seen: health?.subject)?.apply(to: &inspection, at: now)
+        guard inspection.status.verdict.severity == nil else { return inspection }
+        if health == nil {
+            (inspection.status.verdict, inspection.status.message) = (.unknown, obstacle?.message ?? unseen)
+        } else if stored.isStale(at: now) {
+            (inspection.status.verdict, inspection.status.message) = (.unknown, "the last run is too old to count")
+        }
+        return inspection
     }
 
     private func phase(_ cluster: EtcdCluster) -> ClusterPhase {
@@ -203,14 +228,16 @@ package struct ClusterStatusBuilder {
     }
 
     private func ready(_ cluster: EtcdCluster) -> Condition {
-        if let obstacle { return Condition(.ready, .false, reason: obstacle.reason, message: obstacle.message) }
+        if let obstacle {
+            let loss: String? = obstacle.reason == "MemberFailed" && voters(cluster) > 1 ? lossOfData(cluster) : nil
+            return Condition(.ready, .false, reason: obstacle.reason, message: loss ?? obstacle.message)
+        }
         let message = processTrouble(cluster) ?? judgement?.message ?? unseen
         switch cluster.status.shownPhase {
         case .standby:
             return Condition(.ready, .false, reason: "Restoring", message: cluster.status.restore?.message ?? "")
         case .running:
-            if let lack = cluster.lackOfUsers { return lack }
-            // The process of a member that has left the cluster does not matter.
+            // `ClusterReadiness` has the last word. The process of a member that has left does not matter.
             return Condition(.ready, .true, reason: "AllMembersServe", message: judgement?.message ?? message)
         case .pending where cluster.spec.paused, .creating where cluster.spec.paused:
             return Condition(
@@ -224,7 +251,7 @@ package struct ClusterStatusBuilder {
                 .ready, .false,
                 reason: cluster.status.readyMembers < voters(cluster) ? "MembersMissing" : "FindingsOpen",
                 message: message)
-        case .quorumLost: return Condition(.ready, .false, reason: "QuorumLost", message: message)
+        case .quorumLost: return Condition(.ready, .false, reason: "QuorumLost", message: lossOfQuorum(cluster))
         case .hibernated:
             return Condition(
                 .ready, .false, reason: "Hibernated", message: "the members are stopped because spec.hibernated is true"
@@ -232,6 +259,29 @@ package struct ClusterStatusBuilder {
         case .failed: return Condition(.ready, .false, reason: "Failed", message: message)
         case .deleting: return Condition(.ready, .false, reason: "Deleting", message: "the record is being deleted")
         }
+    }
+
+    /// The worst fact about a cluster without a quorum; the causes are in the messages of its members.
+    private func lossOfQuorum(_ cluster: EtcdCluster) -> String {
+        if let loss = lossOfData(cluster) { return loss }
+        let isAnyRunning: Bool = processes.isEmpty || processes.values.contains { $0.pid != nil || $0.isUnknown }
+        if isAnyRunning, let judgement { return judgement.message }
+        guard processes.count == 1, let name = processes.keys.first else {
+            return "no quorum: 0 of \(voters(cluster)) members run"
+        }
+        return "no quorum: \(name) does not run"
+    }
+
+    /// How many voting members of a formed cluster still have their data; nil if they are a majority.
+    private func lossOfData(_ cluster: EtcdCluster) -> String? {
+        let lost: [MemberStatus] = cluster.status.members.filter {
+            $0.isVoter && processes[$0.name]?.trouble?.isLossOfData ?? false
+        }
+        let all: Int = voters(cluster)
+        let left: Int = max(0, all - lost.count)
+        guard let first = lost.first, left * 2 <= all, !cluster.status.clusterID.isEmpty else { return nil }
+        if all == 1 { return "no quorum: the data of \(first.name) is lost or damaged" }
+        return "no quorum: \(left) of \(all) members \(left == 1 ? "has its" : "have their") data"
     }
 
     /// The condition of a paused cluster, with the members that are down.
@@ -255,12 +305,15 @@ package struct ClusterStatusBuilder {
     /// Why a member's process does not run or is rejected, which is more precise than a failed connection to it.
     private func processTrouble(_ cluster: EtcdCluster) -> String? {
         guard judgement?.verdict != .healthy else { return nil }
-        return cluster.status.members.lazy.compactMap { member in
+        let troubles: [(name: String, cause: String)] = cluster.status.members.compactMap { member in
             guard let process = processes[member.name] else { return nil }
-            if let rejection = process.rejection, member.phase != .running { return "\(member.name): \(rejection)" }
-            guard process.pid == nil, !process.message.isEmpty else { return nil }
-            return "\(member.name): \(process.message)"
-        }.first
+            if let rejection = process.rejection, member.phase != .running { return (member.name, rejection) }
+            return process.pid == nil && !process.message.isEmpty ? (member.name, process.message) : nil
+        }
+        if troubles.count > 1, cluster.status.phase == .degraded {
+            return "\(troubles.map(\.name).listed) do not serve"
+        }
+        return troubles.first.map { "\($0.name): \($0.cause)" }
     }
 
     private func available(_ cluster: EtcdCluster, quorum: Int) -> Condition {
@@ -275,7 +328,7 @@ package struct ClusterStatusBuilder {
             ? Condition(
                 .available, .true, reason: "QuorumServes",
                 message: "\(count); \(quorum) make a quorum")
-            : Condition(.available, .false, reason: "QuorumLost", message: judgement.message)
+            : Condition(.available, .false, reason: "QuorumLost", message: lossOfQuorum(cluster))
     }
 
     private func consistent(_ cluster: EtcdCluster) -> Condition {

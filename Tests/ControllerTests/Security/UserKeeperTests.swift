@@ -140,7 +140,7 @@ struct UserKeeperTests {
     }
 
     @Test(
-        "Ready waits for the first users, also after a failure, and not for later ones",
+        "The first backup waits for the first users, also after a failure, and not for later ones",
         arguments: [nil, "", "earlier"])
     func firstUsers(applied: String?) async throws {
         try await ControllerParts.run { parts in

@@ -25,7 +25,8 @@ struct ClusterStatusBuilderTests {
         ]
         builder.update(&cluster)
         #expect(cluster.status.phase == .quorumLost)
-        #expect(cluster.status.conditions[.ready]?.message == "orders-0: its file system is full")
+        #expect(cluster.status.conditions[.ready]?.message == "no quorum: orders-0 does not run")
+        #expect(cluster.status.members[0].message == "its file system is full")
         // If the process runs, the probes provide the reason.
         builder.processes["orders-0"]?.pid = 1
         builder.update(&cluster)
@@ -42,6 +43,71 @@ struct ClusterStatusBuilderTests {
         builder.update(&cluster)
         let condition = cluster.status.conditions[.consistent]
         #expect(condition?.status == .unknown && condition?.message == message)
+    }
+
+    private static func observed(
+        _ situation: ClusterSituation, _ change: (inout ClusterStatusBuilder) -> Void = { _ in }
+    )
+        -> EtcdClusterStatus
+    {
+        var cluster = EtcdCluster()
+        cluster.status = situation.status
+        (cluster.status.phase, cluster.status.clusterID) = (.running, "9")
+        var builder = ClusterStatusBuilder(now: situation.now)
+        (builder.health, builder.processes) = (situation.health, situation.processes)
+        builder.judgement = situation.health.map(HealthInspector(thresholds: InspectionThresholds()).inspect)
+        change(&builder)
+        builder.update(&cluster)
+        return cluster.status
+    }
+
+    @Test("Without a quorum, Ready counts the members that have their data")
+    func lostData() {
+        let status = Self.observed(ClusterPlanTests.situation()) { builder in
+            builder.judgement?.verdict = .quorumLost
+            for name in ["m-0", "m-1"] {
+                builder.processes[name] = ProcessView(
+                    phase: .failed, newRestarts: 0, message: "A long text. With a path.", trouble: .dataLost)
+            }
+        }
+        #expect(status.conditions[.ready]?.message == "no quorum: 1 of 3 members has its data")
+    }
+
+    @Test("A member that does not answer keeps its figures with their time, until it answers")
+    func oldFigures() {
+        var situation = ClusterPlanTests.situation()
+        let (first, answer) = (Self.observed(situation), situation.health?.members[1].status ?? .notAsked)
+        situation.status = first
+        situation.health?.members[1].status = .failed(EvidenceFailure(.timeout, "no answer"))
+        for _ in 1...2 {
+            situation.health?.takenAt = (situation.status.observedTime ?? situation.now) + .seconds(10)
+            situation.status = Self.observed(situation)
+            #expect(situation.status.members.map(\.figuresTime) == [nil, first.observedTime, nil])
+        }
+        situation.health?.members[1].status = answer
+        #expect(Self.observed(situation).members[1].figuresTime == nil)
+    }
+
+    @Test(
+        "Consistent is True only by a recent comparison of the members that serve now",
+        arguments: [
+            ("same", Verdict.consistent, ConditionStatus.true), ("cluster", .consistent, .unknown),
+            ("members", .consistent, .unknown), ("serving", .consistent, .unknown), ("old", .consistent, .unknown),
+            ("unobserved", .consistent, .unknown), ("members", .diverged, .false), ("old", .diverged, .false),
+        ])
+    func consistent(change: String, verdict: Verdict, expected: ConditionStatus) throws {
+        let situation = ClusterPlanTests.situation()
+        var (inspection, subject) = (EtcdInspection(), try #require(situation.health).subject)
+        if change == "cluster" { subject.clusterID = "abc" }
+        if change == "members" { subject.members[0] = "abc" }
+        if change == "serving" { subject.serving.removeLast() }
+        (inspection.spec.type, inspection.status.verdict, inspection.status.subject) = (.consistency, verdict, subject)
+        inspection.status.lastRunTime = situation.now - .seconds(change == "old" ? 7200 : 5)
+        let status = Self.observed(situation) { builder in
+            builder.inspections = [inspection]
+            if change == "unobserved" { (builder.health, builder.judgement) = (nil, nil) }
+        }
+        #expect(status.conditions[.consistent]?.status == expected)
     }
 
     @Test("A cluster gets no costly call while one of its members is slow")

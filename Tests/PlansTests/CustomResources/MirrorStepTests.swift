@@ -49,7 +49,7 @@ struct MirrorStepTests {
         #expect(world.facts.record?["spec"] == ["version": "3.5.30"])
     }
 
-    @Test("Ready counts for a spec only when the record has carried it out, and never for a refused one")
+    @Test("Ready and the generations are those of the record, but a refused spec is never Ready")
     func generations() {
         var world = MirrorWorld.running()
         func shown() -> String {
@@ -69,7 +69,7 @@ struct MirrorStepTests {
         #expect(shown() == "Unknown 3 2")
         world.report([:], ready: 2)
         world.pass()
-        #expect(shown() == "True 2 2")
+        #expect(shown() == "True 3 2")
         world.report(["observedGeneration": 2])
         world.pass()
         #expect(shown() == "True 3 3")
