@@ -237,7 +237,7 @@ public struct HealthInspector: Inspector {
                     ?? Remedy()))
     }
 
-    /// The finding on different data, which accuses no member.
+    /// The finding on different data, which names no member.
     ///
     /// etcd names the member that it compared with the leader, also if the leader has the wrong data. Only a comparison
     /// of all members shows which one is wrong.

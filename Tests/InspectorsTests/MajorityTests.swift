@@ -152,7 +152,7 @@ struct MajorityTests {
         let isRight =
             named == outside && judgement.verdict == verdict && groups == (isSplit ? Set(present).count : 0)
             && Self.replaced(by: judgement) == Set(held.contains(nil) ? [] : outside.prefix(1))
-            && judgement.evidence.hasMajority == (majority != nil && !held.contains(nil))
+            && MemberVerdict(judgement.evidence).hasMajority == (majority != nil && !held.contains(nil))
         if !isRight { Issue.record("\(held), leader \(cluster.leader): \(judgement)") }
     }
 
@@ -179,13 +179,14 @@ struct MajorityTests {
         cluster.held[0] = Held(.behindCompaction)
         for _ in 0..<5 {
             cluster.now = cluster.now + .seconds(60)
-            judgement = cluster.judge().keepingAccusations(of: judgement.evidence, judgement.findings)
+            judgement = cluster.judge().keepingVerdict(of: judgement.evidence, judgement.findings)
             #expect(judgement.evidence.map(\.verdict) == [.diverged, .consistent, .consistent])
         }
         #expect(cluster.valueRounds == 2 && judgement.evidence[0].agreement?.revision == 100)
         cluster.held = [nil, nil, Held()]
-        judgement = cluster.judge().keepingAccusations(of: judgement.evidence, judgement.findings)
-        #expect(judgement.evidence.outvoted.map(\.member) == ["m0"] && Self.replaced(by: judgement).isEmpty)
+        judgement = cluster.judge().keepingVerdict(of: judgement.evidence, judgement.findings)
+        #expect(
+            MemberVerdict(judgement.evidence).outvoted.map(\.member) == ["m0"] && Self.replaced(by: judgement).isEmpty)
     }
 
     @Test("A comparison without a result waits longer each time")
@@ -206,7 +207,7 @@ struct MajorityTests {
         let found = cluster.judge()
         var stored = found.evidence
         (stored[0].verdict, stored[1].verdict, stored[2].verdict) = (.diverged, .diverged, .unknown)
-        #expect(stored.outvoted.isEmpty && !stored.hasMajority)
-        #expect(found.keepingAccusations(of: stored, []).evidence.outvoted.map(\.member) == ["m2"])
+        #expect(MemberVerdict(stored).outvoted.isEmpty && !MemberVerdict(stored).hasMajority)
+        #expect(MemberVerdict(found.keepingVerdict(of: stored, []).evidence).outvoted.map(\.member) == ["m2"])
     }
 }

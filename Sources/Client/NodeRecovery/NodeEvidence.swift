@@ -215,7 +215,7 @@ struct NodeEvidence {
         try await nodeSurvey.look(&facts, further: facts.remembered + noted + preparation.savedMembers + servers)
         if let url = options.join { facts.chosen = await survey.ask(EtcdMember(clientURLs: [url])).member }
         if NodeChoice(facts).group == nil, let controller, controller.cluster == facts.disk.identity?.cluster {
-            facts.outvoted = controller.record.status.doubtedMembers.filter { $0.isOutvoted && $0.endTime == nil }.map(
+            facts.outvoted = controller.record.status.outvotedMembers.map(
                 \.name)
         }
         return facts
@@ -234,7 +234,7 @@ struct NodeEvidence {
             target, named: RecoverCommand.name, timeout: .seconds(30), budget: &budget)
         let judgement: Judgement = ConsistencyInspector(thresholds: InspectionThresholds()).inspect(observation)
         let evidence: [MemberEvidence] = judgement.evidence.filter { group.names.contains($0.member) }
-        facts.outvoted = judgement.evidence.outvoted.map(\.member).filter(group.names.contains)
+        facts.outvoted = MemberVerdict(judgement.evidence).outvoted.map(\.member).filter(group.names.contains)
         facts.isDisputed = facts.outvoted.isEmpty && Set(evidence.compactMap(\.group)).count > 1
         if case .nothing = NodeChoice(facts), !evidence.allSatisfy({ $0.verdict == .consistent }) {
             try session.warnOnce("the data of the members could not be compared: \(judgement.message)")

@@ -290,7 +290,7 @@ public struct ControllerAssembly: Sendable {
             action, of: cluster, reader: membership, executor: local.executor, engine: engine,
             gateways: gatewayInstances
         ) {
-            [origins] in try await origins.suspicion(of: cluster).culprits
+            [origins] in try await origins.verdict(on: cluster)
         }
     }
 

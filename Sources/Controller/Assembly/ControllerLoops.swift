@@ -220,7 +220,7 @@ public enum ControllerLoops {
     private static func servedClusters(_ parts: ControllerAssembly) -> RelatedRecords {
         @Sendable func outline(_ cluster: Value) -> [Value?] {
             let members = cluster[path: "status", "members"]?.array ?? []
-            return ["phase", "clusterID", "incarnation", "tls"].map { cluster[path: "status", $0] }
+            return ["phase", "clusterID", "incarnation", "tls", "doubtedMembers"].map { cluster[path: "status", $0] }
                 + members.flatMap { [$0["endpoint"], $0["joiningFor"], .bool($0["role"]?.string == "Learner")] }
         }
         return RelatedRecords(EtcdCluster.kind, when: ChangeFilter { outline($0) != outline($1) }) {

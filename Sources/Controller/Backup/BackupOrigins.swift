@@ -56,17 +56,17 @@ struct BackupOrigins: Sendable {
                     + "\(cluster.metadata.command("describe ec \(cluster.metadata.name)")) and follow the remedy "
                     + "of ClusterReplaced")
         }
-        let suspicion = try await suspicion(of: cluster)
+        let verdict: MemberVerdict = try await verdict(on: cluster)
         let turn: BackupSource.Turn? = forSnapshot ? try await turn(of: cluster) : nil
         let choice =
-            try wanted.map { try BackupSource.member($0, in: health, against: suspicion) }
-            ?? BackupSource.learner(of: cluster, in: health, against: suspicion)
-            ?? BackupSource.choose(from: health, against: suspicion, turn: turn).get()
+            try wanted.map { try BackupSource.member($0, in: health, by: verdict) }
+            ?? BackupSource.learner(of: cluster, in: health, by: verdict)
+            ?? BackupSource.choose(from: health, by: verdict, turn: turn).get()
         let member = choice.member
         guard let sample = member.status.answer?.answer else {
             throw EvidenceFailure(.other, "\(member.name) did not report its version")
         }
-        guard forSnapshot || !suspicion.avoids(member) else {
+        guard forSnapshot || !verdict.avoided.includes(member) else {
             throw EvidenceFailure(.corrupt, "only members whose data is in doubt serve; start the other members again")
         }
         var origin: BackupOrigin = BackupOrigin(
@@ -77,7 +77,7 @@ struct BackupOrigins: Sendable {
                 doubt: choice.doubt.map { "taken from \(member.name) while the members held different data: \($0)" }
                     ?? ""),
             history: HistoryJudge(health, of: cluster).history)
-        origin.description.isWithdrawn = suspicion.avoids(member)
+        origin.description.isWithdrawn = verdict.avoided.includes(member)
         // A learner lists no members.
         let voter: MemberHealth? = member.isLearner ? health.members.first { !$0.isLearner && $0.isServing } : nil
         let lister: EtcdClient = try voter.map { try finder.client(for: $0.endpoint, of: target) } ?? origin.client
@@ -137,15 +137,12 @@ struct BackupOrigins: Sendable {
         throw EvidenceFailure(.other, "the revision of EtcdCluster \(cluster.displayName) went back; make a new backup")
     }
 
-    /// The accusations against the cluster's members; every inspection carries the label of its cluster.
-    func suspicion(of cluster: EtcdCluster) async throws -> Suspicion {
+    /// The verdict on the cluster's members; every inspection carries the label of its cluster.
+    func verdict(on cluster: EtcdCluster) async throws -> MemberVerdict {
         let labels = [EtcdCluster.label: cluster.metadata.name]
         let inspections = try await store.list(
             EtcdInspection.self, in: cluster.metadata.namespace, labels: labels)
-        return Suspicion(
-            of: inspections.filter {
-                $0.spec.type == .consistency && $0.spec.clusterRef.name == cluster.metadata.name
-            })
+        return MemberVerdict(of: inspections.filter { $0.spec.clusterRef.name == cluster.metadata.name })
     }
 
     /// The members whose changes may be recorded, the best one first, and their cluster ID.
@@ -155,12 +152,12 @@ struct BackupOrigins: Sendable {
         endpoints: EtcdEndpoints, clusterID: ClusterID
     ) {
         let best = try await find(for: cluster, incarnation: incarnation)
-        let suspicion = try await suspicion(of: cluster)
+        let verdict: MemberVerdict = try await verdict(on: cluster)
         let target = try await access.target(for: cluster)
         let health = await observer.observe(target, named: cluster.displayName, timeout: .seconds(6))
         let others = try health.members.filter { member in
             guard let sample = member.status.answer?.answer else { return false }
-            return !member.isLearner && !suspicion.avoids(member)
+            return !member.isLearner && !verdict.avoided.includes(member)
                 && member.endpoint != best.description.endpoint
                 && ClusterIdentity.isMember(sample, of: cluster, incarnation: incarnation)
         }.map { try finder.client(for: $0.endpoint, of: target) }

@@ -79,14 +79,14 @@ struct GatewayConfigurator: Sendable {
         (upstream.name, upstream.clusterID) = (cluster.metadata.name, cluster.status.clusterID)
         // An Imported cluster can advertise any URL, also that of another namespace or of this gateway.
         let own = issuer.gateway.status.instances.map(\.endpoint)
-        upstream.members = cluster.gatewayMembers
+        upstream.members = cluster.routedMembers
             .filter { !target.barred.contains($0.endpoint) && !own.contains($0.endpoint) }
             .map { GatewayMember(name: $0.name, endpoint: $0.endpoint) }
         upstream.quota = target.quota
         upstream.hasUsers = cluster.spec.auth != nil || cluster.status.restore?.authEnabled ?? false
         upstream.probeUser = target.credentials?.user ?? ""
         upstream.probePassword = target.credentials?.password ?? ""
-        guard upstream.members.contains(where: { $0.endpoint.hasPrefix("https://") }) else {
+        guard cluster.offersTLS else {
             book.users = [:]
             return upstream
         }

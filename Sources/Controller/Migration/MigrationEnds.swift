@@ -181,7 +181,7 @@ struct MigrationEnds: Sendable {
         members.refresh(name)
         let health = await self.health.observe(target, named: name, timeout: .seconds(5))
         let serving = health.members.filter {
-            !$0.isLearner && $0.linearizableRead.answer != nil && !(isRead && cluster.status.doubts($0.id))
+            !$0.isLearner && $0.linearizableRead.answer != nil && !(isRead && cluster.status.avoids($0.id))
         }
         if serving.isEmpty, health.members.contains(where: { $0.linearizableRead.failure?.failureClass == .refused }) {
             throw MigrationFailure(

@@ -100,7 +100,7 @@ struct MigrationPreflight: MigrationJob {
         MigrationFailure(reason, text, course)
     }
 
-    /// Requires that all voting members serve, and that none is accused of holding other data.
+    /// Requires that all voting members serve, and that none is known to hold other data.
     private func requireHealth(of end: MigrationEnd, _ which: String) throws(MigrationFailure) {
         let voters = end.health.members.filter { !$0.isLearner }
         let name = end.cluster.metadata.name

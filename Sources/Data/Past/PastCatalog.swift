@@ -50,7 +50,7 @@ struct PastCatalog: Sendable {
 
     /// A later backup in which a revision is not compacted yet, from which it can be read but not restored; nil if none.
     ///
-    /// A backup from an accused member is the last choice.
+    /// A backup in doubt is the last choice.
     func holder(of revision: Int64) -> BackupManifest? {
         let later: [BackupManifest] = backups.filter {
             $0.content.revision > revision && revisions(from: $0).contains(revision)

@@ -178,8 +178,6 @@ public struct ConsistencyInspector: Inspector {
         if let sample = member.samples.last?.answer {
             figures["raftAppliedIndex"] = String(sample.raftAppliedIndex)
         }
-        figures[MemberEvidence.groupFigure] = majority.groups.firstIndex { $0.contains(index) }.map { String($0 + 1) }
-        if majority.outvoted.contains(index) { figures[MemberEvidence.outvotedFigure] = "true" }
         let own = findings.filter { $0.members.contains(member.name) }
         let verdict: Verdict =
             if own.contains(where: { $0.severity == .critical }) {
@@ -191,9 +189,12 @@ public struct ConsistencyInspector: Inspector {
             } else {
                 .unknown
             }
-        return MemberEvidence(
+        var evidence: MemberEvidence = MemberEvidence(
             member: member.name, id: member.id, endpoint: member.endpoint, verdict: verdict, figures: figures,
             message: own.first?.message ?? (verdict == .consistent ? "agrees" : "not compared"))
+        evidence.group = majority.groups.firstIndex { $0.contains(index) }.map { $0 + 1 }
+        if majority.outvoted.contains(index) { evidence.outvote() }
+        return evidence
     }
 }
 

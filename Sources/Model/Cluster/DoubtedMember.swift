@@ -47,8 +47,11 @@ public struct DoubtedMember: Structure {
 }
 
 extension EtcdClusterStatus {
+    /// The members that a majority has named, until they leave or agree again.
+    package var outvotedMembers: [DoubtedMember] { doubtedMembers.filter { $0.isOutvoted && $0.endTime == nil } }
+
     /// Whether work must not read the data of a member.
-    package func doubts(_ member: MemberID?) -> Bool {
+    package func avoids(_ member: MemberID?) -> Bool {
         doubtedMembers.contains { $0.id == member?.text && $0.endTime == nil }
     }
 }

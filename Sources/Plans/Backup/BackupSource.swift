@@ -1,6 +1,6 @@
 package import Model
 
-/// Chooses the member to back up: a pure function of the last health observation and the accusations against members.
+/// Chooses the member to back up: a pure function of the last health observation and the verdict on the members.
 package enum BackupSource {
     /// The member to take a snapshot from.
     package struct Choice {
@@ -36,7 +36,7 @@ package enum BackupSource {
     /// With a `turn`, the members that qualify follow each other by name, so that the backups compare them. The leader
     /// takes its turn only while all voters serve.
     package static func choose(
-        from health: HealthObservation, against suspicion: Suspicion, turn: Turn? = nil
+        from health: HealthObservation, by verdict: MemberVerdict, turn: Turn? = nil
     ) -> Result<Choice, EvidenceFailure> {
         let serving = health.members.filter { !$0.isLearner && $0.linearizableRead.answer != nil }
         guard let anyone = best(of: serving) else {
@@ -44,13 +44,14 @@ package enum BackupSource {
                 EvidenceFailure(
                     .noLeader, "no member serves linearizable reads, so a snapshot could miss recent writes"))
         }
-        let trusted: [MemberHealth] = serving.filter { !suspicion.accuses($0) }
+        let trusted: [MemberHealth] = serving.filter { !(verdict.differing + verdict.avoided).includes($0) }
         let isWhole: Bool = serving.count == health.members.count { !$0.isLearner }
         if let best = turn?.next(among: trusted.filter { isWhole || isFollower($0) }) ?? best(of: trusted) {
-            return .success(Choice(member: best, doubt: suspicion.doubt))
+            return .success(Choice(member: best, doubt: verdict.dispute))
         }
-        if let doubt = suspicion.doubt {
-            return .success(Choice(member: best(of: serving.filter { !suspicion.avoids($0) }) ?? anyone, doubt: doubt))
+        if let doubt = verdict.dispute {
+            return .success(
+                Choice(member: best(of: serving.filter { !verdict.avoided.includes($0) }) ?? anyone, doubt: doubt))
         }
         return .failure(
             EvidenceFailure(
@@ -59,7 +60,7 @@ package enum BackupSource {
     }
 
     /// The member with an ID, whatever its data is.
-    package static func member(_ id: String, in health: HealthObservation, against suspicion: Suspicion)
+    package static func member(_ id: String, in health: HealthObservation, by verdict: MemberVerdict)
         throws(EvidenceFailure) -> Choice
     {
         guard let member = health.members.first(where: { $0.id?.text == id && $0.linearizableRead.answer != nil })
@@ -67,7 +68,8 @@ package enum BackupSource {
             throw EvidenceFailure(.unreachable, "the member with the ID \(id.inert) does not serve")
         }
         return Choice(
-            member: member, doubt: suspicion.doubt ?? (suspicion.accuses(member) ? "it differs from the majority" : nil)
+            member: member,
+            doubt: verdict.dispute ?? (verdict.differing.includes(member) ? "it differs from the majority" : nil)
         )
     }
 
@@ -76,13 +78,13 @@ package enum BackupSource {
     /// It qualifies if it has applied everything that the leader had just committed. After a failed backup, the next one
     /// does not depend on the long way to it.
     package static func learner(
-        of cluster: EtcdCluster, in health: HealthObservation, against suspicion: Suspicion
+        of cluster: EtcdCluster, in health: HealthObservation, by verdict: MemberVerdict
     ) -> Choice? {
         let serving = health.members.filter { $0.linearizableRead.answer != nil }.compactMap {
             $0.status.answer?.answer
         }
         guard cluster.spec.learners?.backups ?? false, cluster.status.backup?.failures ?? 0 == 0,
-            suspicion.culprits.isEmpty, suspicion.doubt == nil,
+            verdict.differing.isEmpty, verdict.dispute == nil,
             let leader = serving.first(where: { $0.leader == $0.memberID })
         else { return nil }
         return health.learners.first { learner in
@@ -90,7 +92,7 @@ package enum BackupSource {
             else { return false }
             // Earlier releases answer "rpc not supported for learner".
             return version >= EtcdVersion(3, 4, 28) && own.clusterID == leader.clusterID
-                && own.raftAppliedIndex >= leader.raftIndex && !suspicion.learners.contains(learner.name)
+                && own.raftAppliedIndex >= leader.raftIndex && !verdict.learners.contains(learner.name)
         }.map { Choice(member: $0) }
     }
 

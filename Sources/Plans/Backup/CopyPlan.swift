@@ -95,13 +95,13 @@ struct CopyPlan {
         // A time that is too far ahead was stored before the clock was set back.
         guard let next = status.nextTime, next > now, next <= now + BackupPresence.interval else { return true }
         if status.checkedBackup != offered.first?.storedName ?? "" { return true }
-        return status.failures == 0 && !status.lastBackup.isEmpty && (isAccused || isRetentionNew)
+        return status.failures == 0 && !status.lastBackup.isEmpty && (hasFailedDrill || isRetentionNew)
     }
 
     private var isRetentionNew: Bool { status.retention != retention && !cluster.spec.paused && !cluster.isUnconfirmed }
 
     /// Whether a trial restore from this copy has failed since its last verification.
-    private var isAccused: Bool {
+    private var hasFailedDrill: Bool {
         guard let proof = cluster.status.drill?.proof, proof.verdict == .failed, proof.copy == route.name,
             let time = proof.completionTime, time <= now
         else { return false }
@@ -130,7 +130,7 @@ struct CopyPlan {
             cluster.restoreMap(of: route.target, incarnation: route.incarnation)?.faults.filter { !$0.cause.isLoss }
                 .map(\.backup) ?? [])
         let isRecent: Bool = status.verifiedTime.map { $0 <= now && now - $0 < Self.verificationInterval } ?? false
-        order.trusted = isRecent && !isAccused && !isRetentionNew ? status.lastBackup : nil
+        order.trusted = isRecent && !hasFailedDrill && !isRetentionNew ? status.lastBackup : nil
         (order.damaged, order.removes) = (status.damaged, !cluster.spec.paused && !cluster.isUnconfirmed)
         return order
     }

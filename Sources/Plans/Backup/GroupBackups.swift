@@ -9,14 +9,14 @@ enum GroupBackups {
 
     /// The backups that are still missing.
     static func due(
-        of cluster: EtcdCluster, by evidence: [MemberEvidence], besides backups: [EtcdBackup], at now: Timestamp
+        of cluster: EtcdCluster, by verdict: MemberVerdict, besides backups: [EtcdBackup], at now: Timestamp
     ) -> [EtcdBackup] {
-        guard evidence.contains(where: { $0.group ?? 0 > 1 }), cluster.spec.backup?.suspend == false,
+        guard verdict.isSplit, cluster.spec.backup?.suspend == false,
             !cluster.spec.paused
         else { return [] }
         let serving: [String] = cluster.status.members.filter { $0.isVoter && $0.phase == .running }.map(\.id)
-        return Set(evidence.compactMap(\.group)).sorted().compactMap { number in
-            let group: [MemberEvidence] = evidence.filter { $0.group == number }
+        return Set(verdict.disputed.compactMap(\.group)).sorted().compactMap { number in
+            let group: [MemberEvidence] = verdict.disputed.filter { $0.group == number }
             let isKept: Bool = backups.contains { backup in
                 guard
                     let member = group.first(where: {

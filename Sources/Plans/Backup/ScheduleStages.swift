@@ -7,11 +7,9 @@ package enum ScheduleStage: ClusterStage {
     > {
         var schedule: ScheduleStep = ScheduleStep.step(cluster, facts, now: pass.now)
         if facts.recording.hasEnded { schedule.step.effects.insert(.collect(.recording), at: 0) }
-        for inspection in pass.observed.inspections where inspection.status.verdict == .diverged {
-            schedule.step.effects += GroupBackups.due(
-                of: cluster, by: inspection.status.evidence, besides: facts.backups, at: pass.now
-            ).map(ScheduleEffect.create)
-        }
+        let verdict: MemberVerdict = MemberVerdict(of: pass.observed.inspections)
+        schedule.step.effects += GroupBackups.due(of: cluster, by: verdict, besides: facts.backups, at: pass.now).map(
+            ScheduleEffect.create)
         pass.nextBackup = schedule.nextTime
         pass.retention = schedule.retention
         return schedule.step

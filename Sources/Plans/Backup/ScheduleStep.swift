@@ -22,7 +22,7 @@ package struct ScheduleFacts: Sendable {
         plan = BackupSchedulePlan(backups, incarnation: cluster.acceptedIncarnation, at: now)
         for backup in backups
         where !cluster.status.doubtedMembers.isEmpty && backup.status.completionTime == cluster.history?.seenTime {
-            MemberDoubts.correctHistory(&cluster, by: backup)
+            AvoidedMembers.correctHistory(&cluster, by: backup)
         }
         if let newest = plan.good.first { ClusterIdentity.followHistory(&cluster, by: newest) }
         (self.backups, history, self.defaultDirectory) = (backups, cluster.status.history, defaultDirectory)

@@ -107,33 +107,29 @@ struct ChangeStep {
     // MARK: Decisions
 
     mutating func decide(_ facts: DecisionFacts, _ observed: ClusterStatusBuilder) -> DisruptionPlan {
-        let suspicion = Suspicion(of: observed.inspections.filter { $0.spec.type == .consistency })
-        // An accusation from before the last start may be about data that was replaced.
+        let verdict: MemberVerdict = MemberVerdict(of: observed.inspections)
+        // A verdict from before the last start may be about data that was replaced.
         let compared = observed.inspections.first { $0.spec.type == .consistency }?.status.lastRunTime
-        let accused = (cluster.status.members + cluster.status.learners).filter { member in
+        let outvoted = (cluster.status.members + cluster.status.learners).filter { member in
             guard let compared, let start = member.startTime, compared > start else { return false }
-            if suspicion.learners.contains(member.name) { return true }
-            return suspicion.doubt == nil
-                && suspicion.culprits.contains {
-                    $0.isAbout(id: member.id, name: member.name, endpoint: member.endpoint)
-                }
+            return verdict.learners.contains(member.name) || verdict.dispute == nil && verdict.outvoted.includes(member)
         }
         var situation = ClusterSituation(
             spec: cluster.status.isFollowing ? cluster.standbySpec : cluster.spec,
             generation: cluster.metadata.generation, status: cluster.status, health: observed.health,
             installed: facts.installed, now: now)
-        (situation.processes, situation.accused) = (observed.processes, Set(accused.map(\.name)))
+        (situation.processes, situation.outvoted) = (observed.processes, Set(outvoted.map(\.name)))
         situation.learnerProcesses = observed.learnerProcesses
-        situation.differences = suspicion.culprits.differences
-        situation.accusedTime = observed.inspections.filter { $0.status.verdict == .diverged }.flatMap(
+        situation.differences = verdict.differing.differences
+        situation.outvotedTime = observed.inspections.filter { $0.status.verdict == .diverged }.flatMap(
             \.status.findings
         )
         .filter { $0.severity == .critical }.compactMap(\.since).min()
         // A cluster that shrinks before its majority is proven could keep just the wrong member.
-        let isAtRisk: Bool = suspicion.doubt != nil && situation.voters.count > situation.size
+        let isAtRisk: Bool = verdict.dispute != nil && situation.voters.count > situation.size
         situation.isUndecided =
             situation.voters.count > 1
-            && situation.voters.contains { isAtRisk ? suspicion.accuses($0) : suspicion.isUndecided($0) }
+            && situation.voters.contains { (isAtRisk ? verdict.differing : verdict.disputed).includes($0) }
         situation.isAlarmRefuted = AgreementProof.exists(
             among: observed.inspections, for: situation.voters, of: cluster)
         (situation.upgrade, situation.oldClients) = (facts.upgrade, facts.oldClients)

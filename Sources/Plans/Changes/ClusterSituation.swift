@@ -14,11 +14,11 @@ package struct ClusterSituation {
     /// The processes of the members of `spec.learners`, by name.
     package var learnerProcesses: [String: ProcessView] = [:]
     /// The names of the members whose data differs from the majority.
-    package var accused: Set<String> = []
-    /// The keys in which accused members differ, by name, as far as they are known.
+    package var outvoted: Set<String> = []
+    /// The keys in which outvoted members differ, by name, as far as they are known.
     package var differences: [String: DataDifference] = [:]
-    /// Since when members are accused; nil if that is unknown.
-    package var accusedTime: Timestamp?
+    /// Since when members are outvoted; nil if that is unknown.
+    package var outvotedTime: Timestamp?
     /// Whether voting members differ without a majority, so that nothing shows which data is right.
     package var isUndecided = false
     /// Whether all voting members were proven to hold the same data since etcd raised the alarm CORRUPT.

@@ -181,7 +181,7 @@ struct LearnerPlan {
             case .crashing(let times): times >= MemberLimits.crashes
             // Without data, it would be refused again.
             case .settingsRefused: !learner.isJoining
-            case .environment, nil: situation.accused.contains(learner.name)
+            case .environment, nil: situation.outvoted.contains(learner.name)
             }
         if isUnusable {
             return removal(of: learner, for: .repair, because: "\(learner.name) cannot continue with its data")
@@ -209,7 +209,7 @@ struct LearnerPlan {
 
     /// Whether etcd accepts a new member, and whether that gets the right data in the way that the spec asks for.
     private var mayCopy: Bool {
-        situation.allServe && !situation.isUndecided && !voters.contains { situation.accused.contains($0.name) }
+        situation.allServe && !situation.isUndecided && !voters.contains { situation.outvoted.contains($0.name) }
             && voters.allSatisfy { $0.isMoved(toTLS: situation.spec.tls != nil) }
     }
 

@@ -87,7 +87,7 @@ struct MembershipPlan {
         guard let seen = situation.health?.members.first(where: { $0.name == member.name }) else {
             return .wait(reason: "Joining", "\(member.name) is joining the cluster")
         }
-        let isWrong = situation.accused.contains(member.name)
+        let isWrong = situation.outvoted.contains(member.name)
         if isWrong || situation.processes[member.name]?.trouble?.isLossOfData ?? false {
             return .act(
                 ClusterAction(

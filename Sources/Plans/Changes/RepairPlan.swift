@@ -37,7 +37,7 @@ struct RepairPlan {
                 continue
             }
             var reason: String = loss
-            if situation.accused.contains(member.name), let since = situation.accusedTime {
+            if situation.outvoted.contains(member.name), let since = situation.outvotedTime {
                 let keys: String? = situation.differences[member.name]?.extraKeys(of: member.name)
                 if keys == nil, situation.allServe, (.zero..<Self.keyPatience).contains(situation.now - since) {
                     return .wait(reason: "MembersDiffer", "\(loss); it is replaced when the differing keys are known")
@@ -120,7 +120,7 @@ struct RepairPlan {
 
     /// What comes before a member joins or gets a vote: with a copy of wrong data, the majority would be wrong.
     var correction: Decision? {
-        situation.accused.allSatisfy(situation.status.hasLearner(named:)) ? doubt : next
+        situation.outvoted.allSatisfy(situation.status.hasLearner(named:)) ? doubt : next
     }
 
     /// Says that members neither join nor leave, because chance would decide which data is right.
@@ -140,7 +140,7 @@ struct RepairPlan {
 
     /// Why a member cannot continue with its data; nil if it can.
     func loss(of member: MemberStatus) -> String? {
-        if situation.accused.contains(member.name) {
+        if situation.outvoted.contains(member.name) {
             return "the data of \(member.name) differs from the majority"
         }
         switch situation.processes[member.name]?.trouble {

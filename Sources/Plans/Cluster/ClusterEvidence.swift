@@ -61,9 +61,10 @@ package enum ClusterEvidence: Equatable {
                     + "from earlier ones")
         }
         ClusterIdentity.followHistory(&step.record, by: observation)
-        for member in MemberDoubts.update(&step.record, by: pass.observed.inspections, observation) {
+        let verdict: MemberVerdict = MemberVerdict(of: pass.observed.inspections)
+        for member in AvoidedMembers.update(&step.record, by: verdict, observation) {
             step.warning("MemberDoubted", "backups, the change log, copies and reads of keys leave \(member.reason)")
-            step.next = .again(after: .zero, because: "jobs are replaced by the stored list of doubted members")
+            step.next = .again(after: .zero, because: "jobs are replaced by the stored list of avoided members")
         }
     }
 

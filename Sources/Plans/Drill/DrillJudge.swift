@@ -19,7 +19,7 @@ package enum DrillJudge {
 
     /// Reasons of a failed restore that show a fault of the backup or its log; all others prove nothing about the
     /// backup.
-    private static let accusations: Set<String> = [
+    private static let faultsOfBackup: Set<String> = [
         "BackupDamaged", "BackupMissing", "ProofFailed", "DataLost", "MembersDoNotServe",
         // The log was recorded as complete up to this revision.
         "LogDamaged", "NotRecoverable",
@@ -68,7 +68,7 @@ package enum DrillJudge {
                 message: "\(run.backup) was removed during the trial restore: \(message)")
         }
         return .over(
-            accusations.contains(reason) ? .failed : .unknown, reason: reason,
+            faultsOfBackup.contains(reason) ? .failed : .unknown, reason: reason,
             message: "\(run.backup)\(run.copy.asOrigin): \(message)")
     }
 

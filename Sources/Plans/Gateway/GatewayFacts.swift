@@ -105,7 +105,15 @@ extension EtcdGateway {
 }
 
 extension EtcdCluster {
-    /// The members to which a gateway sends requests.
+    /// The members to which a gateway sends requests now: none that a majority has outvoted, even if no other one serves.
+    ///
+    /// The others forward writes to an outvoted leader. Instances of all releases move streams away from a member that
+    /// their configuration no longer has.
+    package var routedMembers: [MemberStatus] { gatewayMembers.filter { !isOutvoted($0) } }
+
+    func isOutvoted(_ member: MemberStatus) -> Bool { status.outvotedMembers.contains { $0.id == member.id } }
+
+    /// The members to which a gateway can send requests.
     package var gatewayMembers: [MemberStatus] {
         (spec.provider == .local ? plannedMembers : status.members).filter { $0.isVoter && !$0.endpoint.isEmpty }
     }

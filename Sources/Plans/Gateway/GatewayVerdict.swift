@@ -1,3 +1,4 @@
+import Inspectors
 package import Model
 
 /// The conditions and findings of a gateway whose instances were just asked.
@@ -98,6 +99,10 @@ struct GatewayVerdict {
         var notes: [String] = []
         if isOutdated {
             notes.append("spec.clusterRef is ignored, because the gateway has left \(gateway.spec.clusterRef.name)")
+        }
+        if let avoided = cluster?.status.outvotedMembers, !avoided.isEmpty {
+            notes.append(
+                "the gateway avoids \(avoided.map(\.name).listed), whose data differs from that of the majority")
         }
         if let users = facts.front?.onlyUsers {
             notes.append(

@@ -6,7 +6,7 @@ package import Model
 /// The step is asked up to three times in a pass: it takes the results of readings, asks for an observation if there is
 /// no new one and a run is due, and judges the run.
 ///
-/// A member that differed stays accused until a comparison shows that it agrees, also while the member is down or the
+/// A member that differed stays Diverged until a comparison shows that it agrees, also while the member is down or the
 /// inspection is suspended.
 package enum InspectionStep: TimedStage {
     package typealias Record = EtcdInspection
@@ -229,7 +229,7 @@ package enum InspectionStep: TimedStage {
 
     private static func show(_ found: Judgement, _ step: inout Change, at now: Timestamp) {
         let (generation, limit) = (step.record.metadata.generation, step.record.spec.historyLimit)
-        var judgement = found.keepingAccusations(of: step.record.status.evidence, step.record.status.findings)
+        var judgement = found.keepingVerdict(of: step.record.status.evidence, step.record.status.findings)
         judgement.name(step.record.status.evidence.differences)
         step.record.status.verdict = judgement.verdict
         step.record.status.message = judgement.message

@@ -9,7 +9,7 @@ struct SubjectChange {
     /// After so many runs in a row that followed a change, a member is flapping, and runs keep a distance.
     private static let mostRuns: Int = 5
     /// These stay until a comparison refutes them, because work avoids members on their word.
-    private static let accusations: [FindingCode] = [.learnerDiffers, .alarmCorrupt]
+    private static let lasting: [FindingCode] = [.learnerDiffers, .alarmCorrupt]
 
     private let inspection: EtcdInspection
     private let judged: InspectionSubject
@@ -59,7 +59,7 @@ struct SubjectChange {
             return
         }
         record.status.subject?.outdatedVerdict = inspection.status.verdict
-        // A member that differed stays accused until a comparison shows that it agrees, or that it has left.
+        // A member that differed stays Diverged until a comparison shows that it agrees, or that it has left.
         guard record.status.verdict != .diverged else { return }
         record.status.verdict = .unknown
         record.status.message = "\(difference) since the last run; the next one follows"
@@ -70,7 +70,7 @@ struct SubjectChange {
     }
 
     private func stays(_ finding: Finding) -> Bool {
-        guard inspection.spec.type == .checkup else { return Self.accusations.contains(finding.code) }
+        guard inspection.spec.type == .checkup else { return Self.lasting.contains(finding.code) }
         // The findings of a checkup take rounds to open, so only those about former members go.
         let gone: [String] = inspection.status.evidence.filter {
             !present.members.isEmpty && !$0.id.isEmpty && !present.members.contains($0.id)

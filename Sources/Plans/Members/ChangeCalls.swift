@@ -45,10 +45,10 @@ package struct ChangeCalls: Equatable, Sendable {
     ///   - action: A change of the member list, the leader or a process; work on databases is not decided here.
     ///   - cluster: The record with the stored change.
     ///   - confirmed: The members; nil if ``needsList(for:in:)`` is false.
-    ///   - culprits: For a member that joins, the IDs of those that are accused of wrong data, in hexadecimal.
+    ///   - differing: For a member that joins, the IDs of those that hold different data, in hexadecimal.
     /// - Throws: `ChangeRefusal` if the quorum or data would be at risk.
     package init(
-        for action: ClusterAction, in cluster: EtcdCluster, among confirmed: ConfirmedMembers?, culprits: [String] = []
+        for action: ClusterAction, in cluster: EtcdCluster, among confirmed: ConfirmedMembers?, differing: [String] = []
     ) throws(ChangeRefusal) {
         let id = action.knownMemberID
         if action.type == .restart, !Self.needsList(for: action, in: cluster) {
@@ -63,7 +63,7 @@ package struct ChangeCalls: Equatable, Sendable {
             throw ChangeRefusal(reason: "NoQuorum", description: "no member of \(cluster.displayName) serves")
         }
         switch action.type {
-        case .join: try join(try Self.planned(action, in: cluster), cluster, list, culprits: culprits)
+        case .join: try join(try Self.planned(action, in: cluster), cluster, list, differing: differing)
         case .promote:
             let member = try Self.listed(action, in: list)
             guard !ClusterLearners.isName(member.name, of: cluster.metadata.name) else {
@@ -166,15 +166,15 @@ package struct ChangeCalls: Equatable, Sendable {
     /// The plan replaces wrong members before, but not those that have started since the last comparison, nor those
     /// that others run.
     private mutating func join(
-        _ member: MemberStatus, _ cluster: EtcdCluster, _ list: ConfirmedMembers, culprits: [String]
+        _ member: MemberStatus, _ cluster: EtcdCluster, _ list: ConfirmedMembers, differing: [String]
     ) throws(ChangeRefusal) {
         if let known = list.members.first(where: { $0.peerURLs.contains(member.peerURL) }) {
             result = ChangeResult(memberID: known.id.text, message: "\(member.name) was added already")
             return
         }
         try makeRoomForLearner(in: cluster, list)
-        if list.voters.count > 1, list.leader != .noMember, culprits.contains(list.leader.text),
-            handOver(to: list.successor(of: list.leader, except: culprits), in: list) == nil
+        if list.voters.count > 1, list.leader != .noMember, differing.contains(list.leader.text),
+            handOver(to: list.successor(of: list.leader, except: differing), in: list) == nil
         {
             throw ChangeRefusal(
                 reason: "MembersDiffer",

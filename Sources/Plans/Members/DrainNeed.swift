@@ -22,7 +22,9 @@ package struct DrainNeed: Equatable, Sendable {
     /// Whether every instance reaches the other voters that are ready, one of which may lead next.
     package static func canBegin(without members: [String], in cluster: EtcdCluster, _ reports: [GatewayReport]) -> Bool
     {
-        let others = cluster.status.members.filter { $0.isVoter && $0.phase == .running && !members.contains($0.name) }
+        let others = cluster.status.members.filter {
+            $0.isVoter && $0.phase == .running && !members.contains($0.name) && !cluster.isOutvoted($0)
+        }
         return reports.allSatisfy { report in others.allSatisfy { report.reachable.contains($0.name) } }
     }
 }

@@ -6,8 +6,8 @@ enum AgreementProof {
     static func exists(among inspections: [EtcdInspection], for voters: [MemberHealth], of cluster: EtcdCluster) -> Bool
     {
         let alarms: [Finding] = inspections.flatMap(\.status.findings).filter { $0.code == .alarmCorrupt }
-        let suspicion: Suspicion = Suspicion(of: inspections.filter { $0.spec.type == .consistency })
-        guard let raised = alarms.compactMap(\.since).min(), suspicion.culprits.isEmpty, suspicion.doubt == nil else {
+        let verdict: MemberVerdict = MemberVerdict(of: inspections)
+        guard let raised = alarms.compactMap(\.since).min(), verdict.differing.isEmpty, verdict.dispute == nil else {
             return false
         }
         let start: Timestamp = cluster.status.members.compactMap(\.startTime).reduce(raised, max)

@@ -211,7 +211,7 @@ extension RecoveryEvidence {
     ///
     /// `found` has the homes with the name of the cluster; it is not needed after its members were given up.
     package init(of cluster: EtcdCluster, _ findings: [Finding], found: [FoundHome], silentHosts: [String]) {
-        outvoted = cluster.status.doubtedMembers.filter { $0.isOutvoted && $0.endTime == nil }.map(\.name)
+        outvoted = cluster.status.outvotedMembers.map(\.name)
         for finding in findings {
             switch finding {
             case .survivor(let survivor): survivors.append(survivor)

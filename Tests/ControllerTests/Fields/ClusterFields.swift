@@ -99,7 +99,7 @@ enum ClusterFields {
                     .findings
             },
             learners.decided(["learners.backups": true]) { record, _ in
-                BackupSource.learner(of: record, in: RecordFields.health, against: Suspicion(of: []))?.member
+                BackupSource.learner(of: record, in: RecordFields.health, by: MemberVerdict())?.member
             },
         ]
     }

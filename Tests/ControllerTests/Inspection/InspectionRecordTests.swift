@@ -40,13 +40,13 @@ struct InspectionRecordTests {
             let ready = try #require(inspection.status.conditions[.ready])
             #expect(ready.status == .unknown && ready.reason == "Suspended")
             #expect(ready.message.contains("2023-11-14T22:13:20Z: m1 differs"))
-            #expect(try await parts.services.origins.suspicion(of: cluster).culprits.map(\.member).isEmpty)
+            #expect(try await parts.services.origins.verdict(on: cluster).differing.map(\.member).isEmpty)
             // The stored record decides.
             _ = try await parts.store.writeBack(
                 inspection,
                 since: try await parts.store.get(
                     EtcdInspection.self, named: inspection.metadata.name, in: "default"))
-            #expect(try await parts.services.origins.suspicion(of: cluster).culprits.map(\.member) == ["m1"])
+            #expect(try await parts.services.origins.verdict(on: cluster).differing.map(\.member) == ["m1"])
         }
     }
 

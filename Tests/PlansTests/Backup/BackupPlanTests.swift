@@ -262,12 +262,12 @@ struct BackupSourceTests {
         _ members: [MemberHealth], excluding accused: Set<String> = [], doubt: String? = nil
     ) -> BackupSource.Choice? {
         let health = HealthObservation(takenAt: Timestamp(secondsSinceEpoch: 0), members: members)
-        var suspicion = Suspicion()
-        suspicion.culprits = accused.map {
+        var verdict = MemberVerdict()
+        verdict.disputed = accused.map {
             MemberEvidence(member: $0, endpoint: "", verdict: .diverged, figures: [:], message: "")
         }
-        suspicion.doubt = doubt
-        return try? BackupSource.choose(from: health, against: suspicion).get()
+        verdict.dispute = doubt
+        return try? BackupSource.choose(from: health, by: verdict).get()
     }
 
     @Test("A follower is chosen before the leader, and the one that has applied most among followers")
@@ -287,7 +287,7 @@ struct BackupSourceTests {
         let health = HealthObservation(
             takenAt: .now, members: [member("c", serves: allServe), member("a", leads: true), member("b")])
         let turn = BackupSource.Turn(after: last, failures: failures)
-        #expect(try BackupSource.choose(from: health, against: Suspicion(), turn: turn).get().member.name == expected)
+        #expect(try BackupSource.choose(from: health, by: MemberVerdict(), turn: turn).get().member.name == expected)
     }
 
     @Test("The leader is chosen if no other member serves")

@@ -81,7 +81,7 @@ struct AbsencePlanTests {
         func differing(_ change: (inout ClusterSituation) -> Void) -> String {
             Self.next {
                 $0.spec.repair = .manual
-                $0.accused = ["m-1"]
+                $0.outvoted = ["m-1"]
                 change(&$0)
             }
         }
@@ -105,7 +105,7 @@ struct AbsencePlanTests {
     func needed() {
         func besides(_ change: (inout ClusterSituation) -> Void) -> String {
             Self.next {
-                $0.accused = ["m-1"]
+                $0.outvoted = ["m-1"]
                 Self.lose("m-2", .environment, in: &$0)
                 change(&$0)
             }

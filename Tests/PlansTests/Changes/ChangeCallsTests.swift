@@ -30,11 +30,11 @@ struct ChangeCallsTests {
     }
 
     private static func calls(
-        _ type: ClusterAction.Kind, _ number: Int, _ states: String, culprits: [String] = []
+        _ type: ClusterAction.Kind, _ number: Int, _ states: String, differing: [String] = []
     ) -> String {
         let action = ClusterAction(type, "m-\(number)", id: "\(number)", for: .size, because: "test")
         do throws(ChangeRefusal) {
-            let change = try ChangeCalls(for: action, in: cluster, among: list(states), culprits: culprits)
+            let change = try ChangeCalls(for: action, in: cluster, among: list(states), differing: differing)
             return change.calls.map { call in
                 switch call {
                 case .add(let url): "add \(url)"
@@ -72,9 +72,9 @@ struct ChangeCallsTests {
 
     @Test("A new member never copies the data of an accused leader")
     func wrongLeader() {
-        #expect(Self.calls(.join, 4, "sss", culprits: ["2"]) == "add peer-4")
-        #expect(Self.calls(.join, 4, "sss", culprits: ["1", "3"]) == "lead 2, add peer-4")
-        #expect(Self.calls(.join, 4, "sds", culprits: ["1", "3"]) == "MembersDiffer")
+        #expect(Self.calls(.join, 4, "sss", differing: ["2"]) == "add peer-4")
+        #expect(Self.calls(.join, 4, "sss", differing: ["1", "3"]) == "lead 2, add peer-4")
+        #expect(Self.calls(.join, 4, "sds", differing: ["1", "3"]) == "MembersDiffer")
     }
 
     @Test("A learner of an interrupted join makes room for another member; a user removes every other learner")

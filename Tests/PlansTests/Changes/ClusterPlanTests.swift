@@ -272,11 +272,11 @@ struct ClusterPlanTests {
         #expect(Self.action(troubled(.crashing(8))) == "Remove m-2 Repair")
         #expect(Self.action(troubled(.crashing(7))) == nil)
         #expect(Self.action(troubled(.environment)) == nil)
-        #expect(Self.action { $0.accused = ["m-1"] } == "Remove m-1 Repair")
+        #expect(Self.action { $0.outvoted = ["m-1"] } == "Remove m-1 Repair")
         guard
             case .stop("RepairIsManual", _) = Self.decision({
                 $0.spec.repair = .manual
-                $0.accused = ["m-1"]
+                $0.outvoted = ["m-1"]
             })
         else {
             Issue.record("a member is replaced although spec.repair is Manual")

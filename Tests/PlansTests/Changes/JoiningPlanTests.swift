@@ -40,7 +40,7 @@ struct JoiningPlanTests {
         #expect(Self.action("") == "Join m-3 Size")
         #expect(Self.action("", Self.loseData) == "Remove m-1 Repair")
         // Its data could be copied to the new member.
-        #expect(Self.action("") { $0.accused = ["m-1"] } == "Remove m-1 Repair")
+        #expect(Self.action("") { $0.outvoted = ["m-1"] } == "Remove m-1 Repair")
         let hanging = Self.action("") { situation in
             situation.status.members[1].unhealthyTime = situation.now - .seconds(60)
             ClusterPlanTests.observe("m-1", in: &situation, serving: false)
@@ -166,8 +166,8 @@ struct JoiningPlanTests {
             }
         }
         #expect(learner { _ in } == "Promote m-3 Size")
-        #expect(learner { $0.accused = ["m-1"] } == "Remove m-1 Repair")
-        #expect(learner { $0.accused = ["m-3"] } == "Remove m-3 Repair")
+        #expect(learner { $0.outvoted = ["m-1"] } == "Remove m-1 Repair")
+        #expect(learner { $0.outvoted = ["m-3"] } == "Remove m-3 Repair")
         #expect(learner { $0.isUndecided = true } == nil)
         #expect(Self.action("") { $0.isUndecided = true } == nil)
         for size in [1, 5] {

@@ -115,8 +115,8 @@ struct LearnerPlanTests {
     func repairs() {
         #expect(Self.decision(Self.silence) == "done")
         #expect(Self.decision { $0.learnerProcesses[Self.name]?.trouble = .dataLost } == "Remove \(Self.name)")
-        #expect(Self.decision { $0.accused = [Self.name] } == "Remove \(Self.name)")
-        #expect(Self.decision { ($0.accused, $0.spec.repair) = ([Self.name], .manual) } == "done")
+        #expect(Self.decision { $0.outvoted = [Self.name] } == "Remove \(Self.name)")
+        #expect(Self.decision { ($0.outvoted, $0.spec.repair) = ([Self.name], .manual) } == "done")
         #expect(
             Self.decision {
                 $0.spec.repair = .manual
@@ -207,7 +207,7 @@ struct LearnerPlanTests {
             Self.observe(in: &$0, index: index, version: version)
         }
         let health = try #require(situation.health)
-        #expect((BackupSource.learner(of: Self.cluster(situation), in: health, against: Suspicion()) != nil) == isUsed)
+        #expect((BackupSource.learner(of: Self.cluster(situation), in: health, by: MemberVerdict()) != nil) == isUsed)
     }
 
     @Test("The log of a learner proves no loss to be exact")

@@ -101,7 +101,7 @@ struct DisruptionPlanTests {
     func waiting() throws {
         #expect(try Self.meanwhile(Self.plan(Self.flag)) == "WaitingForBudget")
         #expect(try Self.meanwhile(Self.plan(Self.flag, Self.hollow)) == "WaitingForBudget")
-        #expect(try Self.meanwhile(Self.plan(Self.configured, { $0.accused = ["m-2"] })) == "Remove Repair")
+        #expect(try Self.meanwhile(Self.plan(Self.configured, { $0.outvoted = ["m-2"] })) == "Remove Repair")
         #expect(try Self.meanwhile(Self.plan(Self.drain, Self.quota, Self.nearlyFull)) == "configure")
         #expect(try Self.meanwhile(Self.plan(Self.configured, { $0.spec.size = 5 })) == "extend")
         #expect(try Self.meanwhile(Self.plan(Self.hollow)) == "done")

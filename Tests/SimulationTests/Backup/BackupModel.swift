@@ -117,13 +117,13 @@ final class BackupModel {
             throw ModelError("another cluster answers")
         }
         let health = controller.clusters.observer(of: cluster).observe(cluster)
-        let suspicion = Suspicion(
+        let verdict = MemberVerdict(
             of: store.inspections.all.filter {
                 $0.spec.type == .consistency && $0.spec.clusterRef.name == cluster.metadata.name
             })
         let choice =
-            try BackupSource.learner(of: cluster, in: health, against: suspicion)
-            ?? BackupSource.choose(from: health, against: suspicion).get()
+            try BackupSource.learner(of: cluster, in: health, by: verdict)
+            ?? BackupSource.choose(from: health, by: verdict).get()
         guard let home = world.listener(at: choice.member.endpoint), let keys = home.data?.state.keys else {
             throw ModelError("\(choice.member.name) sends no snapshot")
         }

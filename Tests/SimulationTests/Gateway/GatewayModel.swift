@@ -53,7 +53,7 @@ final class GatewayModel {
 
     /// What wakes the gateways of a cluster when it changes.
     private static func outline(of cluster: EtcdCluster) -> [String] {
-        [cluster.status.phase.rawValue, cluster.dataIdentity] + cluster.gatewayMembers.map(\.endpoint)
+        [cluster.status.phase.rawValue, cluster.dataIdentity] + cluster.routedMembers.map(\.endpoint)
     }
 
     // MARK: A pass
@@ -118,7 +118,7 @@ final class GatewayModel {
         var upstream = GatewayCluster()
         upstream.name = cluster.metadata.name
         upstream.clusterID = cluster.status.clusterID
-        upstream.members = cluster.gatewayMembers.map { GatewayMember(name: $0.name, endpoint: $0.endpoint) }
+        upstream.members = cluster.routedMembers.map { GatewayMember(name: $0.name, endpoint: $0.endpoint) }
         return upstream
     }
 

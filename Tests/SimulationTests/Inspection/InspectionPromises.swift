@@ -37,7 +37,7 @@ final class InspectionPromises: Activity {
         for member in status.evidence where member.verdict == .diverged {
             life.require(diverged[cluster] != nil, .freshEvidence, "\(name) accuses \(member.member) without a reason")
         }
-        for member in status.evidence.outvoted {
+        for member in MemberVerdict(status.evidence).outvoted {
             life.require(
                 diverged[cluster]?.contains(member.member) ?? false, .freshEvidence,
                 "\(name) names the sound \(member.member)")

@@ -13,13 +13,12 @@ public struct MemberComparison: Sendable {
     ///
     /// Without a majority, a member of the first group is the reference of the other groups.
     public static func pairs(in evidence: [MemberEvidence]) -> [Pair] {
-        let accused = evidence.filter { $0.verdict == .diverged && !$0.endpoint.isEmpty }
-        guard
-            let reference = evidence.first(where: { $0.verdict == .consistent })
-                ?? accused.min(by: { $0.group ?? .max < $1.group ?? .max })
+        let verdict: MemberVerdict = MemberVerdict(evidence)
+        let differing: [MemberEvidence] = verdict.differing.filter { !$0.endpoint.isEmpty }
+        guard let reference = verdict.agreeing.first ?? differing.min(by: { $0.group ?? .max < $1.group ?? .max })
         else { return [] }
-        return accused.filter { $0.member != reference.member && ($0.group == nil || $0.group != reference.group) }.map
-        { Pair(member: $0, reference: reference) }
+        return differing.filter { $0.member != reference.member && ($0.group == nil || $0.group != reference.group) }
+            .map { Pair(member: $0, reference: reference) }
     }
 
     private let scratch: String

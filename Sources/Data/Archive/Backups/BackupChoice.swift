@@ -5,7 +5,7 @@ package import Model
 package enum BackupChoice {
     /// The newest backup of one incarnation that is not later than a revision or a time; nil if all are later.
     ///
-    /// A backup from an accused member is the last choice, because replaying changes does not correct its data.
+    /// A backup in doubt is the last choice, because replaying changes does not correct its data.
     package static func base(revision: Int64?, time: Timestamp?, among backups: [BackupManifest]) -> BackupManifest? {
         let earlier = earlier(revision: revision, time: time, among: backups)
         return earlier.last { $0.doubt.isEmpty } ?? earlier.last ?? time.flatMap { shown(at: $0, among: backups) }

@@ -260,7 +260,7 @@ package struct StateSearch: Sendable {
 
     /// The best backup from which the log reaches a revision: `newest`, or an older one of the same history.
     ///
-    /// A backup from an accused member is the last choice, because replaying changes does not correct its data.
+    /// A backup in doubt is the last choice, because replaying changes does not correct its data.
     private func choose(
         _ revision: Int64, upTo newest: BackupManifest, preferring named: BackupManifest?, _ map: RestoreMap
     ) throws(ArchiveError) -> Choice {

@@ -24,16 +24,16 @@ package struct ClusterActuator: Job {
     private let executor: MemberExecutor
     private let engine: HTTPEngine
     private let gateways: GatewayInstances
-    /// Reads which members the consistency inspections accuse now.
-    private let culprits: @Sendable () async throws -> [MemberEvidence]
+    /// Reads the present verdict on the members.
+    private let verdict: @Sendable () async throws -> MemberVerdict
 
     package init(
         _ action: ClusterAction, of cluster: EtcdCluster, reader: MembershipReader, executor: MemberExecutor,
         engine: HTTPEngine, gateways: GatewayInstances,
-        culprits: @escaping @Sendable () async throws -> [MemberEvidence]
+        verdict: @escaping @Sendable () async throws -> MemberVerdict
     ) {
         (self.action, self.cluster, self.reader) = (action, cluster, reader)
-        (self.executor, self.engine, self.gateways, self.culprits) = (executor, engine, gateways, culprits)
+        (self.executor, self.engine, self.gateways, self.verdict) = (executor, engine, gateways, verdict)
     }
 
     /// Makes the change.
@@ -62,8 +62,8 @@ package struct ClusterActuator: Job {
 
     private func changeMembers(_ drain: GatewayDrain, _ clock: any JobClock) async throws -> ChangeResult {
         let membership = ChangeCalls.needsList(for: action, in: cluster) ? try await membership() : nil
-        let culprits = action.type == .join ? try await culprits().map(\.id) : []
-        let change = try ChangeCalls(for: action, in: cluster, among: membership?.list, culprits: culprits)
+        let differing: [String] = action.type == .join ? try await verdict().differing.map(\.id) : []
+        let change = try ChangeCalls(for: action, in: cluster, among: membership?.list, differing: differing)
         var result = change.result
         for call in change.calls {
             // Without a list, a change has no calls to etcd.

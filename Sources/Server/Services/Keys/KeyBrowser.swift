@@ -241,7 +241,7 @@ public final class KeyBrowser: Sendable {
             guard let status = roles[member.name], status.phase == .running else { return 2 }
             return status.role == .leader ? 1 : 0
         }
-        let clients = membership.members.filter { !$0.isLearner && !cluster.status.doubts($0.id) }.sorted {
+        let clients = membership.members.filter { !$0.isLearner && !cluster.status.avoids($0.id) }.sorted {
             rank($0) < rank($1)
         }.compactMap(\.client)
         guard let first = clients.first else {

@@ -4,7 +4,7 @@ import Testing
 @testable import Plans
 
 /// What follows for backups and migrations from the verdict on the members.
-struct MemberDoubtTests {
+struct AvoidedMembersTests {
     private let now = Timestamp(secondsSinceEpoch: 1_800_000_000)
 
     /// The members a, b and so on: "=" agrees, "x" is outvoted, and a digit is a group.
@@ -30,11 +30,30 @@ struct MemberDoubtTests {
     func list(runs: [String], expected: String) {
         var cluster = EtcdCluster()
         for (number, run) in runs.enumerated() {
-            _ = MemberDoubts.update(
-                &cluster, by: [inspection(run)], HealthObservation(takenAt: now + .seconds(2000 * number), members: []))
+            _ = AvoidedMembers.update(
+                &cluster, by: MemberVerdict(of: [inspection(run)]),
+                HealthObservation(takenAt: now + .seconds(2000 * number), members: []))
         }
         let shown = cluster.status.doubtedMembers.map { "\($0.id)\($0.isCleared ? "+" : $0.endTime == nil ? "" : ".")" }
         #expect(shown.joined() == expected)
+    }
+
+    @Test(
+        "A gateway gets no outvoted member until it agrees again, and all members without a majority",
+        arguments: [(["==x"], "ab"), (["==x", "==="], "abc"), (["122"], "abc")])
+    func gateways(runs: [String], expected: String) {
+        var cluster = EtcdCluster()
+        cluster.spec.provider = .imported
+        cluster.status.members = ["a", "b", "c"].map { id in
+            var member = MemberStatus()
+            (member.name, member.id, member.endpoint) = (id, id, "http://\(id)")
+            return member
+        }
+        for run in runs {
+            let verdict = MemberVerdict(of: [inspection(run)])
+            _ = AvoidedMembers.update(&cluster, by: verdict, HealthObservation(takenAt: now, members: []))
+        }
+        #expect(cluster.routedMembers.map(\.id).joined() == expected)
     }
 
     @Test("A recovery offers an outvoted member last, however far ahead it is")
@@ -57,13 +76,13 @@ struct MemberDoubtTests {
             (member.id, member.phase) = (id, .running)
             return member
         }
-        let evidence = inspection("1122").status.evidence
-        var due = GroupBackups.due(of: cluster, by: evidence, besides: [], at: now)
+        let verdict = MemberVerdict(of: [inspection("1122")])
+        var due = GroupBackups.due(of: cluster, by: verdict, besides: [], at: now)
         #expect(due.map { $0.metadata.annotations[EtcdBackup.memberAnnotation] } == ["b", "c"])
         for index in due.indices { due[index].metadata.creationTimestamp = now }
         due[0].status.phase = .failed
         #expect(
-            [1, 600].map { GroupBackups.due(of: cluster, by: evidence, besides: due, at: now + .seconds($0)).count }
+            [1, 600].map { GroupBackups.due(of: cluster, by: verdict, besides: due, at: now + .seconds($0)).count }
                 == [0, 1])
     }
 
