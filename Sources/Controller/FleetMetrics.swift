@@ -80,7 +80,8 @@ public enum FleetMetrics {
         let awake: [MeasuredCluster] = fleet.awake
         let parts: [[MetricFamily]] = [
             [phaseFamily(fleet.all, at: now)], clusterFamilies(awake), servingFamilies(awake, at: now),
-            backupFamilies(awake), drillFamilies(awake), inspectionFamilies(awake, at: now),
+            MemberDataMetrics.families(awake, at: now), backupFamilies(awake), drillFamilies(awake),
+            inspectionFamilies(awake, at: now),
             LearnerMetrics.families(awake.map { $0.record }, at: now), [certificateFamily(awake), quotaFamily(awake)],
         ]
         return Array(parts.joined())

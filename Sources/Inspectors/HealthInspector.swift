@@ -95,6 +95,7 @@ public struct HealthInspector: Inspector {
             (sample.raftIndex, sample.raftAppliedIndex) = (old.raftIndex, old.raftAppliedIndex)
             same.members[index].status = .answered(Timed(sample, before.duration))
             same.members[index].linearizableRead = earlier.members[index].linearizableRead
+            same.members[index].keyCount = earlier.members[index].keyCount
         }
         return same == earlier
     }

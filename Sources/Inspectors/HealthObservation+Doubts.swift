@@ -7,14 +7,19 @@ extension HealthObservation {
     /// connection.
     ///
     /// - Parameter earlier: The observation before this one.
-    /// - Returns: true if a member has left, joined or restarted, if an alarm CORRUPT is new, or if a member lags or has another revision in both
-    ///   observations.
+    /// - Returns: true if a member has left, joined or restarted, if an alarm CORRUPT or a difference of key counts is
+    ///   new, or if a member lags or has another revision in both observations.
     public func castsDoubt(after earlier: HealthObservation) -> Bool {
         let isSame = members.elementsEqual(earlier.members) { now, before in
             now.id == before.id && now.isServing == before.isServing && now.lostConnections == before.lostConnections
         }
-        return !isSame || isHalted && !earlier.isHalted
+        return !isSame || isHalted && !earlier.isHalted || doCountsDiffer && !earlier.doCountsDiffer
             || members.indices.contains { lags($0) && earlier.lags($0) || differs($0, as: earlier) }
+    }
+
+    private var doCountsDiffer: Bool {
+        let counts: [KeyCount] = members.compactMap(\.keyCount)
+        return counts.contains { $0.differs(among: counts) == true }
     }
 
     private var isHalted: Bool {

@@ -76,7 +76,7 @@ struct ConsistencyInspectorTests {
     func agreement() {
         let judgement = Self.judge(Self.observation())
         #expect(judgement.verdict == .consistent)
-        #expect(judgement.message == "3 members agree at revision 50, 10 keys, hash 9")
+        #expect(judgement.message == "3 members agree at revision 50")
         #expect(judgement.findings.isEmpty)
         #expect(judgement.evidence.map(\.verdict) == [.consistent, .consistent, .consistent])
     }
@@ -260,7 +260,7 @@ struct ConsistencyInspectorTests {
     func single() {
         let judgement = Self.judge(Self.observation(1))
         #expect(judgement.verdict == .consistent)
-        #expect(judgement.message == "1 member at revision 50, 10 keys, hash 9")
+        #expect(judgement.message == "1 member at revision 50")
     }
 
     @Test("If a member rejects the user, the remedy is the missing right")

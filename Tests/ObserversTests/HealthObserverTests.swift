@@ -1,4 +1,5 @@
 import Crypto
+import Etcd
 import Inspectors
 import Model
 import TestSupport
@@ -34,6 +35,33 @@ struct HealthObserverTests {
                 #expect(judgement.verdict == .healthy, "\(judgement)")
                 #expect(observation.members.map(\.name) == ["m0", "m1", "m2"])
                 #expect(observation.members.map(\.endpoint) == etcd.endpoints)
+            }
+        }
+    }
+
+    @Test(
+        "Probes count the keys of each member, by a Range or by the gauge, and follow writes",
+        arguments: RealEtcd.availableReleases, [HoldRule.standardLimit, .zero])
+    func keyCounts(release: RealEtcd.Version, holdLimit: Duration) async throws {
+        try await withRealEtcd(members: 3, version: release) { etcd in
+            try await withObserver { observer in
+                var target = ClusterTarget(endpoints: etcd.endpoints)
+                target.holdLimit = holdLimit
+                let client = try MemberFinder(engine: sharedEngine).client(for: etcd.endpoints[0], of: target)
+                for number in holdLimit == .zero ? [1] : [1, 2] {
+                    try await client.put(PutRequest("key-\(number)", "value"))
+                    // A member that has not applied the write would keep its count for a while.
+                    try await eventually(timeout: .seconds(20)) {
+                        await judge(target, observer).0.members.allSatisfy {
+                            $0.status.answer?.answer.revision == Int64(number + 1)
+                        }
+                    }
+                    try await eventually(timeout: .seconds(20)) {
+                        let seen = await observer.observe(target, named: "test", timeout: .seconds(5), countsKeys: true)
+                        return seen.members.map { [$0.keyCount?.keys, $0.keyCount?.revision] }
+                            == Array(repeating: [Int64(number), Int64(number + 1)], count: 3)
+                    }
+                }
             }
         }
     }

@@ -37,7 +37,7 @@ extension RecordDescription {
         let members =
             section(
                 "Members",
-                text.members(report.members + report.learners) + memberNotes(status.members + status.learners))
+                text.members(report) + memberNotes(status.members + status.learners))
             + (checkup.map { connections($0.status) } ?? [])
         return facts(rows) + members
             + (trends.map { TrendText(trends: $0, now: now, paint: paint) }.map { section($0.title, $0.lines) } ?? [])

@@ -105,11 +105,13 @@ struct CheckCommand: Command {
         let timeout: Duration = isShort ? Self.timeoutInOutage : timeout
         // The members are probed in any case: the report always lists them.
         let patience: Duration = isWanted(.health) ? timeout : min(timeout, .seconds(5))
-        var seen = await HealthObserver(finder: finder).observe(target, named: "check", timeout: patience)
+        var seen = await HealthObserver(finder: finder).observe(
+            target, named: "check", timeout: patience, countsKeys: true)
         if let published = await PublishedPorts(seen, target, finder) {
             try session.warnOnce(published.warning)
             target.endpointMap.merge(published.map) { given, _ in given }
-            seen = await HealthObserver(finder: finder).observe(target, named: "check", timeout: patience)
+            seen = await HealthObserver(finder: finder).observe(
+                target, named: "check", timeout: patience, countsKeys: true)
         }
         report.add(seen)
         target.metricsURLs = members.metricsURLs(of: seen.members.map(\.endpoint), isOnNode: true)

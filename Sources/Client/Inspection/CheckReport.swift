@@ -39,10 +39,17 @@ struct CheckReport: Structure {
         }
         let newest = statuses.compactMap(\.raftIndex).max()
         members = statuses.map { MemberReport($0, newest: newest) }.sorted { $0.status.name < $1.status.name }
+        markMembers([], [])
     }
 
     mutating func add(_ type: InspectionType, _ judgement: Judgement) {
         inspections.append(CheckedInspection(type, judgement))
+        if type == .consistency { markMembers(judgement.findings, judgement.evidence) }
+    }
+
+    private mutating func markMembers(_ findings: [Finding], _ evidence: [MemberEvidence]) {
+        let differences: MemberDifferences = MemberDifferences(members.map(\.status), findings, evidence, at: time)
+        members = members.map { $0.marked(by: differences) }
     }
 
     /// Adds what was read for the only check of the last inspection.
@@ -72,7 +79,8 @@ struct CheckReport: Structure {
         func head(_ title: String, _ verdict: Verdict, _ message: String) -> String {
             "\(paint(.bold, title))  \(paint(verdict.style, verdict.rawValue))  \(message.printable)"
         }
-        var all: [[String]] = members.isEmpty && inspections.isEmpty ? [] : [text.members(members)]
+        var all: [[String]] =
+            members.isEmpty && inspections.isEmpty ? [] : [MemberTable(members: members, paint: paint, now: now).lines]
         for inspection in inspections {
             let findings = text.findings(Symptoms.explaining(inspection.findings.map { ReportedFinding($0) }))
             let body: [String] = inspection.table(paint) + findings + inspection.details(paint)

@@ -7,7 +7,7 @@ struct ClusterText {
     let now: Timestamp
 
     func lines(_ cluster: ClusterReport) -> [String] {
-        [headline(cluster)] + members(cluster.members + cluster.learners).map { "  \($0)" }
+        [headline(cluster)] + members(cluster).map { "  \($0)" }
             + facts(cluster).map { "  \($0)" }
             + findings(cluster.findings).map { "  \($0)" }
     }
@@ -29,20 +29,11 @@ struct ClusterText {
         return "\(paint(.bold, cluster.displayName))  \(state)  \(facts.joined(separator: ", "))"
     }
 
-    func members(_ members: [MemberReport]) -> [String] {
-        guard !members.isEmpty else { return ["no members yet"] }
-        var table = TextTable(
-            ["MEMBER", "ROLE", "PHASE", "VERSION", "DB SIZE", "IN USE", "REVISION", "LAG"], rightAligned: [4, 5, 6, 7])
-        for member in members {
-            let status = member.status
-            table.add([
-                .init(status.name), .init(status.role.rawValue), .init(status.phase.rawValue, status.phase.style),
-                .init(status.version.isEmpty ? "-" : status.version), .init(status.dbSize?.rounded ?? "-"),
-                .init(status.dbSizeInUse?.rounded ?? "-"), .init(status.revision.map { String($0) } ?? "-"),
-                .init(member.lag.map { String($0) } ?? "-"),
-            ])
-        }
-        return table.lines(paint)
+    func members(_ cluster: ClusterReport) -> [String] {
+        MemberTable(
+            members: cluster.members + cluster.learners, version: cluster.version,
+            comparison: cluster.inspections.compactMap(\.comparison).max { $0.time < $1.time }, paint: paint, now: now
+        ).lines
     }
 
     /// Returns the table of inspections, backups and trial restores with their ages.

@@ -91,7 +91,8 @@ struct ClusterObserver: Sendable {
         var attempts: Int = 0
         while true {
             let begin: ContinuousClock.Instant = .now
-            let seen: HealthObservation = await health.observe(target, named: key, timeout: timeout, withLearners: true)
+            let seen: HealthObservation = await health.observe(
+                target, named: key, timeout: timeout, withLearners: true, countsKeys: true)
             attempts += 1
             let isSound: Bool = seen.members.allSatisfy(\.isServing) && seen.membershipProblem == nil
             if !engine.hasStalled(since: begin) || attempts == 3 || isSound { return seen }

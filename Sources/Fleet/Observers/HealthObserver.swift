@@ -1,4 +1,5 @@
 import Etcd
+import Inspectors
 public import Model
 import Transport
 
@@ -11,18 +12,22 @@ import Transport
 public struct HealthObserver: Sendable {
     private let finder: MemberFinder
     private let quotas: MemberQuotas
+    private let counter: KeyCounter
     private let newConnections: NewConnections = NewConnections()
 
     public init(finder: MemberFinder) {
         self.finder = finder
         quotas = MemberQuotas(finder: finder)
+        counter = KeyCounter(finder: finder)
     }
 
     /// Observes a cluster; returns after `timeout` at the latest, with the evidence so far.
     ///
     /// The members of `spec.learners` are probed only `withLearners`, because one that is far away may take long.
+    /// With `countsKeys`, members also get the number of their keys, which sometimes costs a request (``KeyCounter``).
     public func observe(
-        _ target: ClusterTarget, named name: String, timeout: Duration, withLearners: Bool = false
+        _ target: ClusterTarget, named name: String, timeout: Duration, withLearners: Bool = false,
+        countsKeys: Bool = false
     ) async -> HealthObservation {
         let (start, deadline) = (Timestamp.now, ContinuousClock.now + timeout)
         var membership = await finder.members(of: target, named: name, timeout: timeout / 3, followsChanges: true)
@@ -44,7 +49,13 @@ public struct HealthObserver: Sendable {
             members = await climbAll(membership, until: deadline)
         }
         await connectAnew(to: &members, of: membership, named: name, until: deadline)
-        let learners = withLearners ? await climbLearners(membership, after: members, until: deadline) : []
+        var learners = withLearners ? await climbLearners(membership, after: members, until: deadline) : []
+        if countsKeys {
+            let common: Int64? = KeyCountPace.commonRevision(of: members)
+            await counter.count(&members, membership.members, common: common, of: target, named: name, until: deadline)
+            await counter.count(
+                &learners, membership.learners, common: common, of: target, named: name, until: deadline)
+        }
         var observation = HealthObservation(
             takenAt: .now, members: members, membershipProblem: membership.problem, quota: target.quota,
             expectedClusterID: target.expectedClusterID, strangers: membership.strangers)

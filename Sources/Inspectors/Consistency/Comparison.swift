@@ -16,34 +16,11 @@ struct Comparison {
 
     var revision: Int64? { lastRound?.revision }
 
-    /// The hash, if all compared members have the same.
-    var hash: UInt32? {
-        guard lastRound?.source != .backups else { return nil }
-        let hashes = Set(comparableHashes(in: lastRound).map(\.hash))
-        return hashes.count == 1 ? hashes.first : nil
-    }
-
-    /// The number of keys, if all counted members have the same.
-    var keys: Int64? {
-        let counts = Set(lastRound?.keys.compactMap(\.answer) ?? [])
-        return counts.count == 1 ? counts.first : nil
-    }
-
     /// The number of members whose hash was compared, or 1 for a voter without peers.
     var compared: Int { isSingle ? 1 : comparableHashes(in: lastRound).count }
 
-    /// The kind of the evidence and its age; nil if no values were compared.
-    var evidence: String? {
-        guard let source = lastRound?.source, let time = observation.comparedAt else { return nil }
-        let age: String = (observation.takenAt - time).ageText
-        return switch source {
-        case .hashes: "hashes, \(age) old"
-        case .keptHashes: "hashes of a compaction, \(age) old"
-        case .snapshots: "snapshots, \(age) old"
-        case .backups: "backups of all members, \(age) old"
-        case .none: nil
-        }
-    }
+    /// The kind of the evidence; nil if no values were compared.
+    var evidence: String? { lastRound?.source.words }
 
     private var isSingle: Bool { lastRound?.source == ComparisonSource.none }
 
@@ -184,7 +161,7 @@ extension Comparison {
         return round.learnerKeys.filter { $0.value != keys }.sorted { $0.key < $1.key }.map { name, own in
             Finding(
                 .learnerDiffers, .warning, members: [name],
-                "\(name) holds different data: it has \(own) keys at revision \(round.revision), but the voting members have \(keys)",
+                "\(name) holds different data: it has \(own.counted("key")) at revision \(round.revision), but the voting members have \(keys)",
                 remedy: "The controller replaces its data, unless spec.repair is Manual. To do so now, run "
                     + "\(metadata.command("remove-member \(metadata.name) \(name)")).")
         }

@@ -173,8 +173,10 @@ package struct ComparisonRun: Sendable {
 
     private mutating func countIfDue() -> Action? {
         let step: ComparisonPlan.Step = plan.step
+        let shown: [Int] = compared.filter { observation.members[$0].gauges?.keys != nil }
+        let differ: Bool = Set(shown.map { observation.members[$0].gauges?.keys }).count > 1
         let isDue: Bool =
-            order.isRequested || observation.didCountsDiffer
+            order.isRequested || observation.didCountsDiffer || order.isDoubted && differ
             || observation.countedAt.map { now - $0 >= order.interval - order.lead } ?? true
         // Members that hash also count.
         guard isDue, step != .compare(.hashes), !observation.isHalted else { return compareIfDue() }
@@ -185,8 +187,6 @@ package struct ComparisonRun: Sendable {
             return begin(.counts)
         }
         observation.counts.removeAll { !$0.differs }
-        let shown: [Int] = compared.filter { observation.members[$0].gauges?.keys != nil }
-        let differ: Bool = Set(shown.map { observation.members[$0].gauges?.keys }).count > 1
         return differ ? .compareGauges(shown) : endCounts(differ: false)
     }
 

@@ -81,10 +81,8 @@ public struct ConsistencyInspector: Inspector {
 
     private func message(_ verdict: Verdict, _ comparison: Comparison, _ findings: [Finding]) -> String {
         if verdict == .consistent {
-            let keys = comparison.keys.map { ", \($0) keys" } ?? ""
-            let hash = comparison.hash.map { ", hash \($0)" } ?? ""
             let members = comparison.compared == 1 ? "1 member" : "\(comparison.compared) members agree"
-            return "\(members) at revision \(comparison.revision.map { String($0) } ?? "?")\(keys)\(hash)"
+            return "\(members) at revision \(comparison.revision.map { String($0) } ?? "?")"
                 + [comparison.evidence.map { "evidence: \($0)" }, comparison.waiting].compactMap {
                     $0.map { "; \($0)" }
                 }.joined()

@@ -11,7 +11,10 @@ extension MemberStatus {
     public mutating func update(from member: MemberHealth) {
         name = member.name
         endpoint = member.endpoint
-        if let id = member.id { self.id = id.text }
+        if let id = member.id?.text, id != self.id {
+            self.id = id
+            keyCount = nil
+        }
         let isServing = member.isServing
         guard let sample = member.status.answer?.answer else {
             role = member.isLearner ? .learner : .unknown
@@ -29,6 +32,8 @@ extension MemberStatus {
         version = sample.version
         dbSize = ByteCount(sample.dbSize)
         dbSizeInUse = ByteCount(sample.dbSizeInUse)
+        // A member that has gone back has other data.
+        keyCount = member.keyCount ?? (sample.revision < revision ?? 0 ? nil : keyCount)
         revision = sample.revision
         raftTerm = Int64(clamping: sample.raftTerm)
         raftIndex = Int64(clamping: sample.raftIndex)

@@ -57,6 +57,9 @@ public struct MemberStatus: Structure {
     public var dbSizeInUse: ByteCount?
     public var defragmentationTime: Timestamp?
     public var revision: Int64?
+    public var keys: Int64?
+    public var keysRevision: Int64?
+    public var keysTime: Timestamp?
     public var raftTerm: Int64?
     public var raftIndex: Int64?
     public var raftAppliedIndex: Int64?
@@ -75,6 +78,11 @@ public struct MemberStatus: Structure {
     /// Since when its process runs but does not serve.
     public var unhealthyTime: Timestamp?
     public var message = ""
+
+    public var keyCount: KeyCount? {
+        get { keys.flatMap { keys in keysTime.map { KeyCount(keys, at: keysRevision, time: $0) } } }
+        set { (keys, keysRevision, keysTime) = (newValue?.keys, newValue?.revision, newValue?.time.wholeSeconds) }
+    }
 
     /// Whether the member still has to join the running cluster.
     public var isJoining: Bool { joiningFor != nil }
@@ -111,6 +119,11 @@ public struct MemberStatus: Structure {
         Field("dbSizeInUse", \.dbSizeInUse, "The part of the database file that is in use."),
         Field("defragmentationTime", \.defragmentationTime, "When Lodestone last defragmented the database."),
         Field("revision", \.revision, "The member's revision when last observed."),
+        Field("keys", \.keys, "The number of the member's keys at keysTime."),
+        Field(
+            "keysRevision", \.keysRevision, "The revision of that count; missing if etcd's gauge gave it during writes."
+        ),
+        Field("keysTime", \.keysTime, "When that count was last known to hold."),
         Field("raftTerm", \.raftTerm, "The member's raft term when last observed."),
         Field("raftIndex", \.raftIndex, "The member's committed raft index when last observed."),
         Field("raftAppliedIndex", \.raftAppliedIndex, "The member's applied raft index when last observed."),

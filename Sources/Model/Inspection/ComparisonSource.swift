@@ -13,6 +13,17 @@ public enum ComparisonSource: String, Sendable {
 
     /// The name of the figure in the evidence of a member.
     public static let figure: String = "evidence"
+
+    /// The evidence in a sentence; nil if no values were compared.
+    package var words: String? {
+        switch self {
+        case .hashes: "hashes"
+        case .keptHashes: "hashes of a compaction"
+        case .snapshots: "snapshots"
+        case .backups: "backups of all members"
+        case .none: nil
+        }
+    }
 }
 
 extension EtcdInspection {

@@ -116,6 +116,8 @@ public struct MemberHealth: Sendable, Equatable {
     public var newConnectionFailure: EvidenceFailure?
     /// How many connections the member has ended so far; each restart ends one.
     public var lostConnections = 0
+    /// The newest count of its keys, which an earlier probe can have made; nil if there is none.
+    public var keyCount: KeyCount?
     /// The URLs at which the other members reach it; none if they are unknown.
     public var peerURLs: [String] = []
 

@@ -55,6 +55,7 @@ extension EtcdClusterStatus {
 
     private static func keepFigures(of before: MemberStatus, in member: inout MemberStatus) {
         Routine.keep(before.revision, in: &member.revision)
+        Routine.keep(before.keyCount, in: &member.keyCount)
         Routine.keep(before.dbSize, in: &member.dbSize)
         Routine.keep(before.dbSizeInUse, in: &member.dbSizeInUse)
         // etcd's internal raft entries change these without any write of a client.

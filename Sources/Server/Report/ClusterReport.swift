@@ -72,6 +72,9 @@ public struct MemberReport: Structure {
     public var status = MemberStatus()
     /// How many raft entries it is behind the most advanced member; nil if it does not serve or its index is unknown.
     public var lag: Int64?
+    public var revisionDiffers: Bool?
+    public var keysDiffer: Bool?
+    public var areKeysStale: Bool?
 
     public init() {}
 
@@ -86,7 +89,17 @@ public struct MemberReport: Structure {
     /// Creates the report of a member of `spec.learners`; its lag counts only if the status is recent.
     init(learner: MemberStatus, isCurrent: Bool) { (status, lag) = (learner, isCurrent ? learner.lag?.entries : nil) }
 
-    /// The fields: those of the member's status, and the lag.
+    /// The report with the marks of its revision and its key count.
+    package func marked(by differences: MemberDifferences) -> MemberReport {
+        var report: MemberReport = self
+        (report.revisionDiffers, report.keysDiffer) = (
+            differences.revisionDiffers(at: status), differences.keysDiffer(at: status)
+        )
+        report.areKeysStale = status.keyCount?.isStale(at: differences.now)
+        return report
+    }
+
+    /// The fields: those of the member's status, the lag, and the marks.
     public static let fields: [Field<MemberReport>] = [
         Field("name", \.status.name, "The member's name."),
         Field("id", \.status.id, "The member ID that etcd assigned."),
@@ -97,6 +110,21 @@ public struct MemberReport: Structure {
         Field("dbSize", \.status.dbSize, "The size of the database file."),
         Field("dbSizeInUse", \.status.dbSizeInUse, "The part of the database file that is in use."),
         Field("revision", \.status.revision, "The member's revision."),
+        Field(
+            "revisionDiffers", \.revisionDiffers,
+            "Whether the last comparison found another revision; missing if unknown."),
+        Field("keys", \.status.keys, "The number of the member's keys at keysTime."),
+        Field(
+            "keysRevision", \.status.keysRevision,
+            "The revision of that count; missing if etcd's gauge gave it during writes."),
+        Field("keysTime", \.status.keysTime, "When that count was last known to hold."),
+        Field("keysStale", \.areKeysStale, "Whether that count is older than a minute."),
+        Field(
+            "keysDiffer", \.keysDiffer,
+            "Whether it differs from the other counts at its revision; missing without such counts."),
+        Field(
+            "figuresTime", \.status.figuresTime,
+            "The time of the revision and the sizes, if the member no longer answers."),
         Field("lag", \.lag, "How many raft entries the member is behind the most advanced one."),
         Field("restarts", \.status.restarts, "How many times the process was restarted."),
         Field("message", \.status.message, "The reason for the phase."),
@@ -115,6 +143,7 @@ public struct InspectionReport: Structure {
     public var interval: Duration?
     public var isStale = false
     public var message = ""
+    public var comparison: LastComparison?
 
     public init() {}
 
@@ -128,6 +157,9 @@ public struct InspectionReport: Structure {
         Field("interval", \.interval, "The interval between two runs."),
         Field("stale", \.isStale, "Whether the next run is overdue."),
         Field("message", \.message, "The reason for the verdict, with figures."),
+        Field(
+            "comparison", \.comparison,
+            "The last comparison of the members' values, which can be older than the last run."),
     ]
 }
 

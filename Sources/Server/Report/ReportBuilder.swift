@@ -84,8 +84,11 @@ public struct ReportBuilder: Sendable {
         if cluster.metadata.deletionTimestamp != nil { report.phase = .deleting }
         report.message = status.conditions[.ready]?.message ?? ""
         let newest = status.members.compactMap(\.raftIndex).max()
-        report.members = status.members.map { MemberReport($0, newest: newest) }
-        report.learners = status.learners.map { MemberReport(learner: $0, isCurrent: !cluster.isStale(at: now)) }
+        let differences: MemberDifferences = MemberDifferences(of: cluster, inspections, at: now)
+        report.members = status.members.map { MemberReport($0, newest: newest).marked(by: differences) }
+        report.learners = status.learners.map {
+            MemberReport(learner: $0, isCurrent: !cluster.isStale(at: now)).marked(by: differences)
+        }
         let inspected = inspectionReports(cluster, inspections)
         report.inspections = inspected.map(\.report)
         let backup = backupReport(cluster, backups)
@@ -116,8 +119,11 @@ public struct ReportBuilder: Sendable {
         var report = base
         (report.state, report.phase) = (.hibernated, .hibernated)
         report.message = cluster.status.conditions[.ready]?.message ?? ""
-        report.members = cluster.status.members.map { MemberReport($0, newest: nil) }
-        report.learners = cluster.status.learners.map { MemberReport(learner: $0, isCurrent: false) }
+        let differences: MemberDifferences = MemberDifferences(of: cluster, [], at: now)
+        report.members = cluster.status.members.map { MemberReport($0, newest: nil).marked(by: differences) }
+        report.learners = cluster.status.learners.map {
+            MemberReport(learner: $0, isCurrent: false).marked(by: differences)
+        }
         report.backup = backupReport(cluster, backups).report
         report.backup.isOverdue = false
         return report
@@ -243,6 +249,7 @@ public struct ReportBuilder: Sendable {
         report.interval = inspection.interval
         report.time = status.lastRunTime
         report.lastVerdict = status.verdict
+        report.comparison = inspection.lastComparison
         report.message = status.message
         guard let time = status.lastRunTime else {
             report.message = inspection.spec.suspend ? "suspended before its first run" : "has not run yet"

@@ -30,7 +30,7 @@ struct EtcdCommandTests {
             let check = try await run("check --endpoints \(endpoint)", .findings)
             #expect(check.output.ranges(of: "WARNING").count == 2 && check.output.contains("to etcd 3.5.33"))
             for part in [
-                "Leader", "Health  Healthy", "Consistency  Consistent", "3001 keys", "Findings      none", "HASH",
+                "Leader", "Health  Healthy", "Consistency  Consistent", " 3001 ", "Findings      none", "HASH",
             ] {
                 #expect(check.output.contains(part), "\(part) is missing in:\n\(check.output)")
             }

@@ -24,10 +24,10 @@ struct ReportTextTests {
                 1 cluster: 1 OK. 3 of 3 members serve. Findings: none.
 
                 orders  OK  Running, etcd 3.4.23, Local, revision 10234
-                  MEMBER     ROLE       PHASE     VERSION   DB SIZE    IN USE   REVISION   LAG
-                  orders-0   Leader     Running   3.4.23     20 MiB   8.6 MiB      10234     0
-                  orders-1   Follower   Running   3.4.23     20 MiB   8.6 MiB      10234     1
-                  orders-2   Follower   Running   3.4.23     20 MiB   8.6 MiB      10234     2
+                  MEMBER     ROLE       PHASE     REVISION   KEYS   LAG   DB SIZE    IN USE
+                  orders-0   Leader     Running      10234      -     0    20 MiB   8.6 MiB
+                  orders-1   Follower   Running      10234      -     1    20 MiB   8.6 MiB
+                  orders-2   Follower   Running      10234      -     2    20 MiB   8.6 MiB
                   Health        Healthy      4s ago   3 of 3 members serve
                   Consistency   Consistent   4s ago   3 members agree at revision 10230: 10000 keys
                   Backup        Stored       5m ago   orders-20270115-074500, revision 10000, 9.2 MiB; 3 kept; next in 55m
@@ -67,10 +67,10 @@ struct ReportTextTests {
                 1 cluster: 1 critical. 2 of 3 members serve. Findings: 1 critical, 2 warnings, 1 info.
 
                 orders  Critical  Degraded, etcd 3.4.23, Local, revision 10234
-                  MEMBER     ROLE       PHASE        VERSION   DB SIZE    IN USE   REVISION   LAG
-                  orders-0   Leader     Running      3.4.23     20 MiB   8.6 MiB      10234     0
-                  orders-1   Follower   Running      3.4.23     20 MiB   8.6 MiB      10234     1
-                  orders-2   Unknown    BackingOff   -               -         -          -     -
+                  MEMBER     ROLE       PHASE        REVISION   KEYS   LAG   DB SIZE    IN USE
+                  orders-0   Leader     Running         10234      -     0    20 MiB   8.6 MiB
+                  orders-1   Follower   Running         10234      -     1    20 MiB   8.6 MiB
+                  orders-2   Unknown    BackingOff          -      -     -         -         -
                   Health        Unknown    50s ago   stale; last verdict Healthy: 3 of 3 members serve
                   Consistency   Diverged   4s ago    orders-2 differs
                   Backup        None       never     no schedule

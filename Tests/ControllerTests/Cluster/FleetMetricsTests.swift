@@ -42,6 +42,23 @@ struct FleetMetricsTests {
         #expect(Self.series("cluster", of: "lodestone_cluster_members_ready", age: 600).isEmpty)
     }
 
+    @Test("Key counts are compared at one revision only, and an old one has no sample")
+    func keyCounts() {
+        var cluster = EtcdCluster()
+        cluster.metadata = ObjectMeta(name: "orders")
+        let counts: [(keys: Int64, revision: Int64, age: Int64)] = [
+            (7, 9, 5), (7, 9, 5), (6, 9, 5), (5, 8, 5), (4, 9, 61),
+        ]
+        cluster.status.members = counts.map { count in
+            var member = MemberStatus()
+            member.keyCount = KeyCount(count.keys, at: count.revision, time: Self.now - .seconds(count.age))
+            return member
+        }
+        let families = FleetMetrics.families(clusters: [cluster], inspections: [], at: Self.now)
+        #expect(families.first { $0.name == "lodestone_member_keys" }?.samples.map(\.value) == [7, 7, 6, 5])
+        #expect(families.first { $0.name == "lodestone_member_keys_differ" }?.samples.map(\.value) == [0, 0, 1])
+    }
+
     @Test("Several inspections of one type have one value for each series")
     func furtherInspections() {
         func inspection(_ name: String, age: Int64) -> EtcdInspection {

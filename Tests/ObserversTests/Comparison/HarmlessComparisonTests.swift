@@ -94,7 +94,8 @@ struct HarmlessComparisonTests {
             var comparer = try Comparer(etcd)
             _ = try await comparer.compact(awaiting: [])
             let first = await comparer.judge()
-            #expect(first.verdict == .consistent && first.message.contains("21 keys"), "\(first)")
+            #expect(
+                first.verdict == .consistent && first.evidence.allSatisfy { $0.figures["keys"] == "21" }, "\(first)")
             #expect(await comparer.judge().message.contains("evidence: snapshots"))
             #expect(try await comparer.work() == [0, 3])
             let own = try await comparer.client.hashKV().hash
@@ -164,7 +165,8 @@ struct HarmlessComparisonTests {
             comparer.target.holdLimit = .seconds(60)
             _ = try await comparer.client.put("key", "value")
             let judgement = await comparer.judge(isRequested: true)
-            #expect(judgement.verdict == .consistent && judgement.message == "1 member at revision 2, 1 keys")
+            #expect(judgement.verdict == .consistent && judgement.message == "1 member at revision 2")
+            #expect(judgement.evidence.map { $0.figures["keys"] } == ["1"])
             #expect(try await comparer.work(of: [0]) == [0, 0])
         }
     }

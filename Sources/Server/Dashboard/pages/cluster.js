@@ -128,7 +128,8 @@ export function clusterPage(query, namespace, name) {
 /** The figures of the last comparison of the members' data, by member. */
 function comparison(inspections) {
   const status = inspections.find((one) => one.spec.type === "Consistency")?.status;
-  return Object.fromEntries((status?.evidence ?? []).map((one) => [one.member, { verdict: one.verdict, ...one.figures }]));
+  const isOfOtherMembers = status?.subject?.outdatedVerdict && status.verdict !== "Diverged";
+  return Object.fromEntries((isOfOtherMembers ? [] : status?.evidence ?? []).map((one) => [one.member, { verdict: one.verdict, ...one.figures }]));
 }
 
 /** The sign and the class for a member's data: equal only if the comparison found it equal. */
@@ -140,6 +141,39 @@ export function memberState(phase, clusterPhase) {
   if (["Pending", "Starting"].includes(phase)) return "Unknown";
   if (phase === "Stopped" && clusterPhase === "Hibernated") return "Hibernated";
   return phase === "Running" ? "OK" : "Critical";
+}
+
+/** The cell of a revision or a key count; `oldSince` is the time of a figure that is not current. */
+function figureCell(text, { differs, oldSince, title }) {
+  return h("td.n", { title }, differs ? h("b.critical", "≠ ", text) : h("span", { class: oldSince ? "unknown" : "" }, text),
+    oldSince && h("small", age(oldSince, { suffix: " ago" })));
+}
+
+function revisionCell({ revision, revisionDiffers, figuresTime }) {
+  if (revision == null) return h("td.n.unknown", "unknown");
+  const title = revisionDiffers ? "The revision differs from that of other members" : null;
+  return figureCell(`${figuresTime ? "≥ " : ""}${num(revision)}`, { differs: revisionDiffers, oldSince: figuresTime, title });
+}
+
+function keysCell({ keys, keysDiffer, keysRevision, keysStale, keysTime }, isSilent) {
+  if (keys == null) return h("td.n.unknown", "unknown");
+  const title = keysRevision == null ? "From the member's metrics" : `Counted at revision ${num(keysRevision)}`;
+  return figureCell(num(keys), { differs: keysDiffer, oldSince: (keysStale || isSilent) && keysTime, title });
+}
+
+const evidenceWords = { keptHashes: "hashes of a compaction", backups: "backups of all members" };
+
+/** When the keys were counted and the values compared. */
+function agesOfData(members, last) {
+  const counted = members.filter((one) => one.keysStale === false);
+  const revisions = new Set(counted.map((one) => one.keysRevision));
+  const [revision] = revisions;
+  const oldest = counted.map((one) => one.keysTime).sort()[0];
+  const apart = counted.length > 1 ? ", not at one revision: the numbers can differ. " : ". ";
+  const place = revisions.size === 1 && revision != null ? ` at revision ${num(revision)}. ` : apart;
+  return h("p.aside", oldest && ["Keys counted ", age(oldest, { suffix: " ago" }), place],
+    last && ["Values compared ", age(last.time, { suffix: " ago" }),
+      ` at revision ${num(last.revision)}, by ${evidenceWords[last.evidence] ?? last.evidence}.`]);
 }
 
 function memberTable(cluster, compared, quota, isSilent) {
@@ -156,13 +190,15 @@ function memberTable(cluster, compared, quota, isSilent) {
       : h("span.hash", { class: kind, title: `${hash ? `HashKV ${hash}` : "Backups"} at revision ${num(comparedRevision)}, ${comparedAt ? stamp(comparedAt) : ""}` }, sign, " ", hash ?? "backups");
     return h("tr", { class: isLearner ? "learner" : "" }, h("th", { scope: "row" }, member.name, h("small", member.endpoint?.replace(/^https?:\/\//, ""))), h("td", member.role === "Leader" ? h("b", "Leader") : isLearner ? "Learner" : member.role),
       h("td", { title: member.message }, h("span.state", { class: state === "OK" ? "" : state.toLowerCase() }, mark(state), isCurrent && !isHidden(member) ? words(member.phase) : "Unknown")),
-      h("td", member.version), h("td", gauge(size(member.dbSize), !isLearner && quota)), h("td.n", bytes(size(member.dbSizeInUse))), h("td.n", num(member.revision)),
-      h("td.n", member.lag == null ? (isLearner ? h("span.unknown", "unknown") : "–") : num(member.lag)), h("td", data), h("td.n", cluster.provider === "Local" ? num(member.restarts ?? 0) : "–"));
+      revisionCell(member), keysCell(member, isSilent),
+      h("td.n", member.lag == null ? (isLearner ? h("span.unknown", "unknown") : "–") : num(member.lag)), h("td", data),
+      h("td", member.version), h("td", gauge(size(member.dbSize), !isLearner && quota)), h("td.n", bytes(size(member.dbSizeInUse))), h("td.n", cluster.provider === "Local" ? num(member.restarts ?? 0) : "–"));
   };
-  const titles = [["Member"], ["Role"], ["Phase"], ["Version"], ["Database"], ["In use", "n"], ["Revision", "n"], ["Lag", "n", "Raft entries behind the most advanced member"], ["Same data", "", "HashKV of each member at one revision"], ["Restarts", "n"]];
+  const titles = [["Member"], ["Role"], ["Phase"], ["Revision", "n"], ["Keys", "n"], ["Lag", "n", "Raft entries behind the most advanced member"], ["Same data", "", "HashKV of each member at one revision"], ["Version"], ["Database"], ["In use", "n"], ["Restarts", "n"]];
   return [h("h2", "Members"), h("div.scroll", { tabindex: 0, role: "region", "aria-label": "Members" }, h("table",
     h("thead", h("tr", titles.map(([title, kind, help]) => h("th", { scope: "col", class: kind, title: help }, title)))), h("tbody", all.map(row)))),
-  check && h("p.verdict", mark(isSilent ? "Unknown" : meaning(check.verdict)), check.message, " ", check.time && h("span.aside", age(check.time, { suffix: " ago" })))];
+  check && h("p.verdict", mark(isSilent ? "Unknown" : meaning(check.verdict)), check.message, " ", check.time && h("span.aside", age(check.time, { suffix: " ago" }))),
+  agesOfData(all, check?.comparison)];
 }
 
 function factList(cluster, record, quota, scope, silences) {
