@@ -172,8 +172,9 @@ public struct Program: Sendable {
     }
 
     private func unknown(command name: String) -> UsageError {
-        let suggestion = closestWord(to: name, among: commands.map { $0.name })
-        return UsageError("unknown command \"\(name)\"" + (suggestion.map { "; did you mean \"\($0)\"?" } ?? ""))
+        let meant: [String] = CommandSuggestion.commands(for: name, among: commands.map { $0.name })
+        let choice: String = meant.map { "\"\($0)\"" }.joined(separator: " or ")
+        return UsageError("unknown command \"\(name)\"" + (meant.isEmpty ? "" : "; did you mean \(choice)?"))
     }
 
     private func unknown(option name: String) -> UsageError {
