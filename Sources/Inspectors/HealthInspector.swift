@@ -5,6 +5,8 @@ public struct HealthInspector: Inspector {
     public static let type = InspectionType.health
     private let thresholds: InspectionThresholds
     package let cluster: EtcdCluster?
+    /// The user of a check without a record.
+    package var login: CommandLogin?
     private let earlier: [Finding]
     /// In percent; nil if the check of the quota is switched off.
     private let quotaLimit: Int64?
@@ -37,7 +39,8 @@ public struct HealthInspector: Inspector {
         let members = observation.members
         let remedies = Remedies(
             cluster: cluster,
-            members: members.map { .init(name: $0.name, endpoint: $0.endpoint, id: $0.id, peerURLs: $0.peerURLs) })
+            members: members.map { .init(name: $0.name, endpoint: $0.endpoint, id: $0.id, peerURLs: $0.peerURLs) },
+            login: login)
         let results = members.map { ProbeResult(of: $0, in: observation, thresholds: thresholds) }
         let voters = zip(members, results).filter { !$0.0.isLearner }
         guard !voters.isEmpty else {
@@ -55,6 +58,13 @@ public struct HealthInspector: Inspector {
         }
         // If no member can be reached, one finding of the cluster replaces those of the members.
         if results.allSatisfy({ $0.isUnreachable }) { findings.removeAll { $0.code == .memberUnreachable } }
+        if members.count > 1, let refusal = results.first?.refusal, results.allSatisfy({ $0.refusal == refusal }) {
+            let message: String = "all \(members.count) members deny access: \(refusal)"
+            findings = [
+                Finding(
+                    .accessRefused, .critical, members: members.map(\.name), message, remedy: remedies.correctAccess)
+            ]
+        }
         findings += clusterFindings(observation, voters: voters, serving: serving, work, remedies)
         findings += newConnectionFindings(voters.filter(\.1.serves).map(\.0), remedies)
         findings += cluster.map { HistoryJudge(observation, of: $0).findings } ?? []
@@ -69,7 +79,7 @@ public struct HealthInspector: Inspector {
         }
         return Judgement(
             verdict: verdict,
-            message: message(verdict, serving: serving, voters: voters.count, findings: findings),
+            message: message(verdict, serving: serving, voters: voters.map(\.1), findings: findings),
             findings: findings.sorted { $1.severity < $0.severity },
             evidence: evidence)
     }
@@ -130,14 +140,15 @@ public struct HealthInspector: Inspector {
         return isFine && serving == voters.count ? .healthy : .degraded
     }
 
-    private func message(_ verdict: Verdict, serving: Int, voters: Int, findings: [Finding]) -> String {
+    private func message(_ verdict: Verdict, serving: Int, voters: [ProbeResult], findings: [Finding]) -> String {
         let worst = findings.max { $0.severity < $1.severity }
+        let count: String =
+            "\(serving) of \(voters.count.counted("voting member serves", "voting members serve")) linearizable reads"
         switch verdict {
-        case .healthy: return "\(serving) of \(voters) voting members serve linearizable reads"
-        case .quorumLost:
-            return "the cluster has no quorum: 0 of \(voters) voting members serve linearizable reads"
+        case .healthy: return count
+        case .quorumLost: return LostQuorum.headline(answering: voters.count(where: \.answers), of: voters.count)
         case .unknown: return worst?.message ?? "no member answers"
-        default: return worst?.message ?? "\(serving) of \(voters) voting members serve linearizable reads"
+        default: return worst?.message ?? count
         }
     }
 
@@ -187,7 +198,7 @@ public struct HealthInspector: Inspector {
                 Finding(
                     .memberRemoved, .warning, members: names,
                     "\(names.listed) \(names.count == 1 ? "was" : "were") removed from the cluster, which has "
-                        + "\(voters.count) voting \(voters.count == 1 ? "member" : "members") left",
+                        + "\(voters.count.counted("voting member")) left",
                     remedy: remedies.replace(names)))
         }
         return findings + IdentityJudge(observation, remedies).findings
@@ -223,15 +234,14 @@ public struct HealthInspector: Inspector {
                 voters.count == 1
                     ? "\(names[0]) does not answer: \(reason)"
                     : "none of \(voters.count) voting members answers: \(reason)",
-                remedy: remedies.start(names, hasQuorum: false)
+                remedy: remedies.firstContact ?? remedies.start(names, hasQuorum: false)
                     + (remedies.nodes?.regainQuorum(survivors: [], silent: names) ?? Remedy())
             )
         }
         let silent = voters.filter { !$0.1.answers }.map(\.0.name)
         return Finding(
             .quorumLost, .critical, members: names,
-            "the cluster has no quorum and rejects all writes: 0 of \(voters.count) voting members serve linearizable "
-                + "reads, \(quorum) are needed" + (silent.isEmpty ? "" : "; no answer from \(silent.listed)"),
+            "the cluster rejects all writes until it has a quorum of \(quorum.counted("member")) again",
             remedy:
                 "Do not remove members or data. \(remedies.start(silent.isEmpty ? names : silent, hasQuorum: false))"
                 + (remedies.nodes?.regainQuorum(survivors: names.filter { !silent.contains($0) }, silent: silent)

@@ -112,7 +112,7 @@ struct NodeRemedies {
 
     /// For the controller's copy of a client certificate; nil unless an import has made that copy.
     var renewCertificate: Remedy? {
-        guard let cluster, cluster.spec.tls?.secretRef?.name == "\(cluster.metadata.name)-import" else { return nil }
+        guard let cluster, cluster.spec.tls?.secretRef?.name == cluster.metadata.importSecretName else { return nil }
         guard !cluster.nodes.isEmpty else {
             return "After a renewal of the client certificate, run your lodestone import again."
         }

@@ -74,8 +74,10 @@ struct ProbeResult {
     }
 
     /// Whether the member rejected the user or the certificate.
-    var isRefused: Bool {
-        if case .refused = outcome { true } else { false }
+    var isRefused: Bool { refusal != nil }
+
+    var refusal: EvidenceFailure? {
+        if case .refused(let failure) = outcome { failure } else { nil }
     }
 
     /// Whether the member answered any request, so that the connection to it works.
@@ -128,13 +130,13 @@ struct ProbeResult {
             return Finding(
                 .memberSilent, severity, members: [name],
                 "\(Self.subject(member)) accepts connections, but requests fail: \(failure)",
-                remedy:
-                    "Check the scheme of the URL (http or https) and the certificates, then the log of etcd on \(name)."
+                remedy: remedies.firstContact
+                    ?? "Check the scheme of the URL (http or https) and the certificates, then the log of etcd on \(name)."
             )
-        case .silent(let failure):
+        case .silent:
             return Finding(
                 .memberSilent, severity, members: [name],
-                "\(Self.subject(member)) accepts connections but does not answer: \(failure)",
+                "\(Self.subject(member)) accepts connections but does not answer in time",
                 remedy: severity == .critical ? remedies.wake([name]) : remedies.wakeOrRepair([name]))
         case .readFailed(let failure) where [.timeout, .noLeader].contains(failure.failureClass):
             // Load, a defragmentation or a login without a quorum delays a read of a sound database too.

@@ -14,6 +14,8 @@ struct Remedies {
     /// The cluster's record; nil if the cluster is checked without a record.
     let cluster: EtcdCluster?
     let members: [Member]
+    /// The user of a check without a record.
+    var login: CommandLogin?
 
     private var isLocal: Bool { cluster?.spec.provider == .local }
 
@@ -57,8 +59,14 @@ struct Remedies {
         }
         if cluster?.spec.auth != nil { secrets.append("ETCDCTL_USER") }
         let list = urls.joined(separator: ",")
-        let steps = Remedy(inOrder: commands.map { "etcdctl --endpoints=\(list) \($0)" })
+        let steps = Remedy(inOrder: commands.map { etcdctlLine(list, $0) })
         return secrets.isEmpty ? steps : "\(steps) (needs \(secrets.listed))"
+    }
+
+    /// With a user, etcdctl asks for the password.
+    private func etcdctlLine(_ endpoints: String, _ command: ShellCommand) -> ShellCommand {
+        let user: [String] = login.map { ["--user=\($0.user)"] } ?? []
+        return "etcdctl --endpoints=\(endpoints) \(user) \(command)"
     }
 
     /// Saves a snapshot of a member, with the options that the command also needs.
@@ -66,8 +74,8 @@ struct Remedies {
         var options: [String] = []
         if url.hasPrefix("https://") { options += ["--cacert", "--cert", "--key"] }
         if cluster?.spec.auth != nil { options.append("--user") }
-        let command: Remedy = "`lodestone snapshot save --endpoints \(url) \(file)`"
-        return options.isEmpty ? command : "\(command) (needs \(options.listed))"
+        let command: ShellCommand = "lodestone snapshot save --endpoints \(url) \(login?.arguments ?? []) \(file)"
+        return options.isEmpty ? "\(command)" : "\(command) (needs \(options.listed))"
     }
 
     // MARK: The way to the members
@@ -81,12 +89,38 @@ struct Remedies {
         return "Run \(edit) and correct spec.endpoints."
     }
 
+    /// For a record that no member has ever answered, where a typing error is likelier than an outage; else nil.
+    var firstContact: Remedy? {
+        guard let cluster, cluster.spec.provider == .imported, cluster.status.clusterID.isEmpty,
+            members.allSatisfy({ $0.id == nil }), let edit = onCluster("edit")
+        else { return nil }
+        return "No member has ever answered, so check the host and the port of each endpoint. "
+            + "By default, etcd serves clients on port 2379. "
+            + "Check the scheme: https if the members use TLS, and http if they do not. "
+            + "To correct spec.endpoints or spec.tls, run \(edit). "
+            + "If both are right, check that etcd runs, and that no firewall blocks the controller's machine."
+    }
+
     /// Why members that belonged together may now belong to different clusters.
     static let emptyStart = "A member that starts with an empty directory may form its own cluster."
 
     /// For rejected users, passwords and certificates.
     var correctAccess: Remedy {
+        // A handshake with a port without TLS fails like one with a wrong certificate.
+        guard firstContact != nil, members.contains(where: { $0.endpoint.hasPrefix("https://") }),
+            let edit = onCluster("edit")
+        else { return correctCredentials }
+        return
+            "\(correctCredentials) No member has ever answered, so check the port and the scheme of each endpoint too: "
+            + "members without TLS need http. To correct spec.endpoints, run \(edit)."
+    }
+
+    private var correctCredentials: Remedy {
         let spec = cluster?.spec
+        if let login {
+            return "Check the password of the user \(login.user), and that it has the role root. With TLS, the members "
+                + "must also accept the certificate in --cert."
+        }
         guard cluster != nil else {
             return "Name a user with the role root: add --user root --password-file FILE. A user without a password "
                 + "needs --cert and --key with its name as the common name. The members must accept that certificate."
@@ -118,6 +152,7 @@ struct Remedies {
 
     /// For members that do not run, or cannot be reached.
     func start(_ names: [String], hasQuorum: Bool = true) -> Remedy {
+        if let firstContact { return firstContact }
         if let removal = removeStrays(among: names) {
             let own = names.filter { !isStray($0) }
             return own.isEmpty ? removal : "\(start(own)) \(removal)"
@@ -143,7 +178,7 @@ struct Remedies {
     /// For members that do not run while the others have a quorum.
     func startOrRepair(_ names: [String]) -> Remedy {
         let stopped: [String] = members.filter { names.contains($0.name) && !$0.endpoint.isEmpty }.map(\.name)
-        guard let nodes, !stopped.isEmpty else { return start(names) }
+        guard let nodes, !stopped.isEmpty, firstContact == nil else { return start(names) }
         guard nodes.pods != nil else { return start(names) + nodes.repair(stopped) }
         return "\(start(names)) If its data is lost, follow \"Replace a member by hand\" in import.md."
     }
@@ -175,6 +210,7 @@ struct Remedies {
 
     /// For members that accept connections but do not answer.
     func wake(_ names: [String]) -> Remedy {
+        if let firstContact { return firstContact }
         if isLocal, let restart = onMembers("restart", names) {
             return "While a quorum serves, the controller restarts \(names.listed) after a minute. To do it now, run "
                 + "\(restart). Without a quorum, follow the cluster's condition Progressing."
@@ -194,7 +230,7 @@ struct Remedies {
     var compareMemberLists: Remedy {
         if isLocal, let describe = onCluster("describe") { return "Run \(describe) to see the members." }
         let urls = members.map(\.endpoint).filter { !$0.isEmpty }
-        return "Compare the lists: \(Remedy(inOrder: urls.map { "etcdctl --endpoints=\($0) member list" }))."
+        return "Compare the lists: \(Remedy(inOrder: urls.map { etcdctlLine($0, "member list") }))."
     }
 
     /// Shows the members with their peer URLs.

@@ -157,6 +157,7 @@ struct HealthInspectorTests {
                 ["ClusterUnreachable"]
             ),
             ([.refused], .unknown, ["AccessRefused"]),
+            ([.refused, .refused, .refused], .unknown, ["AccessRefused"]),
             ([.readRefused], .unknown, ["AccessRefused"]),
             ([.refused, .readRefused], .unknown, ["AccessRefused", "AccessRefused"]),
             ([.readRefused, .dead], .unknown, ["AccessRefused", "ClusterUnreachable", "MemberUnreachable"]),

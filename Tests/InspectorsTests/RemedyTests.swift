@@ -23,6 +23,36 @@ struct RemedyTests {
     }
 
     @Test(
+        "A record that has never answered is sent to its endpoints, and a known cluster is not",
+        arguments: [HealthInspectorTests.State.dead, .silent, .hungUp, .refused], ["", "7"])
+    func firstContact(state: HealthInspectorTests.State, clusterID: String) {
+        var cluster = Self.cluster(.imported)
+        cluster.status.clusterID = clusterID
+        var member = HealthInspectorTests.member(1, state)
+        (member.id, member.endpoint) = (nil, "https://127.0.0.1:2397")
+        let findings = HealthInspector(thresholds: HealthInspectorTests.thresholds, cluster: cluster)
+            .inspect(HealthObservation(takenAt: .now, members: [member])).findings
+        #expect(!findings.isEmpty)
+        for remedy in findings.map(\.remedy) {
+            #expect(remedy.contains("spec.endpoints") == clusterID.isEmpty, "\(remedy)")
+            #expect(!clusterID.isEmpty || remedy.contains("port") && remedy.contains("scheme"))
+            #expect(!clusterID.isEmpty || !remedy.contains("recover"))
+        }
+    }
+
+    @Test("The commands in the remedies of a check have its user")
+    func login() throws {
+        var inspector = HealthInspector(thresholds: HealthInspectorTests.thresholds)
+        inspector.login = CommandLogin(user: "admin", passwordFile: "my password")
+        var members = [.serving, .serving, .noRead].enumerated().map { HealthInspectorTests.member($0 + 1, $1) }
+        members[2].peerURLs = ["http://127.0.0.1:2380"]
+        let findings = inspector.inspect(HealthObservation(takenAt: .now, members: members)).findings
+        let commands = try #require(findings.first { $0.code == .memberReadFails }).remedySteps.commands.map(\.line)
+        #expect(commands.count == 3 && commands[0].contains("--user admin --password-file 'my password' backup.db"))
+        #expect(commands.dropFirst().allSatisfy { $0.contains(" --user=admin member ") })
+    }
+
+    @Test(
         "Only an error of the read calls for a replacement, and only while the other members serve",
         arguments: [EvidenceFailure.Class.timeout, .noLeader, .other], [HealthInspectorTests.State.serving, .late])
     func replacement(failure: EvidenceFailure.Class, others: HealthInspectorTests.State) throws {

@@ -47,7 +47,7 @@ struct ImportPlan: Sendable {
         return secret.data.isEmpty ? nil : secret
     }
 
-    private var secretName: String { "\(metadata.name)-import" }
+    private var secretName: String { metadata.importSecretName }
 
     /// Writes how the members are reached into a new or an existing record.
     func connect(_ cluster: inout EtcdCluster) {

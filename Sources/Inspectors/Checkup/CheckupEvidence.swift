@@ -11,6 +11,8 @@ public struct CheckupEvidence: Sendable {
     var past = CheckupMemory()
     /// The cluster's record; nil if the cluster is checked without one.
     public var cluster: EtcdCluster?
+    /// The user of a check without a record.
+    package var login: CommandLogin?
     /// The cluster's backups, in any order; nil if they are unknown.
     public var backups: [EtcdBackup]?
     /// The machines that run members; nil if they are unknown.
@@ -91,7 +93,8 @@ public struct CheckupEvidence: Sendable {
     /// Writes the commands of remedies.
     var remedies: Remedies {
         Remedies(
-            cluster: cluster, members: observation.members.map { .init(name: $0.name, endpoint: $0.endpoint) })
+            cluster: cluster, members: observation.members.map { .init(name: $0.name, endpoint: $0.endpoint) },
+            login: login)
     }
 
     /// Whether a finding is open with a severity or a higher one, so that its lower edge counts.

@@ -9,6 +9,8 @@ public struct ConsistencyInspector: Inspector {
     public static let type = InspectionType.consistency
     private let thresholds: InspectionThresholds
     private let cluster: EtcdCluster?
+    /// The user of a check without a record.
+    package var login: CommandLogin?
 
     /// Creates an inspector.
     ///
@@ -25,7 +27,7 @@ public struct ConsistencyInspector: Inspector {
             cluster: cluster,
             members: observation.members.map {
                 .init(name: $0.name, endpoint: $0.endpoint, id: $0.id, peerURLs: $0.peerURLs)
-            })
+            }, login: login)
         guard !observation.members.isEmpty else {
             return .unobserved(
                 observation.membershipProblem?.message ?? "no member is known",

@@ -1,7 +1,7 @@
 import Model
 
 extension FindingCode {
-    /// A member ended unexpectedly a short time ago, and the controller restarted it.
+    /// A member ended unexpectedly a short time ago, and the controller restarted or replaced it.
     static let memberRestarted: FindingCode = "MemberRestarted"
 }
 
@@ -22,8 +22,11 @@ extension ReportBuilder {
             newest[name] = max(newest[name] ?? time, time)
         }
         return newest.sorted { ($1.value, $0.key) < ($0.value, $1.key) }.map { name, time in
+            // Each end of a process is counted, and only a new member begins at 0 again.
+            let isNew: Bool = cluster.status.members.contains { $0.name == name && $0.restarts == 0 }
             var finding = Finding(
-                .memberRestarted, .info, members: [name], "\(name) ended unexpectedly and was restarted",
+                .memberRestarted, .info, members: [name],
+                "\(name) ended unexpectedly and was \(isNew ? "replaced by a new member" : "restarted")",
                 remedy: "Run \(cluster.metadata.command("describe ec \(cluster.metadata.name)")) to see why it ended.")
             finding.since = time
             return finding

@@ -106,7 +106,7 @@ public struct ReportBuilder: Sendable {
         let exports: [Finding] = ExpiringExports.findings(of: cluster, at: now)
         let all =
             (own + exports + stopped + ofGateways + ofRollouts).map { ReportedFinding($0) }
-            + inspected.flatMap(\.findings)
+            + PhaseFinding.addingProcesses(of: cluster, to: inspected.flatMap(\.findings))
         report.findings = Symptoms.explaining(Self.withoutDuplicates(all))
         report.state = Self.state(report)
         return report
@@ -202,7 +202,7 @@ public struct ReportBuilder: Sendable {
         return [
             Finding(
                 .membersDownWhilePaused, .warning, members: down,
-                "\(down.count == 1 ? "1 member is" : "\(down.count) members are") down and not restarted, "
+                "\(down.count.counted("member is", "members are")) down and not restarted, "
                     + "because spec.paused is true", remedy: remedy)
         ]
     }

@@ -38,6 +38,15 @@ struct ProductionChecklistTests {
         }
     }
 
+    @Test("Only a record that an import has made is sent to the import", arguments: ["orders-import", "own"])
+    mutating func origin(secret: String) {
+        (cluster.metadata.name, cluster.spec.backup, cluster.spec.auth) = ("orders", nil, ClusterAuth())
+        cluster.spec.auth?.secretRef.name = secret
+        let remedies = ProductionChecklist(cluster, report, setup).items.map(\.encoded.json).joined()
+        #expect(remedies.contains("import again") == (secret == "orders-import"))
+        #expect(remedies.contains("Set spec.backup with") == (secret == "own"))
+    }
+
     @Test("Only a storage that is known to be on another machine is done")
     mutating func storages() {
         let paths: [String: ChecklistItem.State] = [

@@ -79,6 +79,7 @@ struct ReportBuilderTests {
     func restarted() {
         func report(_ ages: [(member: Int, age: Int64)]) -> ClusterReport {
             only { cluster in
+                cluster.status.members[1].restarts = 2
                 cluster.status.lastErrors = ages.map { member, age in
                     RecordedError(code: "MemberExited", description: "orders-\(member): etcd ended", at: F.ago(age))
                 }
@@ -87,6 +88,8 @@ struct ReportBuilderTests {
         let report = report([(1, 5), (1, 60), (0, 30), (2, 601), (9, 5)])
         #expect(codes(report) == ["MemberRestarted", "MemberRestarted"] && report.state == .ok)
         #expect(report.findings.map(\.finding.members) == [["orders-1"], ["orders-0"]])
+        let endings = report.findings.map { $0.finding.message.split(separator: " and was ").last }
+        #expect(endings == ["restarted", "replaced by a new member"])
     }
 
     @Test("Backups that not all controllers have promise no restore to any point in time")
@@ -211,9 +214,7 @@ struct ReportBuilderTests {
             }, [health])
         #expect(codes(lost) == ["ClusterQuorumLost", "MemberUnreachable", "QuorumLost", "BackupOverdue"])
         #expect(lost.findings.map(\.cause) == [nil] + Array(repeating: .clusterQuorumLost, count: 3))
-        #expect(
-            lost.findings[0].finding.message
-                == "no quorum, so the cluster rejects all writes: the cluster is QuorumLost; no answer from: orders-0")
+        #expect(lost.findings[0].finding.message.hasPrefix("no quorum: 2 of 3 members answer"))
     }
 
     @Test("A slow disk explains slow probes")

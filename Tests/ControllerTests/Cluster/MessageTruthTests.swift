@@ -124,7 +124,7 @@ struct MessageTruthTests {
         let finding = try #require(ReportedProblems.collect(records, at: Desk.start + .seconds(50)).problems.first)
             .finding
         #expect(finding.since == Desk.start + .seconds(40))
-        #expect(finding.message == "the cluster has no quorum; no answer from: m1, m2")
+        #expect(finding.message == "no quorum: 1 of 3 members answers" && finding.members == ["m1", "m2"])
         #expect(finding.remedy == "Start etcd on m1 and m2.")
     }
 

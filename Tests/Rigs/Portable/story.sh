@@ -35,7 +35,7 @@ start_etcd
 etcdctl --endpoints $url put /app/limits good
 # This version of etcd has known defects, which are findings.
 lodestone check --endpoints $url >/tmp/check.log || [ $? -eq 3 ]
-grep '1 of 1 voting members' /tmp/check.log
+grep '1 of 1 voting member' /tmp/check.log
 
 echo "== import, with a backup"
 start_controller

@@ -40,12 +40,18 @@ package struct ProductionChecklist: Sendable {
     private var name: String { cluster.metadata.name }
     private var isImported: Bool { cluster.spec.provider == .imported }
 
+    /// Whether `lodestone import` has left its Secret or its nodes in the record; a manifest leaves neither.
+    private var isFromImport: Bool {
+        let secrets: [String?] = [cluster.spec.tls?.secretRef?.name, cluster.spec.auth?.secretRef.name]
+        return isImported && (secrets.contains(cluster.metadata.importSecretName) || !cluster.nodes.isEmpty)
+    }
+
     private func setting(_ field: String) -> Remedy {
         "Set spec.\(field) with \(cluster.metadata.command("edit ec \(name)"))."
     }
 
     private func option(_ option: String, or field: String) -> Remedy {
-        isImported ? "Run the import again with \(option)." : setting(field)
+        isFromImport ? "Run the import again with \(option)." : setting(field)
     }
 
     /// An open item for the first finding with one of these codes.

@@ -16,7 +16,9 @@ struct PhaseFinding {
         let message = said.isEmpty ? "the cluster is \(cluster.status.phase.rawValue)" : said
         var finding: Finding
         switch cluster.status.phase {
-        case .failed: finding = Finding(.clusterFailed, .critical, message, remedy: describe)
+        case .failed:
+            let remedy: Remedy = LostQuorum.isHeadline(message) ? describe + afterLossOfData : describe
+            finding = Finding(.clusterFailed, .critical, message, remedy: remedy)
         case .quorumLost: finding = lostQuorum(message)
         case .degraded: finding = degraded(message)
         default: return nil
@@ -25,8 +27,38 @@ struct PhaseFinding {
         return PlannedWork(on: cluster, at: now)?.explaining(finding) ?? finding
     }
 
+    /// The findings with what the controller knows about stopped processes, which says more than a failed connection.
+    static func addingProcesses(of cluster: EtcdCluster, to findings: [ReportedFinding]) -> [ReportedFinding] {
+        var all: [ReportedFinding] = findings
+        for member in cluster.status.members where [.failed, .backingOff].contains(member.phase) {
+            guard !member.message.isEmpty else { continue }
+            let message: String = FixedPhrase.subject(member.name).before(member.message)
+            let own: Int? = all.firstIndex {
+                $0.finding.code == .memberUnreachable && $0.finding.members == [member.name]
+            }
+            if let own, all[own].severity > .info { all[own].finding.message = message }
+            // If no member answers, the health inspection has one finding for all of them.
+            if own == nil, let whole = findings.first(where: { $0.finding.code == .clusterUnreachable }) {
+                var single: ReportedFinding = whole
+                (single.finding.code, single.finding.members) = (.memberUnreachable, [member.name])
+                single.finding.message = message
+                all.append(single)
+            }
+        }
+        return all
+    }
+
     private var describe: Remedy {
         "Run \(cluster.metadata.command("describe ec \(cluster.metadata.name)")) to see the members, conditions and events."
+    }
+
+    private var afterLossOfData: Remedy {
+        if cluster.status.isFollowing, cluster.spec.repair == .automatic {
+            return " If the majority of the members lost their data, the migration refills the standby."
+        }
+        guard cluster.spec.provider == .local else { return Remedy() }
+        return " If the majority of the members lost their data, run "
+            + "\(cluster.metadata.command("recover \(cluster.metadata.name)")) to see what is left."
     }
 
     private func degraded(_ message: String) -> Finding {
@@ -43,20 +75,18 @@ struct PhaseFinding {
         let silent = Set(found.filter { $0.code == .memberSilent || $0.code == .memberUnreachable }.flatMap(\.members))
         let down = voters.filter { ![.running, .unhealthy].contains($0.phase) || silent.contains($0.name) }.map(\.name)
         let names = down.isEmpty ? voters.map(\.name) : down
-        var message = said.contains("quorum") ? said : "no quorum, so the cluster rejects all writes: \(said)"
-        if !names.isEmpty {
-            message += "; \(down.isEmpty ? "not serving" : "no answer from"): \(names.joined(separator: ", "))"
-        }
+        let message: String =
+            LostQuorum.isHeadline(said)
+            ? said : LostQuorum.headline(answering: voters.count - down.count, of: voters.count)
         let isImported: Bool = cluster.spec.provider == .imported
         let cause: Finding? = found.first { $0.code == .quorumLost || isImported && $0.code == .clusterUnreachable }
         var remedy: Remedy = cause?.remedySteps ?? "Do not remove members or data. \(describe)"
-        if cluster.status.isFollowing, cluster.spec.repair == .automatic {
-            remedy += " If the majority of the members lost their data, the migration refills the standby."
-        } else if cluster.spec.provider == .local {
-            remedy +=
-                " If the majority of the members lost their data, run "
-                + "\(cluster.metadata.command("recover \(cluster.metadata.name)")) to see what is left."
+        // The controller does not restart these members, so the quorum does not return by itself.
+        let failed: Int = voters.count { $0.phase == .failed }
+        if failed > 0, failed * 2 >= voters.count {
+            remedy = "Do not remove members or data. \(describe)"
         }
+        remedy += afterLossOfData
         var finding = Finding(.clusterQuorumLost, .critical, members: names, message, remedy: remedy)
         // Ready has been false since the first member failed.
         let available = cluster.status.conditions[.available]

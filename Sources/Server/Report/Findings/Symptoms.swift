@@ -14,11 +14,13 @@ package enum Symptoms {
         .clusterQuorumLost: ofMissingMembers.union(ofMissingReads).union([
             .quorumLost, .clusterUnreachable, .clusterDegraded, .statusStale,
         ]),
+        .clusterFailed: [.memberUnreachable, .clusterUnreachable],
         .quorumLost: ofMissingMembers.union(ofMissingReads),
         .clusterUnreachable: ofMissingMembers.union(ofMissingReads),
         .clusterDegraded: ofMissingMembers,
         .memberUnreachable: [.quorumAtRisk, .notCompared],
         .memberSilent: [.quorumAtRisk, .notCompared],
+        .accessRefused: [.notCompared],
         .statusStale: [.inspectionStale, .gatewayUnknown, .storageNotChecked],
         .alarmNoSpace: [.quotaNearlyUsed, "QuotaFillsUp"],
         .quotaNearlyUsed: ["QuotaFillsUp"],
@@ -81,6 +83,18 @@ package enum Symptoms {
         return findings.indices.filter { roots[$0] == $0 }.map { index in
             (findings[index], findings.indices.filter { $0 != index && roots[$0] == index }.map { findings[$0] })
         }
+    }
+
+    /// Whether a finding says why a member is down; for a reader it is then a cause of the finding that sums it up.
+    package static func isCause(_ finding: Finding) -> Bool {
+        [.memberUnreachable, .memberSilent, .memberReadFails].contains(finding.code)
+    }
+
+    /// Whether an explained finding is about members that the remedy of the other one does not cover.
+    package static func needsOwnRemedy(_ explained: Finding, besides finding: Finding) -> Bool {
+        // The members that are left only wait for the others.
+        if explained.code == .memberWithoutQuorum, finding.code == .clusterQuorumLost { return false }
+        return !explained.members.isEmpty && Set(explained.members).isDisjoint(with: finding.members)
     }
 
     /// The findings that no other finding explains.
