@@ -127,26 +127,11 @@ enum HelpText {
         let width = max(min(rows.map(\.left.count).max() ?? 0, 34), minimumWidth) + 2
         let lines = rows.map { left, right in
             let padding = String(repeating: " ", count: max(0, width - left.count))
-            let wrapped = wrap(right, width: 118 - width).joined(separator: "\n" + String(repeating: " ", count: width))
+            let wrapped = LineWrap(width: 118 - width).lines(right).joined(
+                separator: "\n" + String(repeating: " ", count: width))
             let gap = left.count >= width ? "\n" + String(repeating: " ", count: width) : padding
             return left + gap + wrapped
         }
         return "\(title):\n" + lines.joined(separator: "\n")
-    }
-
-    /// Breaks a text into lines of at most `width` characters.
-    static func wrap(_ text: String, width: Int) -> [String] {
-        var lines = [""]
-        for word in text.split(separator: " ") {
-            let line = lines[lines.count - 1]
-            if line.isEmpty {
-                lines[lines.count - 1] = String(word)
-            } else if line.count + 1 + word.count <= width {
-                lines[lines.count - 1] += " \(word)"
-            } else {
-                lines.append(String(word))
-            }
-        }
-        return lines
     }
 }

@@ -75,7 +75,7 @@ struct DescribeCommand: Command {
     ) async throws -> RecordDescription {
         let client = connection.client
         let namespace = document[path: "metadata", "namespace"]?.string
-        var description = RecordDescription(kind: kind.kind, now: session.now(), paint: session.console.paint)
+        var description = RecordDescription(kind: kind.kind, now: session.now(), paint: session.console.page)
         if kind.kind != Event.kind {
             let name = document[path: "metadata", "name"]?.string ?? ""
             let uid = document[path: "metadata", "uid"]?.string ?? ""

@@ -205,7 +205,7 @@ extension RecordDescription {
     /// The values are never shown.
     func secret(_ secret: Secret) -> [String] {
         let sizes = secret.data.sorted { $0.key < $1.key }.map { key, text in
-            "\(key): \(Base64.decode(text)?.count ?? 0) bytes"
+            "\(key): \((Base64.decode(text)?.count ?? 0).counted("byte"))"
         }
         return facts([("Type", secret.type)]) + section("Data", sizes)
     }

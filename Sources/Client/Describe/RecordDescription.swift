@@ -31,7 +31,7 @@ struct RecordDescription {
         }
         lines += conditions(document)
         if kind != Secret.kind { lines += rest(document) }
-        return lines + eventLines()
+        return paint.fitting(lines + eventLines())
     }
 
     // MARK: Parts that every record has

@@ -35,7 +35,7 @@ struct TrendText {
     /// The heading, with the time that the lines cover.
     var title: String {
         let minutes = Int((trends.step * trends[.used].count).seconds / 60)
-        return "Trends of the last " + (minutes % 60 == 0 ? "\(minutes / 60) hours" : "\(minutes) minutes")
+        return "Trends of the last " + (minutes % 60 == 0 ? (minutes / 60).counted("hour") : minutes.counted("minute"))
     }
 
     /// One line for each metric with known values, and one for the changes; none if nothing is known.

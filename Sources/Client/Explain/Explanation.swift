@@ -99,8 +99,10 @@ struct Explanation {
     }
 
     private static func wrapped(_ text: String, by indentation: Int) -> [String] {
-        text.split(separator: "\n").flatMap { HelpText.wrap(String($0), width: 100) }
-            .map { String(repeating: " ", count: indentation) + $0 }
+        let margin: String = String(repeating: " ", count: indentation)
+        return text.split(separator: "\n").flatMap {
+            LineWrap(width: 100 + indentation).lines(String($0), after: margin)
+        }
     }
 }
 

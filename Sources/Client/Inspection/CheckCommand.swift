@@ -117,8 +117,11 @@ struct CheckCommand: Command {
         target.metricsURLs = members.metricsURLs(of: seen.members.map(\.endpoint), isOnNode: true)
         // The checkup reports a database near its quota too.
         if isWanted(.checkup) { seen.quota = nil }
+        let login: CommandLogin? = members.user.map { CommandLogin(user: $0, passwordFile: members.passwordFile) }
         if isWanted(.health) {
-            report.add(.health, HealthInspector(thresholds: InspectionThresholds()).inspect(seen))
+            var inspector: HealthInspector = HealthInspector(thresholds: InspectionThresholds())
+            inspector.login = login
+            report.add(.health, inspector.inspect(seen))
         }
         if isWanted(.consistency) {
             var budget = ComparisonBudget()
@@ -127,7 +130,9 @@ struct CheckCommand: Command {
                 try await MemberSnapshot.hashes(of: $0, named: $1, at: $2, scratch: scratch)
             }
             let observation = await observer.observe(target, named: "check", timeout: timeout, budget: &budget)
-            var judgement = ConsistencyInspector(thresholds: InspectionThresholds()).inspect(observation)
+            var inspector: ConsistencyInspector = ConsistencyInspector(thresholds: InspectionThresholds())
+            inspector.login = login
+            var judgement = inspector.inspect(observation)
             await nameKeys(in: &judgement, of: observation, finder, target, in: session)
             report.add(.consistency, judgement)
         }
@@ -137,6 +142,7 @@ struct CheckCommand: Command {
             // The comparison above delays writes, which must not look like trouble.
             let first = await observer.observe(target, named: "check", timeout: timeout)
             var evidence = CheckupEvidence(first)
+            evidence.login = login
             evidence.writes = await writes(first, finder, target)
             if checks.contains(where: { $0.comparesCounters }),
                 first.members.contains(where: { $0.metrics.answer != nil })
@@ -175,7 +181,7 @@ struct CheckCommand: Command {
 
     private func show(_ report: CheckReport, in session: Session) throws {
         guard !output.isDocument else { return try session.console.write(output.text(of: report.encoded)) }
-        for line in report.lines(session.console.paint, at: session.now()) { try session.console.print(line) }
+        for line in report.lines(session.console.page, at: session.now()) { try session.console.print(line) }
     }
 
     private func isWanted(_ type: InspectionType) -> Bool { only.map { $0.type == type } ?? true }

@@ -92,7 +92,7 @@ struct CheckReport: Structure {
             let findings: [String] = text.findings(node.findings.map { ReportedFinding($0) })
             all.append([head("Node", node.verdict, node.message)] + findings.map { "  \($0)" })
         }
-        return Array(all.joined(separator: [""]))
+        return paint.fitting(Array(all.joined(separator: [""])))
     }
 }
 

@@ -142,11 +142,11 @@ struct InspectCommand: Command {
         if let format = OutputFormat(argument: output.rawValue), format.isDocument {
             try session.console.write(format.text(of: result.encoded))
         } else {
-            let paint = session.console.paint
+            let paint = session.console.page
             let findings = ClusterText(paint: paint, now: session.now()).findings(
                 result.findings.map { ReportedFinding($0) })
             let lines = CheckedInspection.table([check], paint) + findings + result.details(paint)
-            for line in lines { try session.console.print(line) }
+            for line in paint.fitting(lines) { try session.console.print(line) }
         }
         return exitCode(of: check, result.findings)
     }

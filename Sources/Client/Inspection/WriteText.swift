@@ -7,7 +7,7 @@ struct WriteText {
 
     /// Returns the table of prefixes.
     var lines: [String] {
-        let count = report.writes == 1 ? "1 write" : "\(report.writes) writes"
+        let count = report.writes.counted("write")
         let head = "\(count) in \(report.duration.seconds.tenths)s, seen by \(report.source) at \(report.time)"
         guard !report.prefixes.isEmpty else { return [paint(.dim, head.printable)] }
         var table = TextTable(

@@ -7,9 +7,12 @@ struct ClusterText {
     let now: Timestamp
 
     func lines(_ cluster: ClusterReport) -> [String] {
-        [headline(cluster)] + members(cluster).map { "  \($0)" }
-            + facts(cluster).map { "  \($0)" }
-            + findings(cluster.findings).map { "  \($0)" }
+        let tables: [String] = members(cluster) + facts(cluster)
+        // On a terminal the worst fact comes first.
+        let isUrgent: Bool = paint.columns != nil && cluster.findings.contains { $0.severity > .info }
+        let body: [String] =
+            isUrgent ? blocks(of: cluster.findings) + [""] + tables : tables + findings(cluster.findings)
+        return [headline(cluster)] + body.map { $0.isEmpty ? "" : "  \($0)" }
     }
 
     private func headline(_ cluster: ClusterReport) -> String {
@@ -206,32 +209,22 @@ struct ClusterText {
     /// Returns the findings with their consequences and remedies.
     func findings(_ findings: [ReportedFinding]) -> [String] {
         guard !findings.isEmpty else { return [paint(.bold, "Findings") + "      none"] }
-        var lines = [paint(.bold, "Findings")]
-        let width = findings.map(\.severity.rawValue.count).max() ?? 0
-        let indent = String(repeating: " ", count: width + 4)
-        func title(_ finding: Finding) -> String {
-            let members = finding.members.joined(separator: ", ").printable
-            return finding.code.rawValue + (members.isEmpty ? "" : " (\(members))")
+        let heading: [String] = [paint(.bold, "Findings")]
+        if paint.columns != nil { return heading + blocks(of: findings).map { $0.isEmpty ? "" : "  \($0)" } }
+        let width: Int = findings.map(\.severity.rawValue.count).max() ?? 0
+        return heading + texts(of: findings).flatMap { $0.plainLines(labelWidth: width) }.map { "  \($0)" }
+    }
+
+    private func texts(of findings: [ReportedFinding]) -> [FindingText] {
+        Symptoms.grouping(findings).map { reported, explained in
+            FindingText(finding: reported.finding, explained: explained.map(\.finding), paint: paint, now: now)
         }
-        for (reported, consequences) in Symptoms.grouping(findings) {
-            let finding = reported.finding
-            let label = finding.severity.rawValue.uppercased()
-            let padding = String(repeating: " ", count: width - label.count)
-            let since = finding.since.map { ", for \(max(.zero, now - $0).ageText)" } ?? ""
-            lines.append(
-                "  \(paint(finding.severity.style, label))\(padding)  \(title(finding))\(since): "
-                    + finding.message.printable)
-            var remedies = [finding.remedy]
-            for other in consequences.map(\.finding) {
-                let message = other.message == finding.message ? "" : ": \(other.message.printable)"
-                lines.append("\(indent)Consequence: \(title(other))\(message)")
-                // The remedy of the cause does not cover another member.
-                let isElsewhere = !other.members.isEmpty && Set(other.members).isDisjoint(with: finding.members)
-                if isElsewhere, !remedies.contains(other.remedy) { remedies.append(other.remedy) }
-            }
-            lines += remedies.filter { !$0.isEmpty }.map { "\(indent)Remedy: \($0.printable)" }
-        }
-        return lines
+    }
+
+    /// The findings for a terminal, with empty lines between them, and with room for an indent of four columns.
+    private func blocks(of findings: [ReportedFinding]) -> [String] {
+        let wrap: LineWrap = LineWrap(width: (paint.columns ?? .max) - 4)
+        return Array(texts(of: findings).map { $0.lines(wrap) }.joined(separator: [""]))
     }
 }
 

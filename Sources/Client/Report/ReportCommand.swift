@@ -151,7 +151,7 @@ struct ReportCommand: Command {
 
     private func lines(of report: StatusReport, _ session: Session) -> [String] {
         guard output.isDocument else {
-            return ReportText(paint: session.console.paint, detail: detail, isSelection: !isWholeFleet).lines(report)
+            return ReportText(paint: session.console.page, detail: detail, isSelection: !isWholeFleet).lines(report)
         }
         // The console adds the end of the last line.
         let text = output.text(of: report.encoded)

@@ -24,7 +24,9 @@ struct ReportText {
     private static let noClusters = "No clusters are declared. See \"lodestone apply --help\"."
     private static let noMatch = "No cluster matches the selection. See \"lodestone get ec -A\"."
 
-    func lines(_ report: StatusReport) -> [String] {
+    func lines(_ report: StatusReport) -> [String] { paint.fitting(wholeLines(report)) }
+
+    private func wholeLines(_ report: StatusReport) -> [String] {
         var lines = [paint(.bold, "Lodestone status report") + paint(.dim, "  \(report.time)")]
         lines += summary(of: report)
         if let backup = report.selfBackup { lines.append(line(backup, at: report.time)) }
@@ -101,7 +103,7 @@ struct ReportText {
         ]
         let found = findings.filter { $0.0 > 0 }.map { paint($0.1.style, "\($0.0) \($0.2)") }.joined(separator: ", ")
         return [
-            "\(summary.clusters) cluster\(summary.clusters == 1 ? "" : "s"): \(counts). "
+            "\(summary.clusters.counted("cluster")): \(counts). "
                 + "\(ServingCount(summary.serving, of: summary.members, hidden: hidden)). "
                 + "Findings: \(found.isEmpty ? "none" : found)."
         ]

@@ -31,6 +31,8 @@ public struct Console: Sendable {
     public private(set) var paint: Paint
     /// The height of the terminal in lines; nil if it is unknown.
     private let height: @Sendable () -> Int?
+    /// The width of the terminal in columns; nil if it is unknown.
+    private let width: @Sendable () -> Int?
     private var output: @Sendable (String) throws(OutputClosed) -> Void
     private var errors: @Sendable (String) throws(OutputClosed) -> Void
     /// Writes bytes that need not be text; nil to write them as text.
@@ -42,7 +44,7 @@ public struct Console: Sendable {
     /// Creates a console that writes with two functions.
     public init(
         isTerminal: Bool = false, errorsAreTerminal: Bool = false, usesColour: Bool = false,
-        height: @escaping @Sendable () -> Int? = { nil },
+        height: @escaping @Sendable () -> Int? = { nil }, width: @escaping @Sendable () -> Int? = { nil },
         output: @escaping @Sendable (String) throws(OutputClosed) -> Void,
         errors: @escaping @Sendable (String) throws(OutputClosed) -> Void,
         data: (@Sendable ([UInt8]) throws(OutputClosed) -> Void)? = nil
@@ -51,6 +53,7 @@ public struct Console: Sendable {
         self.errorsAreTerminal = errorsAreTerminal
         paint = Paint(isEnabled: usesColour, seal: String(UInt64.random(in: 0 ... .max)))
         self.height = height
+        self.width = width
         self.output = output
         self.errors = errors
         self.data = data
@@ -68,6 +71,7 @@ public struct Console: Sendable {
                 let rows = Int(lodestone_terminal_rows(STDOUT_FILENO))
                 return rows > 0 ? rows : nil
             },
+            width: { Self.columns(environment, ofTerminal: Int(lodestone_terminal_columns(STDOUT_FILENO))) },
             output: { (text) throws(OutputClosed) in try write(text, to: STDOUT_FILENO) },
             errors: { (text) throws(OutputClosed) in
                 do throws(OutputClosed) {
@@ -92,6 +96,14 @@ public struct Console: Sendable {
         if !["", "0"].contains(environment["CLICOLOR_FORCE", default: ""]) { return true }
         return isTerminal && environment["TERM"] != "dumb" && environment["CLICOLOR"] != "0"
     }
+
+    /// The width for text: that of `COLUMNS`, or else of the terminal; nil if neither is known.
+    static func columns(_ environment: [String: String], ofTerminal own: Int) -> Int? {
+        [environment["COLUMNS"].flatMap { Int($0) } ?? 0, own].first { $0 > 0 }
+    }
+
+    /// The paint of a page that fits the present width of the terminal; in a pipe or a file, lines stay whole.
+    var page: Paint { paint.fitted(to: isTerminal ? width() : nil) }
 
     func coloured(_ colour: CommonOptions.Colour) -> Console {
         let usesColour: Bool =

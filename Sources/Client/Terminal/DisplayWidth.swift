@@ -8,6 +8,13 @@ extension String {
         isPrintableASCII() ? utf8.count : reduce(0) { $0 + $1.displayWidth }
     }
 
+    /// The number of terminal columns of a text that may have the emphasis of a ``Paint``.
+    var visibleWidth: Int {
+        guard utf8.contains(0x1B) else { return displayWidth }
+        let pieces: [Substring] = split(separator: "\u{1B}", omittingEmptySubsequences: false)
+        return (pieces.prefix(1) + pieces.dropFirst().map { $0.drop { $0 != "m" }.dropFirst() }).joined().displayWidth
+    }
+
     /// The text with spaces added at its end, up to `width` columns.
     func padded(to width: Int) -> String {
         self + String(repeating: " ", count: max(0, width - displayWidth))

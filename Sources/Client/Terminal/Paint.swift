@@ -1,6 +1,6 @@
 import Model
 
-/// The emphasis of text on a terminal.
+/// The emphasis and the width of text on a terminal.
 public struct Paint: Sendable {
     public enum Style: String, Sendable {
         /// Important text.
@@ -22,6 +22,8 @@ public struct Paint: Sendable {
     ///
     /// Texts from records cannot imitate them, because the digits are secret.
     private let seal: String
+    /// The number of columns to which text is fitted; nil if lines have any length.
+    private(set) var columns: Int?
 
     /// Creates a paint.
     ///
@@ -36,6 +38,23 @@ public struct Paint: Sendable {
 
     public func callAsFunction(_ style: Style, _ text: String) -> String {
         isEnabled && !text.isEmpty ? "\u{1B}[\(style.rawValue)\(seal)m\(text)\u{1B}[0\(seal)m" : text
+    }
+
+    /// The same paint for a number of columns; below 40, a line would have too few words to read.
+    func fitted(to columns: Int?) -> Paint {
+        var paint: Paint = self
+        paint.columns = columns.map { max($0, 40) }
+        return paint
+    }
+
+    /// Breaks text for a block that may get an indent of two columns; nil if lines have any length.
+    var blockWrap: LineWrap? { columns.map { LineWrap(width: $0 - 2) } }
+
+    /// Breaks the lines of a page that are still too long.
+    func fitting(_ lines: [String]) -> [String] {
+        guard let columns else { return lines }
+        return lines.flatMap { $0.split(separator: "\n", omittingEmptySubsequences: false) }
+            .flatMap { LineWrap(width: columns).fitting(String($0)) }
     }
 
     /// Makes a text safe for a terminal.

@@ -47,7 +47,7 @@ extension RestoreProgressLine {
             }
         let message = status.message.isEmpty ? "waiting for the controller" : status.presentWork
         let needsLag: Bool = !status.phase.isOver && !message.contains("revisions behind")
-        let lag: String = status.lagRevisions.map { needsLag ? "; \($0) revisions behind" : "" } ?? ""
+        let lag: String = status.lagRevisions.map { needsLag ? "; \($0.counted("revision")) behind" : "" } ?? ""
         try show(status.phase.rawValue, percent, message + lag)
     }
 }

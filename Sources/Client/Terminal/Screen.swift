@@ -1,3 +1,5 @@
+import Model
+
 /// Uses the whole terminal for a page that is redrawn.
 ///
 /// At the end the terminal shows its previous content again.
@@ -36,7 +38,8 @@ final class Screen {
         if lines.count > height {
             shown = lines.prefix(height - 1)
             shown.append(
-                console.paint(.dim, "... \(lines.count - height + 1) more lines; enlarge the terminal to see them"))
+                console.paint(
+                    .dim, "... \((lines.count - height + 1).counted("more line")); enlarge the terminal to see them"))
         }
         try console.draw(Array(shown))
     }

@@ -16,7 +16,12 @@ public struct TextTable: Sendable {
         }
 
         public init(stringLiteral value: String) { self.init(value) }
+
+        fileprivate func painted(_ paint: Paint) -> String { style.map { paint($0, text) } ?? text }
     }
+
+    /// The fewest columns in which sentences are easy to read.
+    private static let narrowestText: Int = 32
 
     private let headings: [String]
     private let rightAligned: Set<Int>
@@ -43,24 +48,48 @@ public struct TextTable: Sendable {
 
     /// The lines of the table, the headings first.
     ///
-    /// `widths` sets a minimum width for each column.
+    /// `widths` sets a minimum width for each column. If the paint has a width, the table fits it: first with narrower
+    /// gaps, then with a last column that wraps, and at last as several tables that each repeat the first column.
     public func lines(_ paint: Paint, widths minimum: [Int] = [], headings showsHeadings: Bool = true) -> [String] {
         let widths = zip(self.widths, minimum + Array(repeating: 0, count: headings.count)).map { max($0, $1) }
-        let head = showsHeadings ? [line(headings.map { Cell($0, .dim) }, widths, paint)] : []
-        return head + rows.map { line($0, widths, paint) }
+        let all: [[Cell]] = (showsHeadings ? [headings.map { Cell($0, .dim) }] : []) + rows
+        func lines(of columns: [Int], gap: Int) -> [String] {
+            all.map { line($0, columns, widths, gap: gap, paint) }
+        }
+        func span(of columns: [Int], gap: Int) -> Int { columns.reduce(-gap) { $0 + widths[$1] + gap } }
+        let columns: [Int] = Array(headings.indices)
+        guard let wrap = paint.blockWrap, let last = columns.last else { return lines(of: columns, gap: 3) }
+        let endsInText: Bool = widths[last] > Self.narrowestText && !rightAligned.contains(last)
+        if let gap = (endsInText ? [3, 2] : [3, 2, 1]).first(where: { span(of: columns, gap: $0) <= wrap.width }) {
+            return lines(of: columns, gap: gap)
+        }
+        // The columns of each table; a text follows the last one.
+        var parts: [[Int]] = [[0]]
+        for column in columns.dropFirst().dropLast(endsInText ? 1 : 0) {
+            let part: [Int] = parts[parts.count - 1]
+            if part.count > 1, span(of: part + [column], gap: 2) > wrap.width { parts.append([0]) }
+            parts[parts.count - 1].append(column)
+        }
+        guard endsInText, last > 0, let others = parts.popLast() else { return parts.flatMap { lines(of: $0, gap: 2) } }
+        let start: Int = span(of: others, gap: 2) + 2
+        let withText: [String] = zip(all, lines(of: others, gap: 2)).flatMap { cells, lead -> [String] in
+            guard cells.count > last, !cells[last].text.isEmpty else { return [lead] }
+            let text: String = cells[last].painted(paint)
+            let padded: String = lead + String(repeating: " ", count: max(0, start - lead.visibleWidth))
+            if wrap.width - start >= Self.narrowestText { return wrap.lines(text, after: padded) }
+            // Texts stand under their rows, where a heading would belong to nothing.
+            return cells[last].text == headings[last] ? [lead] : [lead] + wrap.lines(text, after: "  ")
+        }
+        return parts.flatMap { lines(of: $0, gap: 2) } + withText
     }
 
-    private func line(_ cells: [Cell], _ widths: [Int], _ paint: Paint) -> String {
+    private func line(_ cells: [Cell], _ columns: [Int], _ widths: [Int], gap: Int, _ paint: Paint) -> String {
         var text = ""
-        for (column, cell) in cells.enumerated() where column < widths.count {
-            let padding = String(repeating: " ", count: max(0, widths[column] - cell.text.displayWidth))
-            let painted = cell.style.map { paint($0, cell.text) } ?? cell.text
-            if rightAligned.contains(column) {
-                text += padding + painted
-            } else {
-                text += column == cells.count - 1 ? painted : painted + padding
-            }
-            if column < cells.count - 1 { text += "   " }
+        for column in columns where column < cells.count {
+            let padding = String(repeating: " ", count: max(0, widths[column] - cells[column].text.displayWidth))
+            let painted: String = cells[column].painted(paint)
+            text += rightAligned.contains(column) ? padding + painted : painted + padding
+            text += String(repeating: " ", count: gap)
         }
         while text.last == " " { text.removeLast() }
         return text

@@ -76,6 +76,12 @@ static inline int lodestone_terminal_rows(int descriptor) {
     return ioctl(descriptor, TIOCGWINSZ, &size) == 0 ? size.ws_row : 0;
 }
 
+/// The width in columns of the terminal behind a descriptor; 0 if it is none or does not say.
+static inline int lodestone_terminal_columns(int descriptor) {
+    struct winsize size;
+    return ioctl(descriptor, TIOCGWINSZ, &size) == 0 ? size.ws_col : 0;
+}
+
 /// Whether the processor has the CRC32C instruction.
 static inline int lodestone_has_crc32c(void) {
 #if defined(__x86_64__)

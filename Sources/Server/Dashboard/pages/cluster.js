@@ -3,7 +3,7 @@ import { ask, askAll, recordPath, records } from "./api.js";
 import { feed } from "./feed.js";
 import { age, clock, now, stamp } from "./time.js";
 import { actions, changeOf, silencesOf } from "./actions.js";
-import { badge, brief, bytes, command, count, gauge, mark, meaning, num, oldRecords, remedy, size, stateOf, words } from "./parts.js";
+import { badge, bytes, command, count, gauge, headline, mark, meaning, num, oldRecords, remedyList, size, stateOf, words } from "./parts.js";
 import { checkList, connectionList, quotaOf, quotaUse } from "./checks.js";
 import { eventList, happenings } from "./events.js";
 import { addressOf, heading, pageLinks, scopeOf } from "./places.js";
@@ -25,15 +25,16 @@ export function clusterPage(query, namespace, name) {
   const scope = scopeOf(namespace);
   const head = part("div.title", (cluster, state) => [badge(state), heading(namespace, name),
       h("span.aside", `${cluster.provider}, etcd ${cluster.version || "unknown"}, ${words(cluster.phase)}`), cluster.observedTime && h("span.aside", "checked ", age(cluster.observedTime, { suffix: " ago", limit: state === "Hibernated" ? 0 : 120e3 }))]);
-  const article = (finding, offers) => h("article", { class: finding.severity.toLowerCase() },
-    h("h2", mark(finding.severity === "Critical" ? "Critical" : finding.severity === "Info" ? "OK" : "Attention"), h("span", brief(finding))),
-    brief(finding) !== finding.message && h("p", finding.message),
-    finding.remedy && h("p", h("b", "Remedy: "), remedy(finding.steps, (step) => button(step, offers, finding.code))),
+  const article = (finding, offers, causes = []) => h("article", { class: finding.severity.toLowerCase() },
+    h("h2", mark(finding.severity === "Critical" ? "Critical" : finding.severity === "Info" ? "OK" : "Attention"), h("span", headline(finding.message)[0])),
+    headline(finding.message).slice(1).map((detail) => h("p", detail)),
+    causes.map((cause) => h("p", h("b", "Cause: "), cause.message.split(". ")[0])),
+    finding.remedy && remedyList(finding.steps, (step) => button(step, offers, finding.code)),
     h("p.aside", words(finding.code), finding.since && [", since ", clock(finding.since), " UTC, ", age(finding.since)]));
   let isOpen = false; // Symptoms stay unfolded when their figures change.
   const findings = part("section.findings", (all = [], offers) => {
     const [causes, symptoms] = [all.filter((one) => !one.cause), all.filter((one) => one.cause)];
-    return all.length > 0 && [causes.map((one) => article(one, offers)), symptoms.length > 0 && h("details", { open: isOpen, ontoggle: ({ currentTarget }) => { isOpen = currentTarget.open; } },
+    return all.length > 0 && [causes.map((one) => article(one, offers, membersDown(one, symptoms))), symptoms.length > 0 && h("details", { open: isOpen, ontoggle: ({ currentTarget }) => { isOpen = currentTarget.open; } },
       h("summary", `${count(symptoms.length, "finding")} with the same cause`), symptoms.map((one) => article(one, offers)))];
   });
   const start = (label, preset) => offered().find(([one]) => one === label)?.[3](preset);
@@ -124,6 +125,11 @@ export function clusterPage(query, namespace, name) {
   }
   return { title: name, node, update, follows: { namespace, cluster: name } };
 }
+
+/** The findings that say why the members of a finding are down (`Symptoms.isCause`). */
+const membersDown = (finding, symptoms) => symptoms.filter(({ code, cause, message }) =>
+  cause === finding.code && message !== finding.message &&
+  ["MemberUnreachable", "MemberSilent", "MemberReadFails"].includes(code));
 
 /** The figures of the last comparison of the members' data, by member. */
 function comparison(inspections) {

@@ -1,7 +1,7 @@
 import { h, fill, part } from "./h.js";
 import { feed } from "./feed.js";
 import { age, now } from "./time.js";
-import { badge, brief, count, gauge, mark, num, pips, size, stateOf, states } from "./parts.js";
+import { badge, brief, count, gauge, headline, mark, num, pips, size, stateOf, states } from "./parts.js";
 import { list, nameOf } from "./list.js";
 import { causes, causesOf, fleetMap, work } from "./rail.js";
 import { lossHelp, lossOf } from "./recovery.js";
@@ -45,7 +45,7 @@ export function fleet(query) {
     const clusters = [...feed.clusters.values()];
     const { serving = 0, members = 0, ...all } = feed.report?.summary ?? {};
     const counts = Object.fromEntries(states.map((name) => [name, feed.isWhole ? clusters.filter((cluster) => stateOf(cluster) === name).length : all[name.toLowerCase()] ?? 0]));
-    summary.show({ ...counts, total: feed.isWhole ? clusters.length : all.clusters ?? 0 }, feed.isSilent ? "The present state is not known." : members ? `${num(serving)} of ${num(members)} voting members serve` : "", [...view.states]);
+    summary.show({ ...counts, total: feed.isWhole ? clusters.length : all.clusters ?? 0 }, feed.isSilent ? "The present state is not known." : members ? `${num(serving)} of ${count(members, "voting member")} ${members === 1 ? "serves" : "serve"}` : "", [...view.states]);
     rows.show(clusters.filter((cluster) => isWanted(cluster, view)), hint(clusters), isNew);
     sparks.update();
     saved.show(feed.report?.selfBackup, feed.isSilent);
@@ -87,7 +87,7 @@ const news = (cluster) => cluster.findings?.find((finding) => finding.severity =
 function problem(cluster) {
   const [worst, ...more] = causesOf(cluster);
   if (!worst) return h("span", stateOf(cluster) === "OK" ? news(cluster)?.message : cluster.message || cluster.phase);
-  return h("span", { title: cluster.findings.map((finding) => finding.message).join("\n") }, brief(worst), more.length > 0 && h("span.more", `; ${more.length} more`));
+  return h("span", { title: cluster.findings.map((finding) => finding.message).join("\n") }, headline(brief(worst))[0], more.length > 0 && h("span.more", `; ${more.length} more`));
 }
 
 const columnsWith = (figure, trend) => [

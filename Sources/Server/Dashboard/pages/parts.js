@@ -59,7 +59,7 @@ export function pips(cluster) {
   if (cluster.state === "Hibernated") return h("span.aside", `${all} stopped`);
   const isBlind = cluster.stale || cluster.phase === "Unknown" || feed.isSilent;
   const bars = Array.from({ length: Math.min(all, 9) }, (_, i) => s("rect", { class: isBlind ? "blind" : i < ready ? "up" : "down", x: i * 7 + 0.5, y: 1.5, width: 4, height: 9 }));
-  return h("span.pips", { class: isBlind ? "unknown" : ready < all ? "short" : "", title: isBlind ? "Whether the members serve is not known." : `${ready} of ${all} voting members serve.` },
+  return h("span.pips", { class: isBlind ? "unknown" : ready < all ? "short" : "", title: isBlind ? "Whether the members serve is not known." : `${ready} of ${count(all, "voting member")} ${all === 1 ? "serves" : "serve"}.` },
     s("svg", { width: bars.length * 7, height: 12, "aria-hidden": "true" }, bars), `${isBlind ? "?" : ready}/${all || "?"}`);
 }
 
@@ -118,6 +118,41 @@ export const remedy = (steps = [], more = () => null) => steps.map(({ text = "",
   const button = h("button.quiet.copy", { type: "button", "aria-label": `Copy: ${line}`, onclick: () => copy(line, code, button) });
   return [text, h("span.inline", code, button, more(command))];
 });
+
+/** The steps of a remedy by sentence; each command of a list in a sentence begins a new one. */
+export function sentences(steps = []) {
+  const all = [[]];
+  for (const step of steps) {
+    const pieces = (step.text ?? "").split(/(?<=\.)(?<!(?:^|\. )\d+\.) /);
+    let text = pieces.pop();
+    for (const piece of pieces) {
+      all.at(-1).push({ text: piece });
+      all.push([]);
+    }
+    const link = step.command && all.at(-1).some((one) => one.command) && /, (then )?$/.exec(text);
+    if (link) {
+      all.at(-1).push({ text: `${text.slice(0, link.index)}.` });
+      all.push([]);
+      text = "Then run ";
+    }
+    if (text || step.command) all.at(-1).push({ ...step, text });
+  }
+  return all.filter((sentence) => sentence.length > 0);
+}
+
+/** A remedy with a line for each step. */
+export const remedyList = (steps, more) => h("div.remedy", h("b", "Remedy:"), h("ul", sentences(steps).map((sentence) =>
+  h("li", { class: /^\d+\. /.test(sentence[0].text) ? "numbered" : "" }, remedy(sentence, more)))));
+
+/** A message as its first fact and the details that follow it; other first words than these can be names. */
+export function headline(message) {
+  const parts = message.split(/[;.] (?![^(]*\))(?=(?:[^"]*"[^"]*")*[^"]*$)/);
+  const links = parts[0].split(": ");
+  const place = links.findIndex((link, index) => index > 0 && index < links.length - 1 && /^\S*\/\S*$/.test(link));
+  const location = place < 0 ? [] : [`Location: ${links.splice(place, 1)}`];
+  return [links.join(": "), ...location, ...parts.slice(1)].map((part) =>
+    part.replace(/^(no|none|only|the|all|new|one|many|much) /, (word) => word[0].toUpperCase() + word.slice(1)));
+}
 
 /** A drawing in real pixels, drawn again when its width changes, with its content as text. */
 export function drawing(height, label, draw) {

@@ -3,7 +3,7 @@ import { h, part } from "./h.js";
 import { ask, askAll, problemOf, recordPath, records } from "./api.js";
 import { feed } from "./feed.js";
 import { age, clock, duration, stamp } from "./time.js";
-import { bytes, command, count, mark, num, remedy, table, words } from "./parts.js";
+import { bytes, command, count, mark, num, remedyList, table, words } from "./parts.js";
 import { keyName } from "./keytext.js";
 import { heading, pageLinks, scopeOf } from "./places.js";
 import { gatewayList, noGateway, policyList, servedBy } from "./gateways.js";
@@ -91,7 +91,7 @@ export function trafficPage(namespace, name) {
 function findingList(all = []) {
   return all.length > 0 && all.map((finding) => h("article", { class: finding.severity.toLowerCase() },
     h("h2", mark({ Critical: "Critical", Info: "OK" }[finding.severity] ?? "Attention"), h("span", finding.message)),
-    finding.remedy && h("p", h("b", "Remedy: "), remedy(finding.steps)),
+    finding.remedy && remedyList(finding.steps),
     h("p.aside", words(finding.code), finding.since && [", since ", clock(finding.since), " UTC, ", age(finding.since)])));
 }
 

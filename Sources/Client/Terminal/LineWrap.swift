@@ -1,0 +1,57 @@
+/// Breaks text into lines at spaces, and never inside a command.
+///
+/// A word or a command that is longer than the width has a line of its own, so that it can be copied.
+struct LineWrap {
+    /// The number of columns.
+    let width: Int
+
+    /// Messages have their commands in plain quotes, like names; the first word shows the difference.
+    private static let programs: Set<Substring> = ["lodestone", "etcdctl", "kubectl", "systemctl", "kill"]
+
+    /// The lines of a text; the first one begins with `lead`, and the others with as many spaces, or with `indent`.
+    func lines(_ text: String, after lead: String = "", indent: Int? = nil) -> [String] {
+        let margin: String = String(repeating: " ", count: indent ?? lead.visibleWidth)
+        var lines: [String] = []
+        var line: String = lead
+        var hasWord: Bool = false
+        for word in Self.words(of: text) {
+            if hasWord, line.visibleWidth + 1 + word.visibleWidth > width {
+                lines.append(line)
+                (line, hasWord) = (margin, false)
+            }
+            line += hasWord ? " \(word)" : word
+            hasWord = true
+        }
+        return lines + [line]
+    }
+
+    /// Breaks a finished line if it is too long; it continues under its text, which may follow a label and a gap.
+    func fitting(_ line: String) -> [String] {
+        guard line.visibleWidth > width else { return [line] }
+        let gap: Range<String.Index>? = line.ranges(of: #/ {2,}/#).last { gap in
+            String(line[..<gap.upperBound]).visibleWidth <= width / 3
+        }
+        let start: String.Index = gap?.upperBound ?? line.startIndex
+        return lines(String(line[start...]), after: String(line[..<start]))
+    }
+
+    /// The words of a text; a command with its quotes is one word.
+    private static func words(of text: String) -> [String] {
+        var rest: ArraySlice<Substring> = text.split(separator: " ", omittingEmptySubsequences: false)[...]
+        var words: [String] = []
+        while !rest.isEmpty {
+            let count: Int = lengthOfCommand(atStartOf: rest) ?? 1
+            words.append(rest.prefix(count).joined(separator: " "))
+            rest = rest.dropFirst(count)
+        }
+        return words.filter { !$0.isEmpty }
+    }
+
+    /// The number of words of the command with which the words begin; nil if they begin with none.
+    private static func lengthOfCommand(atStartOf words: ArraySlice<Substring>) -> Int? {
+        guard let first = words.first?.drop(while: { $0 == "(" }), let quote = first.first else { return nil }
+        let isQuotedProgram: Bool = (quote == "\"" || quote == "'") && programs.contains(first.dropFirst())
+        guard quote == "`" || isQuotedProgram, !first.dropFirst().contains(quote) else { return nil }
+        return words.dropFirst().firstIndex { $0.contains(quote) }.map { $0 - words.startIndex + 1 }
+    }
+}
