@@ -33,7 +33,7 @@ extension DataDifference {
     func sentence(about member: String) -> String {
         let names = keys.prefix(3).map { "\"\($0.key.inert)\"" } + (count > 3 ? ["\(count - 3) more"] : [])
         guard count > 0 else { return "\(member) and \(comparedWith) have the same data up to revision \(revision)" }
-        return "\(count == 1 ? "1 key differs" : "\(count) keys differ") from \(comparedWith): \(names.listed)"
+        return "\(count.counted("key differs", "keys differ")) from \(comparedWith): \(names.listed)"
             + (keys.contains { $0.difference == .extra } ? "; \(extraKeys(of: member))" : "")
     }
 

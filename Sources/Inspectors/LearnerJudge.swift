@@ -55,7 +55,7 @@ public struct LearnerJudge {
             return Condition(.learnersReady, .false, reason: first.code.rawValue, message: first.message)
         }
         let lines = cluster.status.learners.map {
-            "\($0.name) on machine \($0.host) is \(lag(of: $0).entries ?? 0) raft entries behind"
+            "\($0.name) on machine \($0.host) is \((lag(of: $0).entries ?? 0).counted("raft entry", "raft entries")) behind"
         }
         return Condition(.learnersReady, .true, reason: "Following", message: lines.joined(separator: "; "))
     }
@@ -106,7 +106,9 @@ public struct LearnerJudge {
         guard entries > 0, isOld || lag.syncedTime == nil else { return nil }
         return Trouble(
             code: isOld ? .learnerLagging : .learnerMissing, member: name,
-            message: "\(name) lacks \(entries) raft entries and \(lag.revisions ?? 0) revisions; \(data)")
+            message:
+                "\(name) lacks \(entries.counted("raft entry", "raft entries")) and \((lag.revisions ?? 0).counted("revision")); \(data)"
+        )
     }
 
     private func remedy(for trouble: Trouble) -> Remedy {

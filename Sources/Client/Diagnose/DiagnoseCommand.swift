@@ -78,7 +78,7 @@ struct DiagnoseCommand: Command {
                 "not collected: \(entry.path)\(others > 0 ? " and \(others) more" : ""): \(entry.note)")
         }
         try session.console.print(
-            "\(file) is written: \(archive.entries.count - archive.missing.count) files, \(archive.missing.count) not "
+            "\(file) is written: \((archive.entries.count - archive.missing.count).counted("file")), \(archive.missing.count) not "
                 + "collected, \(ByteCount(Int64(bytes.count)).rounded)")
         return .success
     }

@@ -63,7 +63,7 @@ struct LoadCommand: Command {
             if !isForced { try await refuseForeignKeys(endpoints, sample) }
             guard !isDryRun else {
                 session.result?.add(["keys": .integer(Int64(keys)), "prefix": .string(prefix)])
-                try session.console.print("would write \(keys) keys under \(prefix) (dry run)")
+                try session.console.print("would write \(keys.counted("key")) under \(prefix) (dry run)")
                 return .success
             }
             let start = ContinuousClock.now
@@ -74,7 +74,7 @@ struct LoadCommand: Command {
             ])
             let seconds = max((ContinuousClock.now - start).seconds, 0.001)
             try session.console.print(
-                "wrote \(keys) keys (\(ByteCount(Int64(summary.bytes)).rounded)) in \(Self.rounded(seconds)) s, "
+                "wrote \(keys.counted("key")) (\(ByteCount(Int64(summary.bytes)).rounded)) in \(Self.rounded(seconds)) s, "
                     + "\(Int(Double(keys) / seconds)) keys per second; revision \(summary.revision)")
         } catch let error as EtcdError {
             guard error.code != .cancelled else { throw CancellationError() }
@@ -129,7 +129,7 @@ struct LoadCommand: Command {
                 try await writer.put(pair.key, pair.value)
                 if console.errorsAreTerminal, index % 256 == 0, ContinuousClock.now - shown > .milliseconds(200) {
                     shown = .now
-                    try console.rewriteNote("\(index) of \(keys) keys")
+                    try console.rewriteNote("\(index) of \(keys.counted("key"))")
                 }
             }
         }

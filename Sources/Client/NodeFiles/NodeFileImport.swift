@@ -88,7 +88,8 @@ struct NodeFileImport {
                 "a restore on a new machine also needs this node's certificate authorities and keys; to keep them in "
                     + "the backups, add --to, or --keep-node-files and --encryption-secret")
         }
-        try session.console.note("backups will contain \(set.files.count) files of the node \(set.node.inert)")
+        try session.console.note(
+            "backups will contain \(set.files.count.counted("file")) of the node \(set.node.inert)")
         if !set.omitted.isEmpty { try session.console.note("not kept: \(set.omitted.joined(separator: "; ").inert)") }
         let unusual: [String] = layout.unusual(among: set.files.map(\.path))
         guard !unusual.isEmpty else { return }

@@ -57,7 +57,7 @@ struct NodeSyncCommand: Command {
         let lines: [String] =
             isDryRun
             ? [
-                "etcdcluster/\(link.cluster): \(try NodeSync.request(for: link).request.node.files.count) files would be sent (dry run)"
+                "etcdcluster/\(link.cluster): \((try NodeSync.request(for: link).request.node.files.count).counted("file")) would be sent (dry run)"
             ]
             : try await NodeSync(session: session).run(link, servers: servers)
         session.result?.add([

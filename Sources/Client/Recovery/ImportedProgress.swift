@@ -40,7 +40,9 @@ struct ImportedProgress: Sendable {
         let status = record.status
         guard status.clusterID == id else { return "the controller has not accepted cluster \(id) yet" }
         let voters = status.members.count(where: \.isVoter)
-        guard status.readyMembers >= max(1, voters) else { return "\(status.readyMembers) of \(voters) members serve" }
+        guard status.readyMembers >= max(1, voters) else {
+            return "\(status.readyMembers) of \(voters.counted("member serves", "members serve"))"
+        }
         guard let policy = protection(of: record) else { return nil }
         // The status shows only backups of the present incarnation.
         guard status.backup?.kept ?? 0 > 0 else { return "the restored cluster has no backup yet" }
@@ -55,7 +57,7 @@ struct ImportedProgress: Sendable {
         let backups =
             policy.map { $0.log == nil ? "it has a new backup" : "it has a new backup, and its changes are recorded" }
             ?? "no backups are scheduled"
-        let members = status.readyMembers == 1 ? "1 member" : "\(status.readyMembers) members"
+        let members = status.readyMembers.counted("member")
         return
             "the restored cluster \(status.clusterID) serves revision \(status.revision ?? 0) with \(members); \(backups)"
     }

@@ -100,7 +100,8 @@ struct UndeleteCommand: Command {
         try session.console.show(
             back.document, as: output,
             or: "etcdcluster/\(back.metadata.name): \(back.status.phase.rawValue), revision "
-                + "\(back.status.revision ?? 0), \(back.status.members.count) members with the data of \(cluster)")
+                + "\(back.status.revision ?? 0), \(back.status.members.count.counted("member")) with the data of \(cluster)"
+        )
         return .success
     }
 

@@ -42,7 +42,7 @@ struct VersionsText {
             + release.defects.flatMap { defect in
                 let fix = defect.fixedIn.isEmpty ? "not fixed in this minor version" : "fixed in \(defect.fixedIn)"
                 let reach = [(defect.clusters, "applies to"), (defect.possibleClusters, "may apply to")]
-                    .filter { $0.0 > 0 }.map { "\($1) \(Self.count(Int($0), "cluster"))" }.joined(separator: ", ")
+                    .filter { $0.0 > 0 }.map { "\($1) \(Int($0).counted("cluster"))" }.joined(separator: ", ")
                 return ["  \(defect.id) (\(defect.severity)): \(reach); \(fix)", "    \(defect.summary)"]
             }
     }
@@ -54,7 +54,7 @@ struct VersionsText {
         let gain =
             "The upgrade from \(release.version) to \(upgrade.to) ends most defects: \(upgrade.ends) of "
             + "\(release.defects.count), \(upgrade.endsSerious) of them serious, in "
-            + "\(Self.count(release.clusters.count, "cluster"))."
+            + "\(release.clusters.count.counted("cluster"))."
         return upgrade.commands.isEmpty
             ? [gain, "These clusters are Imported: upgrade their members with the system that runs them."]
             : ["\(gain) To begin, run:"] + upgrade.commands.map { "  \($0)" }
@@ -63,6 +63,4 @@ struct VersionsText {
     private func names(_ clusters: [VersionedCluster], atMost limit: Int) -> String {
         clusters.map { "\($0.namespace)/\($0.name)" }.listed(atMost: limit)
     }
-
-    private static func count(_ number: Int, _ noun: String) -> String { "\(number) \(noun)\(number == 1 ? "" : "s")" }
 }

@@ -72,7 +72,7 @@ struct SnapshotDiffCommand: Command {
         private func count(_ kind: KeyDifference.Kind) -> Int { counts[kind] ?? 0 }
 
         var sentence: String {
-            "\(count(.onlyInFirst)) keys only in the first file, \(count(.onlyInSecond)) only in the second, "
+            "\(count(.onlyInFirst).counted("key")) only in the first file, \(count(.onlyInSecond)) only in the second, "
                 + "\(count(.changed)) changed, \(same) equal"
         }
 

@@ -89,7 +89,7 @@ struct SnapshotExportCommand: Command {
         ])
         try session.console.print(
             "\(target) is written: \(ByteCount(Int64(state.summary.byteCount)).rounded), revision \(state.plan.revision), "
-                + "\(state.summary.liveKeys) keys, from the backup \(state.plan.backup.name)")
+                + "\(state.summary.liveKeys.counted("key")), from the backup \(state.plan.backup.name)")
         if let end = state.plan.lockedUntil {
             session.result?.add(["lockedUntil": end.encoded])
             try session.console.print("Object lock protects this state until \(end).")

@@ -23,10 +23,14 @@ extension SnapshotReport {
             ("File", file), ("Form", form), ("Checksum", proof),
             ("Size", "\(size.rounded), \(inUse.rounded) in use"), ("etcd", version),
             ("Revision", "\(revision), \(compacted)"),
-            ("Keys", "\(keys); \(records) stored versions, \(tombstones) of them deletions"),
-            ("Gaps", versionGaps == 0 ? "" : paint(.red, "\(versionGaps) versions are missing or duplicated")),
+            ("Keys", "\(keys); \(records.counted("stored version")), \(tombstones) of them deletions"),
+            (
+                "Gaps",
+                versionGaps == 0
+                    ? "" : paint(.red, "\(versionGaps.counted("version is", "versions are")) missing or duplicated")
+            ),
             ("HashKV", "\(hashKV)"), ("Raft index", "\(raftIndex)"), ("Leases", "\(leases)"),
-            ("Auth", authEnabled ? "on, \(users) users, \(roles) roles" : "off"),
+            ("Auth", authEnabled ? "on, \(users.counted("user")), \(roles.counted("role"))" : "off"),
             ("Alarms", alarms.isEmpty ? "none" : paint(.red, alarms.joined(separator: ", "))),
         ]
         return rows.filter { !$0.1.isEmpty }.map { name, value in

@@ -62,7 +62,7 @@ struct SnapshotSaveCommand: Command {
             "hashKV": .integer(Int64(figures.content.hashKV)),
         ])
         try session.console.print(
-            "\(file) is saved and verified: revision \(figures.content.revision), \(figures.content.liveKeys) keys, "
+            "\(file) is saved and verified: revision \(figures.content.revision), \(figures.content.liveKeys.counted("key")), "
                 + "HashKV \(figures.content.hashKV), \(ByteCount(figures.size).rounded)")
         try await TokenCheck(server: members.installed?.server, target: target).run(in: session, makesBackups: true)
         return .success

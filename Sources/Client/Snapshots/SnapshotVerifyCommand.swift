@@ -39,7 +39,7 @@ struct SnapshotVerifyCommand: Command {
                 "hasManifest": .bool(snapshot.manifest != nil),
             ])
             try session.console.print(
-                "\(file) is verified: revision \(summary.revision), \(summary.liveKeys) keys, HashKV "
+                "\(file) is verified: revision \(summary.revision), \(summary.liveKeys.counted("key")), HashKV "
                     + "\(summary.hash.hash)\(manifest)")
             return .success
         } catch  where SnapshotOptions.isDamage(error) {

@@ -48,7 +48,7 @@ struct TrafficText {
     private func head(isWhole: Bool) -> [String] {
         let answered = traffic.instances - traffic.silent.count
         let gateways =
-            "gateway \(traffic.gateways.joined(separator: ", ")), \(answered) of \(traffic.instances) instances"
+            "gateway \(traffic.gateways.joined(separator: ", ")), \(answered) of \(traffic.instances.counted("instance"))"
         var lines = [paint(.bold, traffic.cluster.inert) + paint(.dim, "   " + gateways.inert)]
         if let report = traffic.traffic {
             let rates = report.perSecond
@@ -56,7 +56,7 @@ struct TrafficText {
             lines.append(
                 "\(Self.number(rates.requests)) requests/s, \(Self.number(rates.errors)) errors/s, "
                     + "\(Self.size(rates.requestBytes))/s in, \(Self.size(rates.responseBytes))/s out, "
-                    + "\(traffic.connections) connections, \(traffic.watches) watches")
+                    + "\(traffic.connections.counted("connection")), \(traffic.watches.counted("watch", "watches"))")
         }
         for (name, reason) in traffic.silent.sorted(by: { $0.key < $1.key }) {
             lines.append(paint(.magenta, "The traffic of \(name) is unknown: \(reason)".inert))

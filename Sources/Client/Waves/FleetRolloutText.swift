@@ -72,7 +72,8 @@ struct FleetRolloutText {
         }
         let more = all.count - listed.count
         return (listed.isEmpty ? [] : table.lines(text.paint))
-            + (more == 0 ? [] : ["\(more) clusters are not listed; see \(command("status", "--all"))"])
+            + (more == 0
+                ? [] : ["\(more.counted("cluster is", "clusters are")) not listed; see \(command("status", "--all"))"])
     }
 
     private func command(_ verb: String, _ more: String...) -> ShellCommand {

@@ -55,7 +55,7 @@ final class OrphanBoard: Sendable {
         let name = parts.prefix(2).joined(separator: "/")
         let running = homes.filter { $0.pid != nil }
         let paths = homes.map(\.path).joined(separator: ", ")
-        let what = homes.count == 1 ? "1 member" : "\(homes.count) members"
+        let what = homes.count.counted("member")
         // The controller's own host needs no name.
         let there = HostName.isController(host) ? "" : " on machine \"\(host)\""
         let metadata = ObjectMeta(name: parts.count > 1 ? parts[1] : "", namespace: parts.first ?? "")

@@ -179,7 +179,8 @@ package struct NodeSyncer: Sendable {
             secret?.data[right.node] = Base64.encode(set.encoded.jsonBytes)
             if let secret, former?.contentDigest != facts.files {
                 _ = secret.metadata.uid.isEmpty ? try await store.create(secret) : try await store.update(secret)
-                answer.changes.append("the next backup contains the \(set.files.count) present files of this node")
+                answer.changes.append(
+                    "the next backup contains the \(set.files.count.counted("present file")) of this node")
             }
             let agreed: EtcdCluster =
                 first.record.wantedClusterID == seen.cluster.wantedClusterID ? seen.cluster : first.record

@@ -86,7 +86,7 @@ struct Notification: Sendable, Equatable {
         if isTest { return testText + "\n" + linkLine }
         var lines = items.prefix(Self.longest).flatMap(Self.lines)
         if items.count > Self.longest {
-            lines.append("\(items.count - Self.longest) more problems: run `lodestone report`.\n")
+            lines.append("\((items.count - Self.longest).counted("more problem")): run `lodestone report`.\n")
         }
         if !standing.isEmpty {
             lines.append("Other problems that are still open: \(standing.count). Run `lodestone report`.\n")

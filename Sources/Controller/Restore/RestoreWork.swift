@@ -50,7 +50,9 @@ struct RestoreWork: Job {
         handle.report(0, "creating the data directories")
         let count = cluster.plannedMembers.count
         try await local.staging.createData(of: cluster, matching: restore.figures) { made in
-            handle.report(Double(made) / Double(count), "\(made) of \(count) data directories created and verified")
+            handle.report(
+                Double(made) / Double(count),
+                "\(made) of \(count.counted("data directory", "data directories")) created and verified")
         }
         return RestoreResult()
     }
@@ -132,7 +134,7 @@ struct RestoreWork: Job {
             let serving = health.members.filter(serves)
             handle.report(
                 0.8 * Double(serving.count) / Double(max(1, planned)),
-                "\(serving.count) of \(planned) members serve at \(addresses)")
+                "\(serving.count) of \(planned.counted("member serves", "members serve")) at \(addresses)")
             // A failover may interrupt the replacement of a member.
             let count = isFailover ? health.members.count { !$0.isLearner } : planned
             let areEnough = Self.areEnough(
@@ -164,7 +166,9 @@ struct RestoreWork: Job {
         // Members with the same flags fail with the same words.
         let shown: [String] = views.values.allSatisfy { $0.trouble == .settingsRefused } ? Array(why.prefix(1)) : why
         return RestoreFailure(
-            "MembersDoNotServe", (["\(serving) of \(planned) restored members serve"] + shown).joined(separator: "; "),
+            "MembersDoNotServe",
+            (["\(serving) of \(planned.counted("restored member serves", "restored members serve"))"] + shown).joined(
+                separator: "; "),
             .again)
     }
 
@@ -242,7 +246,7 @@ struct RestoreWork: Job {
         else {
             throw RestoreFailure(
                 "ProofFailed",
-                "\(member.name) has \(keys) keys and HashKV \(hash.hash) at revision \(revision), but the backup "
+                "\(member.name) has \(keys.counted("key")) and HashKV \(hash.hash) at revision \(revision), but the backup "
                     + "has \(restore.keys ?? 0) and \(restore.hashKV ?? 0); run \(removal) and restore another backup",
                 .over)
         }

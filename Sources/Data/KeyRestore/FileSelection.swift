@@ -40,7 +40,7 @@ package struct FileSelection: Sendable {
         guard writtenSize > FileKeys.mostBytes else { return nil }
         let bound: String = writtenSize > Self.mostHeld ? "at least " : ""
         return
-            "\(bound)\(written.count) keys with \(ByteCount(Int64(writtenSize)).rounded) are selected, but one restore "
+            "\(bound)\(written.count.counted("key")) with \(ByteCount(Int64(writtenSize)).rounded) are selected, but one restore "
             + "from a file takes at most \(ByteCount(Int64(FileKeys.mostBytes))); restore them in parts, with PREFIX, "
             + "\"--key\", \"--kubernetes-namespace\" or \"--kind\"\(largestPrefixes)"
     }

@@ -1,3 +1,5 @@
+import Model
+
 /// Limits the text of errors, because one manifest can have a hundred thousand problems, or a value of a megabyte.
 public enum ErrorLimit {
     /// The most characters of one line.
@@ -7,7 +9,8 @@ public enum ErrorLimit {
     public static func lines(of message: String, atMost limit: Int) -> [String] {
         let all = message.utf8.split(separator: UInt8(ascii: "\n"))
         let shown = all.prefix(limit).map { shortened(String(decoding: $0, as: UTF8.self)) }
-        return all.count > limit ? shown + ["\(all.count - limit) more lines are not shown"] : shown
+        return all.count > limit
+            ? shown + ["\((all.count - limit).counted("more line is", "more lines are")) not shown"] : shown
     }
 
     /// Returns a line without its middle if it is too long: its start names the field, and its end the remedy.

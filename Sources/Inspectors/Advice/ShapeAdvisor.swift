@@ -20,7 +20,8 @@ struct ShapeAdvisor {
         let resized = evidence.hours.marks.last { $0.cause == ClusterAction.Cause.size.rawValue }?.end
         let failures = hours.filter { hour in hour.value < Double(size) && resized.map { hour.time > $0 } ?? true }
         let days = Set(failures.map { $0.time.secondsSinceEpoch / 86400 }).count
-        let record = "a member was missing without a planned change on \(days) of the last \(hours.count / 24 + 1) days"
+        let record =
+            "a member was missing without a planned change on \(days) of the last \((hours.count / 24 + 1).counted("day"))"
         let (requests, writes) = (evidence.hours(of: .requests).peak, evidence.hours(of: .writes).peak)
         switch size {
         case ..<3:
@@ -41,11 +42,11 @@ struct ShapeAdvisor {
                 "\(record), and the busiest hour had \(requests.whole) requests a second; fewer members write "
                     + "faster, but one failure less is survived")
         }
-        return .fits("\(size) members; \(record)")
+        return .fits("\(size.counted("member")); \(record)")
     }
 
     private func resize(_ size: Int, _ wanted: Int, _ reason: String, _ figures: String) -> Advisor.Opinion {
-        let change = "run \(wanted) members instead of \(size)"
+        let change = "run \(wanted.counted("member")) instead of \(size)"
         guard evidence.isLocal else {
             let step: Remedy = "\(wanted > size ? "Add" : "Remove") members, one after the other, until \(wanted) vote."
             return .change([Advice(.size, reason, change, because: figures, step)])

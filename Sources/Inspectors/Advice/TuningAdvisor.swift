@@ -19,7 +19,8 @@ struct TuningAdvisor {
             distance ?? stalls(elections), freelist, advice(for: .compactionMissing, "remove old revisions"),
             advice(for: .compactionDoubled, "let one owner remove old revisions"),
         ].compactMap(\.self)
-        return all.isEmpty ? .fits("\(elections.count) hours had an election without a planned change") : .change(all)
+        return all.isEmpty
+            ? .fits("\(elections.count.counted("hour")) had an election without a planned change") : .change(all)
     }
 
     private func advice(for code: FindingCode, _ change: String) -> Advice? {
@@ -45,7 +46,7 @@ struct TuningAdvisor {
         return evidence.advice(
             .tuning, "DiskCausesElections",
             "raise the election timeout from \(spec.electionTimeout.goText) to \(election.goText)",
-            because: "\(slow.count) hours had elections while 1 % of the writes to the log took up to "
+            because: "\(slow.count.counted("hour")) had elections while 1 % of the writes to the log took up to "
                 + "\(fsync.secondsFigure); a faster disk is the better remedy",
             spec: spec.patch(tuning: ["heartbeatInterval": beat.encoded, "electionTimeout": election.encoded]))
     }

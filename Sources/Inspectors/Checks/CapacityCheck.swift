@@ -59,7 +59,7 @@ struct CapacityCheck: Check {
         let isAlone = members.count == 1
         let loads = [requests(evidence, limits), processorTime(evidence, limits), heap(evidence, limits)]
             .compactMap(\.self)
-        let figures = ["\(forecast.whole) of \(tightest.limit.whole) connections"] + loads.map(\.figure)
+        let figures = ["\(forecast.whole) of \(tightest.limit.whole.counted("connection"))"] + loads.map(\.figure)
         let message = figures.listed + (isAlone ? "" : " for each member if one fails")
         var findings = loads.compactMap(\.finding)
         if forecast > evidence.edge(tightest.limit, of: .capacityShort) {

@@ -62,7 +62,8 @@ struct CompactionCheck: Check {
             evidence.cluster?.spec.maintenance?.compaction.map { _ in "the controller (spec.maintenance.compaction)" },
         ].compactMap(\.self)
         let message =
-            "\(kept.whole) revisions are kept" + (owners.isEmpty ? "" : "; \(owners.listed) removes older ones")
+            "\(kept.whole.counted("revision is", "revisions are")) kept"
+            + (owners.isEmpty ? "" : "; \(owners.listed) removes older ones")
         guard !owners.isEmpty else { return CheckOpinion(message, missing(oldest, kept: kept, evidence, limits)) }
         let all = owners + (owners.count == 1 && hasClient(oldest, kept: kept, automatic, evidence) ? ["a client"] : [])
         guard all.count > 1 else { return CheckOpinion(message) }
@@ -80,7 +81,7 @@ struct CompactionCheck: Check {
             remedy:
                 "Keep one owner. A Kubernetes API server compacts every 5 minutes. To leave it to \(owners.count > 1 ? "etcd" : "the client"), \(end)."
         )
-        return CheckOpinion("\(kept.whole) revisions are kept", [finding])
+        return CheckOpinion("\(kept.whole.counted("revision is", "revisions are")) kept", [finding])
     }
 
     private static let withoutFlags: Value = ["args": ["auto-compaction-retention": nil, "auto-compaction-mode": nil]]

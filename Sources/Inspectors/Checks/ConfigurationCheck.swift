@@ -58,7 +58,7 @@ struct ConfigurationCheck: Check {
             return .notApplicable(
                 "settings from the environment or from a file are not visible", findings, clearsFindings: true)
         }
-        return CheckOpinion(findings.isEmpty ? "no dangerous flag" : "\(findings.count) problems", findings)
+        return CheckOpinion(findings.isEmpty ? "no dangerous flag" : findings.count.counted("problem"), findings)
     }
 
     /// The finding on a quota at which etcd itself warns when it starts.

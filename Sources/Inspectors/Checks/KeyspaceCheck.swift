@@ -69,7 +69,7 @@ public struct KeyspaceCheck: Check {
             "; most in \($0.label), \($0.versionBytes.rounded) with old versions"
         }
         return CheckOpinion(
-            "\(report.keys) keys with \(report.bytes.rounded) at \(report.time)\(largest ?? "")",
+            "\(report.keys.counted("key")) with \(report.bytes.rounded) at \(report.time)\(largest ?? "")",
             findings.compactMap(\.self))
     }
 
@@ -137,7 +137,7 @@ public struct KeyspaceCheck: Check {
         let place = cold.largestPrefix.isEmpty ? "" : ", most of it in \"\(cold.largestPrefix.inert)\""
         return Finding(
             .dataCold, .info,
-            "much data is old: \(cold.keys) keys with \(cold.bytes.rounded) were not written since \(cold.since)\(place)",
+            "much data is old: \(cold.keys.counted("key")) with \(cold.bytes.rounded) were not written since \(cold.since)\(place)",
             remedy: "Check whether the keys are still needed, and delete those that are not.")
     }
 
@@ -149,7 +149,7 @@ public struct KeyspaceCheck: Check {
         else { return nil }
         return Finding(
             .dataUnread, .info,
-            "much data is unused: \(found.reduce(0) { $0 + $1.keys }) keys with \(bytes.rounded) were neither read nor watched through the "
+            "much data is unused: \((found.reduce(0) { $0 + $1.keys }).counted("key")) with \(bytes.rounded) were neither read nor watched through the "
                 + "gateway for \(reads.coldAfter.ageText), \(found.count == 1 ? "all" : "most") of it in \(largest.label)",
             remedy: """
                 Ask the owners whether the keys are still needed; rare reads directly from members are not noticed. \

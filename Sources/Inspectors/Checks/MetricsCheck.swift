@@ -16,7 +16,8 @@ struct MetricsCheck: Check {
         // The health inspection reports members that do not answer.
         let answering = evidence.observation.members.filter { $0.status.answer != nil }
         let missing = answering.filter { $0.metrics.failure != nil }
-        let message = "\(answering.count - missing.count) of \(answering.count) members that answer sent their metrics"
+        let message =
+            "\(answering.count - missing.count) of \(answering.count.counted("member that answers sent its", "members that answer sent their")) metrics"
         let lasting = missing.filter { isLasting($0, evidence) }
         guard let reason = lasting.first?.metrics.failure?.message else {
             return missing.isEmpty && !answering.isEmpty ? CheckOpinion(message) : .unknown(message)

@@ -56,7 +56,7 @@ struct RaftCheck: Check {
             findings.append(
                 Finding(
                     .leaderChanges, .warning, members: late,
-                    "the leader changed \(changes) times in 15 minutes\(unasked), and each change delays all "
+                    "the leader changed \(changes.counted("time")) in 15 minutes\(unasked), and each change delays all "
                         + "writes\(cause)",
                     remedy: evidence.remedies.checkDisk(of: late.isEmpty ? readings.map(\.name) : late)))
         }
@@ -76,14 +76,14 @@ struct RaftCheck: Check {
             findings.append(
                 Finding(
                     .proposalsFailed, .warning, members: failing.map(\.name),
-                    "\(worst.whole) writes failed since the last round because the members did not agree in time",
+                    "\(worst.whole.counted("write")) failed since the last round because the members did not agree in time",
                     remedy: evidence.remedies.checkDisk(of: readings.map(\.name))))
         }
         let progress = evidence.observation.members.compactMap { $0.process.answer?.progress.values }.flatMap { $0 }
         let lag = (progress.max() ?? 0) - (progress.min() ?? 0)
         return CheckOpinion(
-            "\(Self.describe(changes, evidence)), \(pending.whole) writes wait"
-                + (lag > 0 ? ", the slowest member is \(lag) entries behind" : ""), findings)
+            "\(Self.describe(changes, evidence)), \(pending.whole.counted("write waits", "writes wait"))"
+                + (lag > 0 ? ", the slowest member is \(lag.counted("entry", "entries")) behind" : ""), findings)
     }
 
     /// The finding for pairs of members that both know a leader; the health inspection reports the others.

@@ -92,7 +92,7 @@ public struct RequestCheck: Check {
         else { return nil }
         return Finding(
             .prefixHot, .info,
-            "one prefix gets most writes: \(most.label) gets \(report.rate(of: most.writes).whole) writes a second, "
+            "one prefix gets most writes: \(most.label) gets \(report.rate(of: most.writes).whole.counted("write")) a second, "
                 + "\(report.percent(of: most)) % of all; every write stores a new version",
             remedy: "Find the client that writes these keys, and let it write only changed values or less often.")
     }

@@ -59,7 +59,7 @@ struct SkewCheck: Check {
     func judge(_ evidence: CheckupEvidence, _ limits: CheckLimits) -> CheckOpinion {
         let files = evidence.readings.compactMap { $0[Self.files] }
         guard let most = files.max() else { return .unknown(evidence.metricsFailure) }
-        guard files.count > 1 else { return CheckOpinion("\(most.whole) open files") }
+        guard files.count > 1 else { return CheckOpinion(most.whole.counted("open file")) }
         let rest = Self.averageOfOthers(files, without: most).whole
         let message = "at most \(most.whole) open files, \(rest) on the other members"
 
@@ -90,7 +90,9 @@ struct SkewCheck: Check {
         let members = peers.map(\.name).filter { name in problems.contains { $0.member == name } }
         let isByClients = problems.contains { $0.isOfClients }
         let busiest = evidence.observation.connections.filter { members.contains($0.member) }.compactMap { member in
-            member.clients.first.map { "; \($0.connections) connections to \(member.member) come from \($0.address)" }
+            member.clients.first.map {
+                "; \($0.connections.counted("connection")) to \(member.member) from \($0.address)"
+            }
         }
         let isLeftBehind = isByClients && Self.wasRestartedInTurn(peers, before: members)
         let cause =

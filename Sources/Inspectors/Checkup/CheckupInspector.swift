@@ -124,7 +124,7 @@ public struct CheckupInspector: Sendable {
             result.verdict == .healthy && findings.contains { $0.check == result.name }
         }.map(\.name)
         let quiet = results.count - unknown.count - hinted.count
-        var message = "\(quiet) of \(results.count) checks found no trouble"
+        var message = "\(quiet) of \(results.count.counted("check")) found no trouble"
         if !hinted.isEmpty { message += "; for information: \(hinted.joined(separator: ", "))" }
         if !unknown.isEmpty { message += "; not judged: \(unknown.joined(separator: ", "))" }
         let worst = sorted.first { $0.severity > .info }

@@ -17,9 +17,9 @@ package struct ServingCount: Sendable, CustomStringConvertible {
     }
 
     package var description: String {
-        guard hidden > 0 else { return "\(serving) of \(total) \(noun)s serve" }
+        guard hidden > 0 else { return "\(serving) of \(total.counted("\(noun) serves", "\(noun)s serve"))" }
         let down: Int = total - serving - hidden
         let failing: String = down > 0 ? ", \(down) \(down == 1 ? "does" : "do") not" : ""
-        return "\(serving) \(noun)\(serving == 1 ? " serves" : "s serve")\(failing), \(hidden) cannot be observed"
+        return "\(serving.counted("\(noun) serves", "\(noun)s serve"))\(failing), \(hidden) cannot be observed"
     }
 }

@@ -37,9 +37,9 @@ public enum CostlyCall: Sendable, Equatable {
     var name: String {
         switch self {
         case .hash(let bytes): "a hash of \(ByteCount(max(0, bytes)).rounded)"
-        case .range(let keys): "a range of up to \(keys) keys"
-        case .watch(let revisions, _): "a watch that is \(revisions) revisions behind"
-        case .leases(let count): "a list of \(count) leases"
+        case .range(let keys): "a range of up to \(keys.counted("key"))"
+        case .watch(let revisions, _): "a watch that is \(revisions.counted("revision")) behind"
+        case .leases(let count): "a list of \(count.counted("lease"))"
         case .snapshot: "a snapshot"
         }
     }

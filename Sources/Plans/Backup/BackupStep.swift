@@ -271,7 +271,7 @@ package struct BackupStep: TimedStage {
         let packed = stored.isCompressed ? ", stored in \(ByteCount(stored.storedSize).rounded)" : ""
         let encrypted = stored.keyID.map { ", encrypted with key \"\($0)\"" } ?? ""
         status.message =
-            "revision \(stored.heldRevision) with \(stored.keys) keys in \(ByteCount(stored.size).rounded), "
+            "revision \(stored.heldRevision) with \(stored.keys.counted("key")) in \(ByteCount(stored.size).rounded), "
             + "verified\(packed)\(encrypted)" + (stored.isInDoubt ? "; may hold wrong data: \(stored.doubt)" : "")
         let reason = stored.isInDoubt ? "BackupInDoubt" : "BackupSucceeded"
         if let condition = stored.nodeFiles { set(condition) }

@@ -141,7 +141,7 @@ struct LearnerPlan {
 
     private func reasonToLeave(_ learner: MemberStatus) -> (ClusterAction.Cause, String)? {
         if learners.count > wanted, learner.name == (learners.last { !serves($0) } ?? learners.last)?.name {
-            return (.size, "the spec has \(wanted) learners, and the cluster has \(learners.count)")
+            return (.size, "the spec has \(wanted.counted("learner")), and the cluster has \(learners.count)")
         }
         // A change of its peer URL would give it a vote.
         if isCutOffByTLS(learner) { return (.placement, "\(learner.name) needs another peer URL for spec.tls") }

@@ -62,7 +62,8 @@ struct MaintenancePlan {
         let indexes = samples.map { Int64(clamping: $0.raftAppliedIndex) }
         if let first = indexes.min(), let last = indexes.max(), last - first > thresholds.lag {
             return ChangeRefusal(
-                reason: "MemberLags", description: "a member lacks \(last - first) entries of the raft log")
+                reason: "MemberLags",
+                description: "a member lacks \((last - first).counted("entry", "entries")) of the raft log")
         }
         if isRunning, let term = state.raftTerm, samples.contains(where: { Int64(clamping: $0.raftTerm) > term }) {
             return ChangeRefusal(reason: "LeaderChanged", description: "the leader changed")

@@ -129,7 +129,7 @@ struct OperationPlan {
         if let target = operation.members.first ?? (operation.done.isEmpty ? nil : leader) {
             if target == leader { return .complete(.succeeded, "\(leader) leads") }
             guard operation.done.count < Self.operationAttempts else {
-                return .complete(.failed, "\(leader) leads again after \(operation.done.count) attempts")
+                return .complete(.failed, "\(leader) leads again after \(operation.done.count.counted("attempt"))")
             }
         }
         return .act(

@@ -174,6 +174,6 @@ package enum CreationStep {
     }
 
     private static func count(_ members: [MemberStatus]) -> String {
-        "\(members.count) \(members.count == 1 ? "member" : "members")"
+        members.count.counted("member")
     }
 }

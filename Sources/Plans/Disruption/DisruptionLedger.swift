@@ -158,7 +158,7 @@ package struct DisruptionLedger: Sendable {
             var finding = Finding(
                 .disruptionStuck, .warning, members: [turn.member],
                 "the work on \(turn.member) of \(key) has used the budget of disruption for more than "
-                    + "\(limits.stuckAfter.goText), and \(count == 1 ? "1 cluster waits" : "\(count) clusters wait")",
+                    + "\(limits.stuckAfter.goText), and \(count.counted("cluster waits", "clusters wait"))",
                 remedy:
                     "Find the cause with \(record.command("describe ec \(record.name)")). To let the others continue, set "
                     + "spec.paused of this cluster, or raise the limit with `lodestone budget set`.")

@@ -98,7 +98,8 @@ package enum DrillJudge {
             .passed, reason: "DrillPassed",
             message:
                 "restored \(run.backup)\(restore.replayedText)\(time)\(run.copy.asOrigin): revision \(restore.revision ?? 0), "
-                + "\(restore.keys ?? 0) keys, \(restore.leases ?? 0) leases, HashKV \(restore.hashKV ?? 0)")
+                + "\((restore.keys ?? 0).counted("key")), \((restore.leases ?? 0).counted("lease")), HashKV \(restore.hashKV ?? 0)"
+        )
     }
 
     private static func differ(_ run: DrillRun, _ figure: String, _ wanted: Int64, _ found: Int64?) -> State {

@@ -14,7 +14,8 @@ struct GatewayVerdict {
     var available: Condition {
         let serving = instances.count { $0.phase == .serving }
         if serving > 0 {
-            let message = "\(serving) of \(instances.count) instances serve \(gateway.clusterName)"
+            let message =
+                "\(serving) of \(instances.count.counted("instance serves", "instances serve")) \(gateway.clusterName)"
             return Condition(.available, .true, reason: "Serving", message: message)
         }
         if instances.contains(where: { $0.phase == .unknown }) {

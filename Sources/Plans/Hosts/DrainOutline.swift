@@ -45,6 +45,6 @@ package struct DrainOutline {
             }
         }
         guard lines.count > Self.limit else { return }
-        lines = lines.prefix(Self.limit) + ["\(lines.count - Self.limit) more members"]
+        lines = lines.prefix(Self.limit) + ["\((lines.count - Self.limit).counted("more member"))"]
     }
 }

@@ -58,7 +58,7 @@ package struct HostRoom {
         let reasons = zip(usable, places).prefix(Self.named).map { host, count in
             "\(host.name) \(shortage(of: host, count + 1) ?? "")"
         }
-        let others = usable.count > Self.named ? "; \(usable.count - Self.named) more machines" : ""
+        let others = usable.count > Self.named ? "; \((usable.count - Self.named).counted("more machine"))" : ""
         return "the machines have room for \(count) of \(size) members (\(reasons.joined(separator: "; "))\(others)); "
             + "use lower limits\(files > 0 ? " or a lower quota" : ""), or add a machine"
     }

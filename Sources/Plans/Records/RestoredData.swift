@@ -38,7 +38,7 @@ extension ClusterRestoreStatus {
     /// The changes added to the backup, for messages.
     package var replayedText: String {
         let bump = revisionBump ?? 0
-        let ahead = bump > 0 ? ", \(bump) revisions ahead" : ""
+        let ahead = bump > 0 ? ", \(bump.counted("revision")) ahead" : ""
         guard let backupRevision, let revision, revision - bump > backupRevision else { return ahead }
         let count = revision - bump - backupRevision
         return " and \(count) \(count == 1 ? "revision" : "revisions") of its change log\(ahead)"

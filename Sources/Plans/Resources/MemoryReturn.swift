@@ -127,7 +127,7 @@ struct MemoryReturn {
         guard choice.revisionBump(wish: nil) != nil else {
             return "\(start) from the data of \(choice.name). No acknowledged write is lost"
         }
-        let known = choice.lostRevisions.flatMap { $0 > 0 ? ", at least \($0) revisions" : nil } ?? ""
+        let known = choice.lostRevisions.flatMap { $0 > 0 ? ", at least \($0.counted("revision"))" : nil } ?? ""
         let log = choice.isBackup && cluster.spec.backup?.log != nil ? " and its change log" : ""
         return
             "\(start) from \(choice.isBackup ? "backup" : "the data of") \(choice.name)\(log). Any writes after revision "

@@ -91,7 +91,7 @@ struct RestoreDraft {
         let members = cluster.plannedMembers.count
         restore.message =
             "\(what)\(restore.copy.asOrigin)\(restore.replayedText): revision \(restore.revision ?? 0), "
-            + "\(restore.keys ?? 0) keys, \(restore.leases ?? 0) leases, HashKV \(restore.hashKV ?? 0) on \(members) "
+            + "\((restore.keys ?? 0).counted("key")), \((restore.leases ?? 0).counted("lease")), HashKV \(restore.hashKV ?? 0) on \(members) "
             + "\(members == 1 ? "member" : "members"), in \(took)"
         cluster.status.phase = .creating
         set(Condition(.restored, .true, reason: "Proven", message: restore.message))

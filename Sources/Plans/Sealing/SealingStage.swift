@@ -30,8 +30,8 @@ package struct SealingResult: Sendable {
         var parts: [String] = exposed
         if request != nil {
             parts.insert(
-                "encrypted \(Self.count(tally.sealed, "object")), and removed "
-                    + Self.count(tally.removed, "deleted version"), at: 0)
+                "encrypted \(tally.sealed.counted("object")), and removed "
+                    + tally.removed.counted("deleted version"), at: 0)
         }
         if let doubt { parts.append("the rest is unknown: \(doubt)") }
         if exposed.isEmpty, doubt == nil { parts.append("nothing in the storages can be read without a key") }
@@ -60,13 +60,11 @@ package struct SealingResult: Sendable {
     private static func sentence(about storage: Exposure) -> String? {
         guard storage.objects + storage.versions > 0 else { return nil }
         let kinds: [String] = [(storage.objects, "object"), (storage.versions, "deleted version")].filter { $0.0 > 0 }
-            .map(count)
+            .map { $0.counted($1) }
         let lock: String = storage.lockedUntil.map { ", locked until \($0.wholeSeconds)" } ?? ""
         return "\(kinds.joined(separator: " and ")) in \(storage.location) can be read without a key "
             + "(the newest is \(storage.newest)\(lock))"
     }
-
-    private static func count(_ number: Int, _ noun: String) -> String { "\(number) \(noun)\(number == 1 ? "" : "s")" }
 }
 
 /// Shows whether all that a cluster has stored is encrypted as its record asks, and answers a ``SealingRequest``.

@@ -60,7 +60,7 @@ package struct UpgradeOutline {
         let serving = cluster.status.readyMembers
         let comparison = cluster.status.conditions[.consistent]?.message ?? ""
         let state =
-            "\(FixedPhrase.presentState) \(serving) of \(names.count) members serve; "
+            "\(FixedPhrase.presentState) \(serving) of \(names.count.counted("member serves", "members serve")); "
             + (comparison.isEmpty ? "they were not compared yet" : comparison)
         guard let last = path.steps.last else {
             return ["\(FixedPhrase.plan) restart \(order.joined(separator: ", then ")) with the new settings", state]

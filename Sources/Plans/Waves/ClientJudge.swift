@@ -82,7 +82,8 @@ struct ClientJudge {
         guard time >= window else {
             return .unknown(WaveReason("NoEvidence", "its clients wrote regularly, and have not done so again yet"))
         }
-        let message = "clients made \(count) writes in \(window.goText), and at least \(expected) before the change"
+        let message =
+            "clients made \(count.counted("write")) in \(window.goText), and at least \(expected) before the change"
         return .worse(WaveReason(Self.fewerWrites, message), isCertain: false)
     }
 

@@ -392,7 +392,7 @@ package struct WaveStep: TimedStage {
         // The edit of a user is meant to stay, so it is no failure of the revert.
         show(
             .reverted, left.allSatisfy { $0.state == .edited } ? "Reverted" : "PartlyReverted",
-            "\(left.count == 1 ? "1 cluster is" : "\(left.count) clusters are") not reverted: \(names)\(more); \(counts)"
+            "\(left.count.counted("cluster is", "clusters are")) not reverted: \(names)\(more); \(counts)"
         )
     }
 }

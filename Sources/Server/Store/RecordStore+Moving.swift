@@ -49,7 +49,7 @@ extension RecordStore {
         guard own == copied else {
             throw .corrupt(
                 path: log.name,
-                reason: "it has \(copied.records) records at revision \(copied.revision) after the move, but "
+                reason: "it has \(copied.records.counted("record")) at revision \(copied.revision) after the move, but "
                     + "\(options.ownPath) has \(own.records) at \(own.revision), or their content differs")
         }
         let identity = LogIdentity(number: number, keyID: vault.sealingKey?.id ?? "")
@@ -122,7 +122,7 @@ extension RecordStore {
             throw .unavailable(
                 path: options.viewPath,
                 reason:
-                    "it has \(own.records) records at revision \(own.revision), and \(log.name) has \(kept.records) at "
+                    "it has \(own.records.counted("record")) at revision \(own.revision), and \(log.name) has \(kept.records) at "
                     + "\(kept.revision). Stop all controllers, and run the command again")
         }
         let number = try mover.number()

@@ -28,7 +28,9 @@ struct SecretsKeyPruneCommand: Command {
         let (left, removed) = try RecordStore.pruneKeys(keys.store(in: session), isDryRun: isDryRun)
         session.result?.add(["removed": .array(removed.map { .string("\($0.id)") })])
         for key in removed { try session.console.print("key \(key.id) removed\(isDryRun ? " (dry run)" : "")") }
-        if removed.isEmpty { try session.console.print("nothing removed: all \(left.count) keys are in use") }
+        if removed.isEmpty {
+            try session.console.print("nothing removed: \(left.count.counted("key is", "keys are")) in use")
+        }
         return .success
     }
 }

@@ -33,13 +33,13 @@ struct SecretsKeyRotateCommand: Command {
             }
             session.result?.add(["file": .string(file.path)])
             try session.console.print(
-                "a key would be created; \(file.path) would contain \(present.count + 1) keys (dry run)")
+                "a key would be created; \(file.path) would contain \((present.count + 1).counted("key")) (dry run)")
             return .success
         }
         let all = try file.rotate(at: session.now())
         for key in all.prefix(1) {
             session.result?.add(["file": .string(file.path), "id": .string("\(key.id)")])
-            try session.console.print("key \(key.id) created; \(file.path) contains \(all.count) keys")
+            try session.console.print("key \(key.id) created; \(file.path) contains \(all.count.counted("key"))")
         }
         try session.console.note("restart the controller to encrypt all Secrets with the new key")
         return .success

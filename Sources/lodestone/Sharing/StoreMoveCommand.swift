@@ -79,7 +79,7 @@ struct StoreMoveCommand: Command {
             "place": .string(place), "records": .integer(Int64(digest.records)),
             "revision": .integer(Int64(digest.revision)), "sha256": .string(Hex.encode(digest.bytes)),
         ])
-        try session.console.print("\(digest.records) records at revision \(digest.revision) are in \(place)")
+        try session.console.print("\(digest.records.counted("record")) at revision \(digest.revision) are in \(place)")
         try session.console.print("SHA-256 of both sides: \(Hex.encode(digest.bytes))")
         let advice = target == .etcd ? "with --store etcd and the same --store options" : "without --store options"
         try session.console.note("start the controller \(advice)")
@@ -137,7 +137,7 @@ struct StoreMoveCommand: Command {
         guard !here.isEmpty else { return }
         let names = here.prefix(5).map { "\($0.metadata.namespace)/\($0.metadata.name)" }.joined(separator: ", ")
         throw CommandFailure(
-            "\(here.count) clusters have members on this machine, which other controllers cannot reach: \(names). Start "
+            "\(here.count.counted("cluster has", "clusters have")) members on this machine, which other controllers cannot reach: \(names). Start "
                 + "the controller with --member-address and an address that other machines reach, let them join with "
                 + "\"lodestone host invite\", and run \"lodestone host drain local\"; then stop the controller and run this command again"
         )

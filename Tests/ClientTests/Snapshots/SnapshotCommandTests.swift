@@ -49,7 +49,7 @@ struct SnapshotCommandTests {
                 difference.output.split(separator: "\n").sorted()
                     == ["+ /registry/pods/new", "- /registry/pods/p2", "~ /registry/pods/p1"])
             #expect(
-                difference.errors.contains("1 keys only in the first file, 1 only in the second, 1 changed, 5 equal"))
+                difference.errors.contains("1 key only in the first file, 1 only in the second, 1 changed, 5 equal"))
             let machine = TestSession(in: directory)
             #expect(await machine.run("snapshot diff a.db b.db -o json") == .success)
             let document = try Value(json: Array(machine.output.utf8))

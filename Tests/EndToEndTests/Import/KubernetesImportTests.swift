@@ -59,7 +59,7 @@ struct KubernetesImportTests {
                 let printed = try await run(
                     "default/members", "--dry-run", "--kubernetes-secret", "db,db-server,db-client-tls", "--endpoints",
                     etcd.endpoints[0])
-                for text in ["leads to https://db-0.members.default.svc.cluster.local:7", "1 of 1 members serve"] {
+                for text in ["leads to https://db-0.members.default.svc.cluster.local:7", "1 of 1 member serves"] {
                     #expect(printed.errors.contains(text), "\(printed.errors)")
                 }
                 #expect(printed.output.contains("kind: EtcdCluster"))

@@ -43,7 +43,7 @@ struct CheckTests {
         member.clients = [ClientConnections(address: "10.0.0.7", connections: 170)]
         evidence.observation.connections = [member]
         let message = SkewCheck().judge(evidence, CheckLimits(of: SkewCheck())).findings.first?.message
-        #expect(message?.hasSuffix("; 170 connections to \(member.member) come from 10.0.0.7") == true)
+        #expect(message?.hasSuffix("; 170 connections to \(member.member) from 10.0.0.7") == true)
     }
 
     private static let gibibyte: Int64 = 1 << 30

@@ -182,7 +182,7 @@ struct CheckupRoundTests {
             var memory = CheckupMemory()
             let judgement = CheckupInspector(catalogue: [check]).inspect(cluster.evidence, &memory, isRequested: true)
             #expect(judgement.verdict == .unknown, "\(check.name)")
-            #expect(judgement.message == "0 of 1 checks found no trouble; not judged: \(check.name)")
+            #expect(judgement.message == "0 of 1 check found no trouble; not judged: \(check.name)")
         }
     }
 

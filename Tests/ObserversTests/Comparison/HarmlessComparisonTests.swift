@@ -150,7 +150,7 @@ struct HarmlessComparisonTests {
             #expect(await comparer.judge().verdict == .consistent)
             let spared = await comparer.judge()
             #expect(spared.verdict == .unknown)
-            #expect(spared.findings.contains { $0.message.contains("a list of 1 leases could hold") }, "\(spared)")
+            #expect(spared.findings.contains { $0.message.contains("a list of 1 lease could hold") }, "\(spared)")
             #expect(try await MemberWork(of: etcd.members[0]).leaseLists == 1)
             comparer.target.holdLimit = .milliseconds(1)
             #expect(await comparer.judge().verdict == .consistent)

@@ -392,7 +392,7 @@ public final class ChangeFeed: Sendable {
 
     private func catchUp(after delivered: inout Int64, to head: Head, from member: EtcdClient) async throws {
         let last: Int64 = head.header.revision
-        let purpose: String = "to catch up with \(last - delivered) revisions"
+        let purpose: String = "to catch up with \((last - delivered).counted("revision"))"
         let snapshot: MemberCare.Snapshot = try await care.snapshot(of: member, purpose)
         let start: Int64 = try await snapshot.read { try StoredHistory(of: $0).start(tombstones: snapshot.tombstones) }
         guard start <= delivered else {

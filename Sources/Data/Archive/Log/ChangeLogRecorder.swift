@@ -231,7 +231,7 @@ public struct ChangeLogRecorder: Sendable {
 
     /// Says how far the log is behind; nil if no member answers.
     private func lag(_ stored: Int64, _ reached: Int64?) -> String? {
-        reached.map { "the log is catching up with \(max(0, $0 - stored)) revisions" }
+        reached.map { "the log is catching up with \(max(0, $0 - stored).counted("revision"))" }
     }
 
     private func store(

@@ -211,7 +211,8 @@ package struct StoredStates: Sendable {
         let newest = Dictionary(backups.map { ($0.cluster.incarnation, $0) }) { $0.finished < $1.finished ? $1 : $0 }
         let list = newest.values.sorted { $0.finished < $1.finished }.map {
             let mark: String = BackupChoice.isAbandoned($0.cluster.incarnation, abandoned) ? ", abandoned" : ""
-            return "\($0.cluster.incarnation) (\($0.content.liveKeys) keys at \($0.finished.wholeSeconds)\(mark))"
+            return
+                "\($0.cluster.incarnation) (\($0.content.liveKeys.counted("key")) at \($0.finished.wholeSeconds)\(mark))"
         }
         return ArchiveError(
             .notFound, subject, "its backups belong to the incarnations \(list.joined(separator: ", "))",

@@ -151,7 +151,10 @@ extension APIStatus.Details {
         }
         if causes.count > limit {
             all.append(
-                (FieldProblem.Reason.invalid.rawValue, "\(causes.count - limit) more problems are not listed", ""))
+                (
+                    FieldProblem.Reason.invalid.rawValue,
+                    "\((causes.count - limit).counted("more problem is", "more problems are")) not listed", ""
+                ))
         }
         // Every owner stays in the list, because a client forces an apply if all conflicts are its own.
         for conflict in conflicts { all += conflict.causes.prefix(limit) }

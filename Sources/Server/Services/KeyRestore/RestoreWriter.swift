@@ -74,7 +74,7 @@ struct RestoreWriter {
         }
         guard let first = open.first else { return }
         failures.append(
-            "\(open.count) objects, such as \(first.entry.key), did not get their owner references; run this restore "
+            "\(open.count.counted("object")), such as \(first.entry.key), did not get their owner references; run this restore "
                 + "again with --overwrite")
     }
 }

@@ -90,7 +90,7 @@ public enum ExactDifference: Sendable, Hashable, CustomStringConvertible {
         case .leaseTimeToLive(let id, let source, let destination):
             "Lease \(Self.text(id)) has a TTL of \(source) s at the source and \(destination) s at the destination."
         case .leaseKeys(let id, let source, let destination):
-            "Lease \(Self.text(id)) has \(source) keys only at the source and \(destination) only at the destination."
+            "Lease \(Self.text(id)) has \(source.counted("key")) only at the source and \(destination) only at the destination."
         case .user(let name): "User \(name) differs between source and destination."
         case .role(let name): "Role \(name) differs between source and destination."
         case .authentication(let source, let destination):
