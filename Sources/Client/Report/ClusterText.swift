@@ -15,15 +15,23 @@ struct ClusterText {
         return [headline(cluster)] + body.map { $0.isEmpty ? "" : "  \($0)" }
     }
 
+    private func revision(of cluster: ClusterReport) -> String? {
+        guard let revision = cluster.revision else { return nil }
+        // If no member answers, clients may still write.
+        let known: [Timestamp?] = cluster.members.filter { $0.status.revision != nil }.map(\.status.figuresTime)
+        if !known.contains(nil), let last = known.compactMap(\.self).max() {
+            return "revision at least \(revision) (\(max(.zero, now - last).ageText) ago)"
+        }
+        // The figures of an unchanged cluster are observed less often than its health, so they can be older.
+        let age: Duration = cluster.observedTime.map { now - $0 } ?? .zero
+        return "revision \(revision)" + (age >= .seconds(5) ? " (observed \(age.ageText) ago)" : "")
+    }
+
     private func headline(_ cluster: ClusterReport) -> String {
         var facts = [cluster.phase.rawValue]
         if !cluster.version.isEmpty { facts.append("etcd \(cluster.version)") }
         facts.append(cluster.provider.rawValue)
-        if let revision = cluster.revision {
-            // The figures of an unchanged cluster are observed less often than its health, so they can be older.
-            let age = cluster.observedTime.map { now - $0 } ?? .zero
-            facts.append("revision \(revision)" + (age >= .seconds(5) ? " (observed \(age.ageText) ago)" : ""))
-        }
+        if let revision = revision(of: cluster) { facts.append(revision) }
         if cluster.paused { facts.append("paused") }
         if cluster.phase != .running, !cluster.message.isEmpty, cluster.findings.isEmpty {
             facts.append(cluster.message.printable)
