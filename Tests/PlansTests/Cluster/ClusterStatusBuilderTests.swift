@@ -80,7 +80,8 @@ struct ClusterStatusBuilderTests {
         situation.status = first
         situation.health?.members[1].status = .failed(EvidenceFailure(.timeout, "no answer"))
         for _ in 1...2 {
-            situation.health?.takenAt = (situation.status.observedTime ?? situation.now) + .seconds(10)
+            let next = (situation.status.observedTime ?? situation.now) + .seconds(10)
+            situation.health?.takenAt = next
             situation.status = Self.observed(situation)
             #expect(situation.status.members.map(\.figuresTime) == [nil, first.observedTime, nil])
         }
