@@ -122,10 +122,21 @@ package enum InspectionStep: TimedStage {
     private static func earlyRun(of inspection: EtcdInspection, _ news: MemberNews, at now: Timestamp) -> Timestamp? {
         guard inspection.spec.type != .health, let start = inspection.status.lastStart else { return nil }
         guard inspection.status.subject?.outdatedVerdict != nil else {
-            return isOutdated(inspection.status, by: news.lastReturn) ? now : nil
+            return isOutdated(inspection.status, by: news.lastReturn) ? now : retryTime(whileStarting: inspection)
         }
         // A start in the future is from a changed clock.
         return SubjectChange(of: inspection, seen: news.subject)?.dueTime(afterRunAt: min(start, now))
+    }
+
+    /// When a comparison is repeated that has failed while members started; nil for any other result.
+    ///
+    /// A member can restart between two probes, as before a cut-over, so that no probe sees it return.
+    private static func retryTime(whileStarting inspection: EtcdInspection) -> Timestamp? {
+        let status: EtcdInspectionStatus = inspection.status
+        guard inspection.spec.type == .consistency, status.isStarting, status.subject?.serving.isEmpty == false else {
+            return nil
+        }
+        return status.lastRunTime.map { $0 + .seconds(5) }
     }
 
     /// Judges a run, and ends the pass.
@@ -208,7 +219,8 @@ package enum InspectionStep: TimedStage {
         if isStale || missesVersions(inspection, since: run.began, run.news, at: now) {
             return .again(after: .zero, because: "the state of a member changed since the observation began")
         }
-        return .again(after: next - now, because: "the next run is due")
+        let retry: Timestamp = retryTime(whileStarting: inspection).map { max($0, now + .seconds(1)) } ?? next
+        return .again(after: min(next, retry) - now, because: "the next run is due")
     }
 
     /// Keeps the last result with its time: suspending an inspection neither confirms nor clears it.
