@@ -87,6 +87,10 @@ public enum ExactDifference: Sendable, Hashable, CustomStringConvertible {
         case .password(let name): "User \(name) has different passwords at source and destination."
         case .leaseMissing(let id): "Lease \(Self.text(id)) is missing at the destination."
         case .leaseUnexpected(let id): "Lease \(Self.text(id)) exists only at the destination."
+        // etcd's lessor grants no TTL below its MinLeaseTTL.
+        case .leaseTimeToLive(let id, let source, let destination) where destination > source:
+            "Lease \(Self.text(id)) has a TTL of \(source) s at the source and \(destination) s at the destination: etcd "
+                + "grants no TTL below 1.5 election timeouts. Lower the election timeout of the destination."
         case .leaseTimeToLive(let id, let source, let destination):
             "Lease \(Self.text(id)) has a TTL of \(source) s at the source and \(destination) s at the destination."
         case .leaseKeys(let id, let source, let destination):
