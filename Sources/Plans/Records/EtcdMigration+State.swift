@@ -79,6 +79,11 @@ extension EtcdMigration {
     /// The name of the migration on which the old source follows the destination.
     package var wayBackName: String { "\(metadata.name.prefix(58))-back" }
 
+    /// Whether a comparison is repeated before it counts: it has found a new difference, which would block the cut-over.
+    package func needsSecondLook(at proof: MigrationProof) -> Bool {
+        proof.verdict == .different && !spec.accepts(proof) && status.proof?.verdict != .different
+    }
+
     /// The step that accepts differences; a way back takes its spec from the first migration.
     package func acceptance(of codes: [String]) -> String {
         "run \(metadata.command("edit em \(spec.reverses?.name ?? metadata.name)")) and add "

@@ -28,6 +28,19 @@ struct EtcdV2LiveComparisonTests {
         #expect(result.differenceCount == count)
     }
 
+    @Test("A key that the destination gets late is no difference, and one that it never gets is")
+    func late() async throws {
+        try await EtcdV2Fixture.with { fixture in
+            let replication = try fixture.replication
+            try await fixture.store.put("/late", "value")
+            #expect(try await replication.compareLive().differences.map(\.kind) == [.missing])
+            let result = try await replication.compareLive { _ in
+                try await fixture.destination.preferred.put("/late", "value")
+            }
+            #expect(result.isEqual)
+        }
+    }
+
     @Test("A store that clients change all the time is equal to its copy, and a missing key is still found")
     func busy() async throws {
         try await EtcdV2Fixture.with { fixture in

@@ -26,7 +26,13 @@ struct ComparisonJob: MigrationJob {
             if migration.spec.padRevisions {
                 try await work.pad(destination, to: work.progress?.sourceRevision ?? 0)
             }
-            return .proof(try await compare(source, destination, at: nil, since: start))
+            let proof: MigrationProof = try await compare(source, destination, at: nil, since: start)
+            // The comparison of a v2 store repeats itself.
+            guard migration.spec.method != .v2ToV3, migration.needsSecondLook(at: proof) else {
+                return .proof(proof)
+            }
+            try await clock.sleep(for: .seconds(1))
+            return .proof(try await compare(source, destination, at: nil, since: clock.instant))
         } catch let error as ReplicationError where error.isRetryable || error.code == .compacted {
             // A compaction or restart during the comparison proves nothing about the data.
             return .proof(unknown("\(error)"))
@@ -40,7 +46,8 @@ struct ComparisonJob: MigrationJob {
         var proof: MigrationProof
         if migration.spec.method == .v2ToV3 {
             let replication = try work.v2Replication(source, destination)
-            let result = revision == nil ? try await replication.compareLive() : try await replication.compare()
+            let result =
+                revision == nil ? try await replication.compareLive(catchUp: catchUp) : try await replication.compare()
             proof = MigrationProof(result, isAtRest: revision != nil)
         } else if migration.spec.method == .copy {
             proof = MigrationProof(try await keys(source, destination).run(sourceRevision: revision))
@@ -67,6 +74,20 @@ struct ComparisonJob: MigrationJob {
         proof.time = clock.now
         proof.duration = (clock.instant - start).wholeMilliseconds
         return proof
+    }
+
+    /// Waits until the destination has that index of a v2 store.
+    private func catchUp(to index: UInt64) async throws {
+        let end: ContinuousClock.Instant = clock.instant + .seconds(20)
+        while work.progress?.applied ?? 0 < Int64(clamping: index) {
+            guard clock.instant < end else {
+                throw ReplicationError(
+                    .unavailable, migration.spec.destinationRef.name,
+                    "it has not reached index \(index) of the v2 store",
+                    remedy: "the comparison is retried")
+            }
+            try await clock.sleep(for: .milliseconds(50))
+        }
     }
 
     func keys(_ source: MigrationEnd, _ destination: MigrationEnd) throws -> KeyspaceComparison {

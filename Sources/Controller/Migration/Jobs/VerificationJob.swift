@@ -40,15 +40,17 @@ struct VerificationJob: MigrationJob {
     private static let attempts: Int = 4
 
     func run() async throws -> MigrationResult {
+        var hasDiffered: Bool = false
         for attempt in 1... {
             do {
                 let (source, destination) = (try await work.source(), try await work.destination())
                 let result =
                     migration.spec.method == .copy
                     ? try await verifyKeys(source, destination) : try await verifyRevisions(source, destination)
-                guard case .proof(let proof) = result, proof.verdict == .unknown, attempt < Self.attempts else {
-                    return result
-                }
+                guard case .proof(let proof) = result else { return result }
+                let isFirstDifference: Bool = !hasDiffered && migration.needsSecondLook(at: proof)
+                guard isFirstDifference || proof.verdict == .unknown && attempt < Self.attempts else { return result }
+                hasDiffered = hasDiffered || isFirstDifference
             } catch let error as ReplicationError where error.isRetryable || error.code == .compacted {
                 // A compaction or restart during the comparison proves nothing about the data.
                 guard attempt < Self.attempts else { throw error }
