@@ -14,8 +14,12 @@ data:
         local progress = conditions.Progressing or {}
         local health = "Progressing"
         local failed = {QuorumLost = true, Failed = true, Lost = true}
-        -- The reasons of Ready with which the data is in doubt.
-        local wrong = {MembersDiffer = true, BackupInDoubt = true, Withdrawn = true}
+        -- The reasons of Ready with which the data is in doubt, or the goal cannot be reached.
+        local wrong = {
+          MembersDiffer = true, BackupInDoubt = true, Withdrawn = true, EndsDiffer = true, SourceHistoryChanged = true,
+          LateWritesConflict = true, WritesAfterCutover = true, FreezeLifted = true, DestinationGone = true,
+          AlreadyCompleted = true, NotProven = true,
+        }
         local isStopped = progress.status == "False" and progress.reason ~= "UpToDate"
           and progress.observedGeneration == obj.metadata.generation
         if accepted.status == "False" and accepted.observedGeneration == obj.metadata.generation then
@@ -31,8 +35,7 @@ data:
           health = "Progressing"
         elseif ready.status == "True" then
           health = "Healthy"
-        elseif status.phase == "Hibernated" or status.phase == "Standby" or status.phase == "Ready" then
-          -- A migration in the phase Ready waits for its cut-over.
+        elseif status.phase == "Hibernated" or status.phase == "Standby" or ready.reason == "AwaitingApproval" then
           health = "Suspended"
         elseif status.phase == "Degraded" or (status.verdict or "Unknown") ~= "Unknown" then
           health = "Degraded"

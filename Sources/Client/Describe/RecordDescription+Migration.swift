@@ -10,12 +10,12 @@ extension RecordDescription {
             ("Phase", status.phase.rawValue + (status.message.isEmpty ? "" : ": \(status.message)")),
         ]
         let optional: [(String, String?)] = [
-            ("Source ID", status.sourceClusterID), ("Applied", status.applied.map { "revision \($0)" }),
+            ("Source ID", status.sourceClusterID), ("Applied", status.applied.map { "revision \($0) of the source" }),
             ("Newest", status.sourceRevision.map { "revision \($0) at the source" }),
             (
                 "Behind",
                 status.lagRevisions.map { count in
-                    "\(count) revisions" + (status.lag.map { ", \($0.goText)" } ?? "")
+                    count.counted("revision") + (status.lag.map { ", \($0.goText)" } ?? "")
                 }
             ),
             ("Rate", status.rate.map { "\($0) a second" }), ("Keys", status.keys.map { "\($0) copied" }),
@@ -33,7 +33,8 @@ extension RecordDescription {
                     return "\(late.carried) copied from the source\(conflicts)"
                 }
             ),
-            ("Removed", status.removedKeys.map { "\($0) keys from the source" }),
+            ("Removed", status.removedKeys.map { "\($0.counted("key")) from the source" }),
+            ("Not counted", status.rollback?.countFailure),
             ("Reverses", migration.spec.reverses.map { "EtcdMigration \($0.name), whose way back this is" }),
             ("Leases", status.leases.map(leases)),
             ("Way back", migration.wayBackSummary),
@@ -95,7 +96,7 @@ extension EtcdMigration {
         guard let wayBack = status.wayBack else {
             return spec.wayBack && !status.phase.isOver ? "begins at the cut-over" : nil
         }
-        let lag = wayBack.lagRevisions.map { " (\($0) revisions behind)" } ?? ""
+        let lag = wayBack.lagRevisions.map { " (\($0.counted("revision")) behind)" } ?? ""
         return wayBack.state.rawValue + lag + (wayBack.message.isEmpty ? "" : ": \(wayBack.message)")
     }
 }

@@ -140,13 +140,15 @@ struct MigrationText {
             ("Migration", migration.metadata.name),
             ("From", migration.spec.sourceRef.name), ("To", migration.spec.destinationRef.name),
             ("Method", migration.spec.method.rawValue), ("Phase", "\(status.phase.rawValue): \(status.message)"),
-            ("Applied", status.applied.map { "revision \($0)" }),
-            ("Behind", status.phase.isOver ? nil : status.lagRevisions.map { "\($0) revisions" }),
+            ("Applied", status.applied.map { "revision \($0) of the source" }),
+            ("Behind", status.phase.isOver ? nil : status.lagRevisions.map { $0.counted("revision") }),
             ("Proof", proof.map { "\($0.verdict.rawValue): \($0.message)" }),
             ("HashKV", proof?.hashKV.map { String($0) }), ("Keys", proof?.keys.map { String($0) }),
             ("Leases", proof?.leases.map { String($0) }), ("Pause", status.pause?.goText),
-            ("Removed", status.removedKeys.map { "\($0) keys from the source" }), ("API server", status.apiServerFlag),
+            ("Removed", status.removedKeys.map { "\($0.counted("key")) from the source" }),
+            ("API server", status.apiServerFlag),
             ("Gateways", status.gateways.flatMap { $0.isSwitched ? $0.summary : nil }),
+            ("Destination", status.conditions[.destinationFrozen]?.message),
             ("Way back", status.phase == .rolledBack ? nil : migration.wayBackSummary), ("Took", took),
         ]
         rows = all.compactMap { name, value in value.flatMap { $0.isEmpty ? nil : (name, $0) } }

@@ -186,14 +186,15 @@ public enum ControllerLoops {
         return [RecordID(EtcdMigration.kind, namespace: record.id.namespace, name: name)]
     }
 
-    /// A source that is being deleted concerns its migrations, which must first lift their freeze.
+    /// A cluster concerns its migrations when its alarms change, and when it is deleted: they must first lift their freeze.
     private static func sources(_ parts: ControllerAssembly) -> RelatedRecords {
         RelatedRecords(
             EtcdCluster.kind,
             when: ChangeFilter {
                 $0[path: "metadata", "deletionTimestamp"] != $1[path: "metadata", "deletionTimestamp"]
+                    || $0[path: "status", "alarms"] != $1[path: "status", "alarms"]
             }
-        ) { record in parts.migrationBoard.migrations(from: record.id) }
+        ) { record in parts.migrationBoard.migrations(of: record.id) }
     }
 
     /// The endpoints of a gateway concern the client Secrets of its cluster, and of those that it has left.

@@ -10,7 +10,7 @@ import Synchronization
 /// that sees one wakes its migration, which confirms, records and lifts it.
 final class MigrationBoard: Sendable {
     private let allProgress = Mutex<[String: Report]>([:])
-    private let sources = Mutex<[RecordID: Set<RecordID>]>([:])
+    private let clusters = Mutex<[RecordID: Set<RecordID>]>([:])
     private let freezes = Mutex<Freezes>(Freezes())
     private let allClaims: Mutex<[RecordID: LeaseClaims]> = Mutex([:])
     private let allShared: Mutex<[String: Shared]> = Mutex([:])
@@ -38,14 +38,18 @@ final class MigrationBoard: Sendable {
         var seen: Set<MemberID> = []
     }
 
-    /// Notes the source and the freeze tag of a migration.
+    /// Notes the clusters and the freeze tag of a migration.
     func note(_ migration: EtcdMigration) {
-        sources.withLock { _ = $0[Self.source(of: migration), default: []].insert(RecordID(of: migration)) }
+        clusters.withLock { clusters in
+            for end in Self.ends(of: migration) { clusters[end, default: []].insert(RecordID(of: migration)) }
+        }
         freezes.withLock { $0.owners[migration.freezeTag] = RecordID(of: migration) }
     }
 
-    private static func source(of migration: EtcdMigration) -> RecordID {
-        RecordID(EtcdCluster.kind, namespace: migration.metadata.namespace, name: migration.spec.sourceRef.name)
+    private static func ends(of migration: EtcdMigration) -> [RecordID] {
+        [migration.spec.sourceRef, migration.spec.destinationRef].map {
+            RecordID(EtcdCluster.kind, namespace: migration.metadata.namespace, name: $0.name)
+        }
     }
 
     /// Notes that a cluster is frozen under a tag; returns the migration that made the freeze, if it is known.
@@ -65,20 +69,23 @@ final class MigrationBoard: Sendable {
         freezes.withLock { _ = $0.seen.remove(tag) }
     }
 
-    func migrations(from source: RecordID) -> [RecordID] { sources.withLock { Array($0[source] ?? []) } }
+    /// The migrations from and to a cluster.
+    func migrations(of cluster: RecordID) -> [RecordID] { clusters.withLock { Array($0[cluster] ?? []) } }
 
     /// Removes a deleted migration.
     func forget(_ migration: EtcdMigration) {
-        let (source, tag) = (Self.source(of: migration), migration.freezeTag)
+        let tag: MemberID = migration.freezeTag
         allShared.withLock { $0[migration.metadata.uid] = nil }
         allClaims.withLock { $0[RecordID(of: migration)] = nil }
         freezes.withLock { freezes in
             freezes.owners[tag] = nil
             freezes.seen.remove(tag)
         }
-        sources.withLock { sources in
-            sources[source]?.remove(RecordID(of: migration))
-            if sources[source]?.isEmpty ?? false { sources[source] = nil }
+        clusters.withLock { clusters in
+            for end in Self.ends(of: migration) {
+                clusters[end]?.remove(RecordID(of: migration))
+                if clusters[end]?.isEmpty ?? false { clusters[end] = nil }
+            }
         }
     }
 

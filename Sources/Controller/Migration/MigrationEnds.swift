@@ -2,6 +2,7 @@ import Etcd
 import Model
 import Observers
 import Plans
+import Replication
 import Store
 import Transport
 
@@ -44,6 +45,21 @@ struct MigrationEnd: Sendable {
     var samples: [StatusSample] { health.members.compactMap { $0.status.answer?.answer } }
     /// The cluster ID that etcd assigned, in hexadecimal.
     var clusterID: String { samples.first?.clusterID.text ?? "" }
+
+    /// The newest revision, confirmed by a quorum.
+    func revision() async throws -> Int64 {
+        try await endpoints.perform { (client) async throws(EtcdError) in
+            try await client.latestRevision(timeout: .seconds(5))
+        }
+    }
+
+    /// Whether the cluster has the freeze with this tag.
+    ///
+    /// A list of alarms costs an entry in the raft log, so a quorum is asked only unless all members show the freeze.
+    func isFrozen(by tag: MemberID) async throws -> Bool {
+        if !samples.isEmpty, samples.allSatisfy({ $0.alarms.contains { $0.memberID == tag } }) { return true }
+        return try await SourceFreeze(endpoints, tag: tag).isActive()
+    }
 
     /// Whether the members belong to the expected cluster; any cluster is right if none is expected.
     ///
@@ -123,7 +139,7 @@ struct MigrationEnds: Sendable {
         let expected = migration.status.destinationClusterID
         guard try end.belongs(to: expected) else {
             throw MigrationFailure(
-                "DestinationReplaced",
+                MigrationFailure.destinationReplaced,
                 "EtcdCluster \"\(cluster.metadata.name)\" now belongs to cluster \(end.clusterID), but the migration "
                     + "started with cluster \(expected); create a new migration",
                 .over)
@@ -150,17 +166,13 @@ struct MigrationEnds: Sendable {
 
     /// The newest revision, or the index of the v2 store, confirmed by a quorum.
     func revision(of end: MigrationEnd, in migration: EtcdMigration) async throws -> Int64 {
-        guard migration.spec.method == .v2ToV3 else {
-            return try await end.endpoints.perform { (client) async throws(EtcdError) in
-                try await client.latestRevision(timeout: .seconds(5))
-            }
-        }
+        guard migration.spec.method == .v2ToV3 else { return try await end.revision() }
         let client = end.v2Client(engine)
         defer { client.close() }
         return Int64(clamping: try await client.index(isQuorum: true).index)
     }
 
-    private func find(_ name: String, of migration: EtcdMigration) async throws -> EtcdCluster? {
+    func find(_ name: String, of migration: EtcdMigration) async throws -> EtcdCluster? {
         try await store.find(EtcdCluster.self, named: name, in: migration.metadata.namespace)
     }
 

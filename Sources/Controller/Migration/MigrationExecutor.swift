@@ -36,8 +36,10 @@ struct MigrationExecutor: Sendable {
         case .storeWayBack(let record) where record.metadata.uid.isEmpty: _ = try await ends.store.create(record)
         case .storeWayBack(let record): try await change(record)
         case .deleteWayBack(let record): _ = try await ends.store.delete(record)
-        case .holdSource: try await holdSource(of: migration)
+        case .holdSource: try await hold(migration.spec.sourceRef, for: migration)
         case .releaseSource: try await releaseSource(of: migration)
+        case .holdDestination: try await hold(migration.spec.destinationRef, for: migration)
+        case .releaseDestination: try await releaseDestination(of: migration)
         // Files that cannot be removed now only use disk space; the next migration has its own directory.
         case .removeChanges: try? await spools.remove(migration: migration.metadata.uid)
         case .quarantineChanges(let reason): try await quarantineChanges(of: migration, reason: reason)
@@ -70,6 +72,10 @@ struct MigrationExecutor: Sendable {
         case .remove: KeyRemovalJob(work: work)
         case .tidy: TidyingJob(work: work)
         case .sealGateways: CutOverJob(work: work, purpose: .lossyRollback)
+        case .releaseGateways: GatewayReleaseJob(work: work)
+        case .lookAtDestination: DestinationLookJob(work: work)
+        case .thawDestination: DestinationThawJob(work: work)
+        case .countNewerKeys: NewerKeysJob(work: work)
         case .lookAtSource: CutOverJob(work: work, purpose: .look)
         case .watchSource: CutOverJob(work: work, purpose: .watch)
         case .stopGateways: CutOverJob(work: work, purpose: .lossyFailover)
@@ -96,12 +102,21 @@ struct MigrationExecutor: Sendable {
     }
 
     /// - Throws: `MigrationFailure` if the deletion of the record has begun since the facts were read.
-    private func holdSource(of migration: EtcdMigration) async throws {
-        while var record = try await ends.sourceRecord(of: migration), migration.mustHold(record) {
+    private func hold(_ cluster: LocalReference, for migration: EtcdMigration) async throws {
+        while var record = try await ends.find(cluster.name, of: migration), migration.mustHold(record) {
             guard record.metadata.deletionTimestamp == nil else {
-                throw MigrationFailure(MigrationFailure.clusterMissing, "the source is being deleted", .again)
+                throw MigrationFailure(MigrationFailure.clusterMissing, "\(cluster.name) is being deleted", .again)
             }
             record.metadata.finalizers.append(migration.sourceHold)
+            if try await replace(record) { return }
+        }
+    }
+
+    private func releaseDestination(of migration: EtcdMigration) async throws {
+        while var record = try await ends.destinationRecord(of: migration),
+            record.metadata.finalizers.contains(migration.sourceHold)
+        {
+            record.metadata.finalizers.removeAll { $0 == migration.sourceHold }
             if try await replace(record) { return }
         }
     }
@@ -130,7 +145,7 @@ struct MigrationExecutor: Sendable {
         }
     }
 
-    /// Stores the source's record; false if its own reconciler changed it in the meantime.
+    /// Stores a cluster's record; false if its own reconciler changed it in the meantime.
     private func replace(_ record: EtcdCluster) async throws -> Bool {
         do throws(StoreError) {
             _ = try await ends.store.update(record)

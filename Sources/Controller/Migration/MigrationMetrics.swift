@@ -58,7 +58,8 @@ enum MigrationMetrics {
                 "Refills of the destination since it was last equal to the source for an hour."
             ) { Double($0.status.refills) },
             family("lodestone_migration_source_frozen", "Whether the migration freezes the source.") {
-                $0.status.conditions[.sourceFrozen]?.status == .true ? 1 : 0
+                let status: ConditionStatus? = $0.status.conditions[.sourceFrozen]?.status
+                return status == .unknown ? nil : status == .true ? 1 : 0
             },
             family("lodestone_migration_pause_seconds", "How long writes were stopped during the cut-over.") {
                 migration in

@@ -6,6 +6,7 @@ import Hosts
 import Observers
 import Plans
 import Replication
+import Store
 
 /// Checks source and destination before a migration starts; every failure names the figures and the remedy.
 struct MigrationPreflight: MigrationJob {
@@ -61,6 +62,12 @@ struct MigrationPreflight: MigrationJob {
         case .copy, .v2ToV3:
             if migration.spec.createsEmptyDestination, record.isStarting(at: clock.now) {
                 return .fit(source: source.clusterID, destination: "")
+            }
+            if let failure = migration.rollbackFreeze(
+                of: migration.spec.destinationRef, reason: "DestinationFrozen",
+                among: try await work.ends.store.list(EtcdMigration.self, in: migration.metadata.namespace))
+            {
+                throw failure
             }
             let destination = try await work.destination()
             try requireHealth(of: destination, "the destination")

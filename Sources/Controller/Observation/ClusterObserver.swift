@@ -102,7 +102,7 @@ struct ClusterObserver: Sendable {
     /// The freeze tags of all migrations that have a record; nil if they cannot be read.
     private func knownFreezes() async -> Set<MemberID>? {
         guard let migrations = try? await store.list(EtcdMigration.self, in: nil) else { return nil }
-        var tags = Set(migrations.map(\.freezeTag))
+        var tags = Set(migrations.flatMap(\.knownTags))
         // Older freezes share one tag, which shows only that some migration made them.
         if migrations.contains(where: \.hasCommonFreeze) { tags.insert(RaisedAlarm.commonFreezeTag) }
         return tags

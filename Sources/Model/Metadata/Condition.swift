@@ -47,6 +47,8 @@ public struct ConditionType: OpenName {
     public static let wayBack: ConditionType = "WayBack"
     /// The migration has frozen its source, which rejects writes.
     public static let sourceFrozen: ConditionType = "SourceFrozen"
+    /// A rollback has frozen the destination of the migration, which rejects writes.
+    public static let destinationFrozen: ConditionType = "DestinationFrozen"
     /// Each member of a cluster runs on a machine of its own that may run it.
     public static let placed: ConditionType = "Placed"
     /// All members of `spec.learners` follow the leader within `maxLag`.

@@ -4,7 +4,7 @@ public struct EtcdMigration: SpecifiedResource {
         "The migration of a live cluster's data to another cluster: source, destination, method, cut-over, and the "
         + "proof that both hold the same data."
     public static let kind = Kind("EtcdMigration", plural: "etcdmigrations", shortNames: ["em"], reportsReady: true)
-    /// The annotation that confirms that a frozen source is lost, so that the migration is deleted without lifting the
+    /// The annotation that confirms that a frozen cluster is lost, so that the migration is deleted without lifting the
     /// freeze.
     public static let abandonedSource = "lodestone.dev/abandon-source"
 
@@ -13,8 +13,8 @@ public struct EtcdMigration: SpecifiedResource {
     /// Older migrations also share it on the record of their source.
     package static let finalizer: String = "lodestone.dev/migration"
 
-    /// The finalizer of this migration on its source's record; each migration has its own, so that they do not remove
-    /// each other's.
+    /// The finalizer of this migration on the record of a cluster that it freezes; each migration has its own, so that
+    /// they do not remove each other's.
     package var sourceHold: String { "\(Self.finalizer)-\(metadata.uid.prefix(8))" }
 
     @usableFromInline var parts: RecordParts<EtcdMigrationSpec, EtcdMigrationStatus> = RecordParts()
@@ -191,7 +191,7 @@ public enum MigrationGoal: String, Choice {
     case migrated = "Migrated"
     /// The migration ends before the cut-over; the source serves as before.
     case cancelled = "Cancelled"
-    /// After the cut-over, the source accepts writes again.
+    /// After the cut-over, the destination is frozen, and the source accepts writes again.
     case rolledBack = "RolledBack"
     /// The destination serves now: after a cut-over if the source serves, and otherwise with the data it has.
     case failedOver = "FailedOver"

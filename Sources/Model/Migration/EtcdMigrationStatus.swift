@@ -61,6 +61,8 @@ public struct EtcdMigrationStatus: Structure {
     ///
     /// Empty if no alarm freezes the source, and for a freeze from the time when all migrations used one member ID.
     public var freezeTag = ""
+    /// What the migration has last read about that alarm after the cut-over; nil until it has read it.
+    public var freezeState: MigrationFreezeState?
     public var frozenRevision: Int64?
     public var pause: Duration?
     public var cutoverFailures: Int64 = 0
@@ -68,6 +70,8 @@ public struct EtcdMigrationStatus: Structure {
     public var proof: MigrationProof?
     /// Until when the goal RolledBack is accepted; missing if a rollback is not possible.
     public var rollbackUntil: Timestamp?
+    /// The destination during and after a rollback; missing while a way back looks after it.
+    @Indirect public var rollback: MigrationRollback?
     /// The way back; missing without `spec.wayBack` and before the cut-over.
     public var wayBack: MigrationWayBack?
     /// When the users and roles of both clusters were last equal; only with method Exact.
@@ -128,6 +132,7 @@ public struct EtcdMigrationStatus: Structure {
         Field("keys", \.keys, "The number of copied keys."),
         Field("freezeTime", \.freezeTime, "Since when the migration may have frozen the source."),
         Field("freezeTag", \.freezeTag, "The member ID of the alarm that freezes the source, in hexadecimal."),
+        Field("freezeState", \.freezeState, "What the migration has last read about that alarm after the cut-over."),
         Field("frozenRevision", \.frozenRevision, "The revision of the source when it was frozen."),
         Field("pause", \.pause, "How long neither cluster accepted writes during the cut-over."),
         Field("cutoverFailures", \.cutoverFailures, "How many cut-overs failed and were undone."),
@@ -136,6 +141,9 @@ public struct EtcdMigrationStatus: Structure {
         Field(
             "rollbackUntil", \.rollbackUntil,
             "Until when the goal RolledBack is accepted; missing if a rollback is not possible."),
+        Field(
+            "rollback", \.rollback,
+            "The destination during and after a rollback; missing while a way back looks after it."),
         Field("wayBack", \.wayBack, "The way back; missing without spec.wayBack and before the cut-over."),
         Field("users", \.users, "When the users and roles of both clusters were last equal; only with method Exact."),
         Field(

@@ -15,11 +15,16 @@ public struct FailoverLoss: Sendable, Equatable {
         time = status.sourceTime
     }
 
+    /// ``kept`` in words; a destination into which keys are copied has other revisions than its source.
+    package func keptRevision(of spec: EtcdMigrationSpec) -> String {
+        "revision \(kept)" + (spec.method.restoresDestination ? "" : " of the source")
+    }
+
     /// The loss as a clause; `verb` completes it, such as "would be lost".
     public func text(_ verb: String) -> String {
         let last = "the source was last seen at revision \(seen)\(time.map { " at \($0)" } ?? "")"
         return seen > kept
-            ? "\(last): at least \(seen - kept) revisions \(verb)"
+            ? "\(last): at least \((seen - kept).counted("revision")) \(verb)"
             : "\(last): an unknown number of later writes \(verb)"
     }
 }

@@ -18,3 +18,16 @@ public struct MigrationLateWrites: Structure {
         Field("conflictCount", \.conflictCount, "The number of all keys in conflict."),
     ]
 }
+
+extension [Condition] {
+    /// The conditions of a completed migration which say that the source has or takes writes that the destination lacks.
+    ///
+    /// Writes come before a lifted freeze.
+    package var twoWritableEnds: [Condition] {
+        ["WritesAfterCutover", "LateWritesConflict", "FreezeLifted"].flatMap { reason in
+            [self[.sourceFrozen], self[.synced]].compactMap(\.self).filter {
+                $0.status == .false && $0.reason == reason
+            }
+        }
+    }
+}

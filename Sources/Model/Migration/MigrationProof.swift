@@ -13,6 +13,7 @@ public struct MigrationProof: Structure {
     public var time: Timestamp?
     public var duration: Duration?
     public var revision: Int64?
+    public var destinationRevision: Int64?
     public var keys: Int64?
     public var leases: Int64?
     /// The HashKV of both clusters, if it was compared.
@@ -32,6 +33,9 @@ public struct MigrationProof: Structure {
         Field("time", \.time, "When the comparison ended."),
         Field("duration", \.duration, "How long the comparison took."),
         Field("revision", \.revision, "The revision of the source that was compared."),
+        Field(
+            "destinationRevision", \.destinationRevision,
+            "The revision of the destination that was compared; missing if it is that of the source."),
         Field("keys", \.keys, "The number of keys compared."),
         Field("leases", \.leases, "The number of leases compared."),
         Field("hashKV", \.hashKV, "The HashKV of both clusters, if it was compared."),

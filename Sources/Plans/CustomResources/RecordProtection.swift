@@ -51,7 +51,7 @@ struct RecordProtection {
             switch status.phase {
             case .cutOver: spec.sourceRef.name
             case .completed where spec.selection.isEmpty && spec.cutover.source == .frozen: spec.sourceRef.name
-            case .rolledBack where status.wayBack != nil: spec.destinationRef.name
+            case .rolledBack where status.wayBack != nil || migration.isDestinationFrozen: spec.destinationRef.name
             default: nil
             }
         return left.flatMap(cluster).map {

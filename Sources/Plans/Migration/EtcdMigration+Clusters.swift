@@ -42,12 +42,26 @@ extension EtcdMigration {
         return cluster
     }
 
+    /// The failure if the rollback of another migration keeps a cluster frozen; nil if none does.
+    package func rollbackFreeze(
+        of cluster: LocalReference, reason: String, among migrations: [EtcdMigration]
+    ) -> MigrationFailure? {
+        let other: EtcdMigration? = migrations.first {
+            $0.metadata.uid != metadata.uid && $0.keepsFrozen(afterRollback: cluster.name, in: metadata.namespace)
+        }
+        guard let name = other?.metadata.name else { return nil }
+        return MigrationFailure(
+            reason,
+            "the rollback of EtcdMigration \"\(name)\" keeps \(cluster.name) frozen; to lift that freeze, run "
+                + "\(metadata.command("delete em \(name)"))", .again)
+    }
+
     /// Why the source cannot be frozen now: two migrations that freeze the same source would lift each other's freeze.
     package func otherFreeze(among migrations: [EtcdMigration]) -> MigrationFailure? {
         let other: EtcdMigration? = migrations.first {
             $0.metadata.uid != metadata.uid && $0.spec.sourceRef == spec.sourceRef && $0.status.freezeTime != nil
         }
-        guard let other else { return nil }
+        guard let other else { return rollbackFreeze(of: spec.sourceRef, reason: "SourceFrozen", among: migrations) }
         return MigrationFailure(
             "SourceFrozen",
             "EtcdMigration \"\(other.metadata.name)\" has frozen the source; roll that migration back or delete it "

@@ -111,25 +111,20 @@ package enum GatewayHandover {
         }
     }
 
-    /// Seals the gateways before `step` if it ends a rollback that loses writes; otherwise returns `step`.
-    static func returning(
-        before step: MigrationPlan.Decision, _ migration: EtcdMigration, _ facts: MigrationFacts, at now: Timestamp
-    ) -> MigrationPlan.Decision {
-        guard case .end(.rolledBack, _) = step, migration.returnsWithLoss,
-            !moving(migration, among: facts.gateways).isEmpty
-        else { return step }
-        guard !facts.isSourceGone, !facts.isSourceLeaving else {
-            return .end(.rolledBack, "the source is deleted, so the gateways stay at the destination")
-        }
+    /// The next step to seal the gateways before a rollback that loses writes; nil once they are sealed, or without any.
+    static func sealing(_ migration: EtcdMigration, _ facts: MigrationFacts, at now: Timestamp)
+        -> MigrationPlan.Decision?
+    {
+        guard !moving(migration, among: facts.gateways).isEmpty else { return nil }
         if let time = migration.status.nextCutoverTime {
-            return switch facts.thaw {
-            case .none: .gateways(.start(.thaw))
+            return switch state(of: .releaseGateways, migration, facts) {
+            case .none: .gateways(.start(.releaseGateways))
             case .done where time <= now, .failed where time <= now: .gateways(.attempt)
             case .underway, .done, .failed: .gateways(.wait("the rollback is retried at \(time)"))
             }
         }
         return switch state(of: .sealGateways, migration, facts) {
-        case .done(.sealed): step
+        case .done(.sealed): nil
         case .underway: .gateways(.wait("the gateways are being stopped"))
         case .failed(let failure): .gateways(.revert(failure))
         case .none, .done: .gateways(.start(.sealGateways))
@@ -151,7 +146,7 @@ package enum GatewayHandover {
     /// Stores the switch that belongs to the end of a migration; call it before the phase changes.
     static func note(end phase: MigrationPhase, in migration: inout EtcdMigration, _ facts: MigrationFacts) {
         let gateways = moving(migration, among: facts.gateways)
-        let returns = migration.returnsWithLoss && !facts.isSourceGone && !facts.isSourceLeaving
+        let returns = migration.returnsWithLoss && facts.hasSource
         guard phase == .completed || phase == .rolledBack && returns, !gateways.isEmpty else {
             return
         }
@@ -183,7 +178,7 @@ package enum GatewayHandover {
             step.warning(failure.reason, "the gateways are not switched yet: \(failure)")
             return .again(after: .seconds(1), because: failure.description)
         case .revert(let failure):
-            step.effects += [.sealGateways, .thaw].map { .forget(job: job($0, stored).name) }
+            step.effects += [.sealGateways, .releaseGateways].map { .forget(job: job($0, stored).name) }
             step.record.status.cutoverFailures += 1
             let pause = Backoff(first: .seconds(5), cap: .seconds(30))
                 .delay(afterFailures: step.record.status.cutoverFailures)
@@ -192,7 +187,7 @@ package enum GatewayHandover {
             step.warning(failure.reason, step.record.status.message)
             return .again(after: .zero, because: "the end of the attempt is stored before its hold is released")
         case .attempt:
-            step.effects.append(.forget(job: job(.thaw, stored).name))
+            step.effects.append(.forget(job: job(.releaseGateways, stored).name))
             step.record.status.nextCutoverTime = nil
             return .again(after: .zero, because: "the attempt is stored before it begins")
         }

@@ -4,49 +4,31 @@ enum MigrationConditions {
     /// Sets the conditions from the status.
     ///
     /// `failure` says why the replication has been waiting for some time.
-    static func set(in migration: inout EtcdMigration, failure: String? = nil, at now: Timestamp) {
+    static func set(
+        in migration: inout EtcdMigration, failure: String? = nil,
+        destination: MigrationFacts.DestinationState = .serving, at now: Timestamp
+    ) {
         let generation = migration.metadata.generation
         let cutover: MigrationCutover = migration.pursued.spec.cutover
         if migration.status.phase.isOver || cutover.mode == .never || cutover.mode == .manual && !cutover.approved {
             migration.status.conditions.removeAll { $0.type == .cutOver }
         }
-        for condition in conditions(of: migration, failure: failure) {
+        for condition in conditions(of: migration, failure: failure, destination: destination) {
             migration.status.conditions.set(condition, at: now, generation: generation)
         }
     }
 
     /// The conditions that follow from the status.
-    static func conditions(of migration: EtcdMigration, failure: String? = nil) -> [Condition] {
-        let status = migration.status
-        let synced = synced(migration, failure)
-        return [
-            ready(migration, synced, failure), synced, proven(status), frozen(migration),
-            MigrationRefill.condition(status), WayBackFigures.condition(status),
+    static func conditions(
+        of migration: EtcdMigration, failure: String? = nil, destination: MigrationFacts.DestinationState = .serving
+    ) -> [Condition] {
+        let status: EtcdMigrationStatus = migration.status
+        let others: [Condition] = [
+            synced(migration, failure), proven(status), frozen(migration), MigrationRefill.condition(status),
+            WayBackFigures.condition(status), RollbackFigures.condition(of: migration, destination),
         ].compactMap { $0 }
-    }
-
-    private static func ready(_ migration: EtcdMigration, _ synced: Condition, _ failure: String?) -> Condition? {
-        let status = migration.status
-        let isStandby = migration.spec.cutover.mode == .never && status.failures == 0
-        if isStandby, [.replaying, .ready].contains(status.phase), let failure {
-            return Condition(.ready, .false, reason: "NotFollowing", message: failure)
-        }
-        switch status.phase {
-        case .completed: return Condition(.ready, .true, reason: "Completed", message: status.message)
-        case .ready where isStandby:
-            if let proof = status.proof, proof.verdict == .different, !migration.spec.accepts(proof) {
-                return Condition(.ready, .false, reason: "EndsDiffer", message: proof.message)
-            }
-            return synced.status == .true
-                ? Condition(.ready, .true, reason: "Standby", message: status.message)
-                : Condition(.ready, synced.status, reason: synced.reason, message: synced.message)
-        case .failed, .cancelled, .rolledBack:
-            return Condition(.ready, .false, reason: status.phase.rawValue, message: status.message)
-        default:
-            // The reason of a failure stays until the phase changes.
-            guard status.failures == 0 else { return nil }
-            return Condition(.ready, .false, reason: status.phase.rawValue, message: status.message)
-        }
+        let ready: Condition? = MigrationReadiness.condition(of: migration, others, destination, failure: failure)
+        return (ready.map { [$0] } ?? []) + others
     }
 
     /// How long a destination may be behind before it counts as not synced, however few revisions it lacks.
@@ -68,7 +50,7 @@ enum MigrationConditions {
                 return Condition(
                     .synced, .false, reason: "LateWritesConflict",
                     message:
-                        "clients changed or deleted \(late.conflictCount) keys at the source after the cut-over, and the "
+                        "clients changed or deleted \(late.conflictCount.counted("key")) at the source after the cut-over, and the "
                         + "destination differs, such as \(key); write the right value to both clusters, or delete the "
                         + "key from both; if you have cleaned up the source, delete the migration")
             }
@@ -90,19 +72,21 @@ enum MigrationConditions {
             let time = status.sourceTime.map { ", seen at \($0)" } ?? ""
             return Condition(
                 .synced, .false, reason: "Behind",
-                message: "at least \(least) revisions behind\(time): \(failure ?? status.message)")
+                message: "at least \(least.counted("revision")) behind\(time): \(failure ?? status.message)")
         }
         if lag > 0, let time = status.lag, time > longestLag {
             return Condition(
                 .synced, .false, reason: "Behind",
-                message: "\(lag) revisions behind for more than \(longestLag.goText)\(failure.map { ": \($0)" } ?? "")")
+                message:
+                    "\(lag.counted("revision")) behind for more than \(longestLag.goText)\(failure.map { ": \($0)" } ?? "")"
+            )
         }
         guard lag <= migration.spec.cutover.maxLag else {
-            return Condition(.synced, .false, reason: "Behind", message: "\(lag) revisions behind")
+            return Condition(.synced, .false, reason: "Behind", message: "\(lag.counted("revision")) behind")
         }
         // Without answers, changes of the source and of the destination are unknown.
         if let failure { return Condition(.synced, .unknown, reason: "NotFollowing", message: failure) }
-        return Condition(.synced, .true, reason: "CaughtUp", message: "\(lag) revisions behind")
+        return Condition(.synced, .true, reason: "CaughtUp", message: "\(lag.counted("revision")) behind")
     }
 
     private static func proven(_ status: EtcdMigrationStatus) -> Condition {
@@ -140,6 +124,17 @@ enum MigrationConditions {
                     "\(cause): the source changed from revision \(frozen) to \(now), and the destination does not have "
                     + "these changes; set \(remedy)spec.cutover.source to Released to copy them")
         }
+        if migration.isSourceFrozen, status.freezeState == .lifted {
+            return Condition(
+                .sourceFrozen, .false, reason: "FreezeLifted",
+                message:
+                    "both clusters accept writes, because the freeze of \(migration.spec.sourceRef.name) was lifted by "
+                    + "hand or its data was replaced")
+        }
+        if migration.isSourceFrozen, status.freezeState == .unknown {
+            return Condition(
+                .sourceFrozen, .unknown, reason: "SourceSilent", message: "the source does not confirm its freeze")
+        }
         return migration.isSourceFrozen
             ? Condition(
                 .sourceFrozen, .true, reason: "FrozenByMigration",
@@ -150,7 +145,7 @@ enum MigrationConditions {
                 .sourceFrozen, .false, reason: "NotFrozen",
                 message: status.wayBack?.isActive == true
                     ? "the source follows the destination; a write of a client to it ends the way back"
-                    : "the source accepts writes")
+                    : "the migration does not freeze the source")
     }
 }
 

@@ -12,6 +12,7 @@ enum MigrationDeletion {
             return .again(after: MigrationStep.pollInterval, because: "the destination must serve first")
         }
         if let waiting = WayBackStep.beforeDeletion(&draft) { return waiting }
+        if draft.step.record.isDestinationFrozen { return RollbackStep.lift(&draft) }
         if let waiting = liftLastFreeze(&draft) { return waiting }
         switch draft.facts.tidying {
         case .none:
@@ -28,7 +29,7 @@ enum MigrationDeletion {
         let left = draft.step.record.unappliedChanges
         let reason =
             "EtcdMigration \(draft.step.record.metadata.name) was deleted, but \(draft.spec.destinationRef.name) lacks "
-            + "\(left) recorded changes of \(draft.spec.sourceRef.name)"
+            + "\(left.counted("recorded change")) of \(draft.spec.sourceRef.name)"
         let isLastCopy = left > 0 && !draft.sourceHasChanges()
         draft.step.effects += [
             isLastCopy ? .quarantineChanges(reason: reason) : .removeChanges, .releaseSource, .forgetMigration,

@@ -23,6 +23,9 @@ package enum MigrationEffect: Sendable, Equatable {
     case holdSource
     /// Removes that finalizer.
     case releaseSource
+    /// Adds the same finalizer to the destination's record, which a rollback is about to freeze.
+    case holdDestination
+    case releaseDestination
     case removeChanges
     /// Quarantines the recorded changes, which may exist nowhere else.
     case quarantineChanges(reason: String)

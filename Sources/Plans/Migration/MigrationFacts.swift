@@ -8,6 +8,14 @@ package struct MigrationFacts: Sendable {
         var time: Timestamp?
     }
 
+    /// What has become of the destination after the move.
+    enum DestinationState: Sendable {
+        case serving
+        /// It is about to open for clients, or is rebuilt to raise its revision.
+        case opening
+        case gone
+    }
+
     /// What the health inspection has last seen of the source.
     var observedSource: Observation?
     /// The members of the source whose data differs.
@@ -24,10 +32,15 @@ package struct MigrationFacts: Sendable {
     /// The uid of the destination's record; nil if it does not exist, or was created again.
     var destinationUID: String?
     var hasDestination: Bool { destinationUID != nil }
+    var destinationState: DestinationState {
+        guard hasDestination else { return .gone }
+        return [nil, .pending, .succeeded, .failed].contains(restore?.phase) ? .serving : .opening
+    }
     /// Whether the source's record is being deleted.
     var isSourceLeaving = false
     /// Whether the source has no record any more.
     var isSourceGone = false
+    var hasSource: Bool { !isSourceGone && !isSourceLeaving }
     /// Whether the source is being recorded, so it has all recorded changes.
     var isSourceServing: Bool {
         guard let progress, progress.failure == nil else { return false }
@@ -80,6 +93,12 @@ package struct MigrationFacts: Sendable {
     var leaseKeeping: MigrationJobState = .none
     /// The job that removes the checkpoint from the destination.
     var tidying: MigrationJobState = .none
+    /// The job that freezes the destination of a rollback, or reads its freeze.
+    var destinationLook: MigrationJobState = .none
+    /// The job that lifts that freeze.
+    var destinationThaw: MigrationJobState = .none
+    /// The job that counts the keys that only the destination has.
+    var newerKeys: MigrationJobState = .none
     /// All jobs by name, also those of former fillings and attempts.
     var jobs: [String: MigrationJobState] = [:]
     /// Whether the source's record is kept until the freeze is lifted, or needs no keeping, or can still be kept.
@@ -158,6 +177,8 @@ package struct MigrationFacts: Sendable {
         (recovery, leaseKeeping, proof) = (state(.applyRecorded), state(.keepLeases), state(.prove))
         (freeze, cutover, thaw, freezeLook) = (state(.freeze), state(.cutOver), state(.thaw), state(.checkFreeze))
         (lateWrites, removal, tidying) = (state(.lateWrites), state(.remove), state(.tidy))
+        (destinationLook, destinationThaw) = (state(.lookAtDestination), state(.thawDestination))
+        newerKeys = state(.countNewerKeys)
         isFreezing = jobs.contains { MigrationJobID.freezes($0.key) && $0.value.isUnderway }
         isFormerFollowing = jobs.keys.contains { MigrationJobID.follows($0) && $0 != name(.follow) }
     }

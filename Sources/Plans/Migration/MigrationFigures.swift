@@ -20,6 +20,45 @@ enum MigrationFigures {
         if let elsewhere = status.recordedElsewhere, elsewhere <= status.keptRevision { status.recordedElsewhere = nil }
     }
 
+    /// Stores what a job has just read about the freeze of the source after the move.
+    static func noteFreeze(in step: inout Step<EtcdMigration, MigrationEffect>, by facts: MigrationFacts) {
+        let status: EtcdMigrationStatus = step.record.status
+        guard status.phase == .completed, step.record.isSourceFrozen else { return }
+        let state: MigrationFreezeState
+        switch status.hasFailedOver ? facts.freeze : facts.lateWrites {
+        case .done(.late), .done(.frozen): state = .frozen
+        case .done(.unfrozen): state = .lifted
+        case .failed(let failure): state = failure.reason == MigrationFailure.sourceReplaced ? .lifted : .unknown
+        case .none, .underway, .done: return
+        }
+        if state == .lifted, status.freezeState != .lifted {
+            step.warning("FreezeLifted", "\(step.record.spec.sourceRef.name) has lost its freeze, and accepts writes")
+        }
+        step.record.status.freezeState = state
+    }
+
+    /// Removes the figures that the end of a migration has made untrue.
+    static func withdrawOutdated(in migration: inout EtcdMigration, by facts: MigrationFacts) {
+        let status: EtcdMigrationStatus = migration.status
+        guard status.phase.isOver else { return }
+        migration.status.rate = nil
+        // No replication measures the lag, so only a source that cannot change has one.
+        let isSourceAtRest: Bool =
+            status.phase == .completed && migration.isSourceFrozen && status.freezeState ?? .frozen == .frozen
+            && status.frozenRevision != nil && status.sourceRevision == status.frozenRevision
+        if !isSourceAtRest || !facts.hasDestination {
+            (migration.status.lagRevisions, migration.status.lag) = (nil, nil)
+        }
+        guard status.phase != .completed else { return }
+        if !facts.hasDestination { migration.status.rollback?.newerKeys = nil }
+        if let counted = RollbackFigures.proof(of: migration) {
+            migration.status.proof = counted
+        } else if status.proof?.verdict == .equal || status.phase == .rolledBack {
+            migration.status.proof?.verdict = .unknown
+            migration.status.proof?.message = "the migration has ended, so the clusters are not compared any more"
+        }
+    }
+
     private static func take(
         _ progress: MigrationProgress, _ status: inout EtcdMigrationStatus, _ facts: MigrationFacts, at now: Timestamp
     ) {

@@ -8,7 +8,8 @@ package struct MigrationJobID: Sendable, Equatable {
     package enum Kind: Sendable {
         case check, record, follow, applyRecorded, keepLeases, prove, freeze, cutOver, lateWrites, remove, tidy, thaw,
             checkFreeze, verify, keepSourceLeases
-        case sealGateways, switchGateways
+        case sealGateways, releaseGateways, switchGateways
+        case lookAtDestination, thawDestination, countNewerKeys
         case lookAtSource, watchSource, stopGateways, bridgeLeases
     }
 
@@ -41,6 +42,10 @@ package struct MigrationJobID: Sendable, Equatable {
             case .tidy: "tidy"
             case .thaw: "thaw"
             case .checkFreeze: "check freeze"
+            case .lookAtDestination: "check the destination"
+            case .thawDestination: "thaw the destination"
+            case .countNewerKeys: "count newer keys"
+            case .releaseGateways: "release gateways"
             case .sealGateways: "seal gateways \(status.cutoverFailures)"
             case .switchGateways: "switch gateways to \(status.gateways?.to ?? "")"
             }
@@ -82,6 +87,12 @@ package indirect enum MigrationResult: Sendable, Equatable {
     case removed(Int64)
     /// The source is at that revision after the cut-over; with the writes that came late.
     case late(revision: Int64, MigrationLateWrites?)
+    /// The source is at that revision after the cut-over, and has lost the freeze that the record mentions.
+    case unfrozen(revision: Int64)
+    /// The destination of a rollback was checked.
+    case destination(DestinationLook)
+    /// The keys that only the destination has were counted, in that time.
+    case newerKeys(MigrationNewerKeys, duration: Duration)
     /// All recorded changes are applied; the destination is at that revision.
     case applied(Int64)
     /// No instance of the destination's gateways serves any more.
@@ -106,6 +117,7 @@ package struct MigrationFailure: Error, Sendable, Equatable, CustomStringConvert
     package static let clusterMissing: String = "ClusterMissing"
     package static let clusterUnavailable: String = "ClusterUnavailable"
     package static let sourceReplaced: String = "SourceReplaced"
+    package static let destinationReplaced: String = "DestinationReplaced"
     package static let userMissing: String = "UserMissing"
 
     /// The reason, in one word for programs.

@@ -31,6 +31,7 @@ package enum MigrationPlan {
         case verify
         /// Take a step of the way back.
         case wayBack(WayBackPlan.Decision)
+        case rollback(RollbackPlan.Decision)
         /// Store the next phase.
         case advance(MigrationPhase)
         /// Store that the source is about to be frozen.
@@ -89,9 +90,7 @@ package enum MigrationPlan {
         let status = migration.status
         let spec = migration.spec
         if let step = GatewayHandover.switching(migration, facts) ?? leftover(status, facts) { return step }
-        if status.phase.isOver {
-            return GatewayHandover.returning(before: afterwards(migration, facts, at: now), migration, facts, at: now)
-        }
+        if status.phase.isOver { return afterwards(migration, facts, at: now) }
         if spec.goal == .cancelled || spec.goal == .rolledBack {
             guard status.freezeTime == nil else { return thaw(facts) }
             return .end(.cancelled, "cancelled; the source is unchanged and the destination is not used")
@@ -113,7 +112,7 @@ package enum MigrationPlan {
             if spec.goal == .failedOver, let step = failingOverEarly(migration, facts) { return step }
             if let time = status.nextFillTime, time > now {
                 return .wait(
-                    "refilled \(status.refills) times; the next refill starts at \(time); the last reason: "
+                    "refilled \(status.refills.counted("time")); the next refill starts at \(time); the last reason: "
                         + status.reseedReason)
             }
             return seeding(spec, status, facts)
@@ -128,12 +127,7 @@ package enum MigrationPlan {
         let (spec, status) = (migration.spec, migration.status)
         if let step = WayBackPlan.next(migration, facts, at: now) { return step }
         return switch status.phase {
-        case .completed where spec.goal == .rolledBack:
-            status.freezeTime != nil
-                ? thaw(facts)
-                : .end(
-                    .rolledBack,
-                    "the source accepts writes again; later writes to the destination exist only there")
+        case .completed where spec.goal == .rolledBack: RollbackPlan.next(migration, facts, at: now)
         // Without the record, the reason for the freeze would be unknown.
         case .completed where status.freezeTime != nil && (releasesSource(spec, status) || facts.isSourceLeaving):
             thaw(facts)
@@ -143,6 +137,7 @@ package enum MigrationPlan {
             .rolledBack where status.freezeTime != nil:
             thaw(facts)
         case .completed: lateWrites(spec, status, facts)
+        case .rolledBack: RollbackPlan.afterwards(migration, facts)
         default: .rest
         }
     }
@@ -221,7 +216,7 @@ package enum MigrationPlan {
         guard progress.lagRevisions <= spec.cutover.maxLag else {
             return status.phase == .ready
                 ? .advance(.replaying)
-                : .wait(progress.failure ?? "\(progress.lagRevisions) revisions behind the source")
+                : .wait(progress.failure ?? "\(progress.lagRevisions.counted("revision")) behind the source")
         }
         if ProofSchedule.leavesToVerification(migration, facts) { return cutover(migration, facts, at: now) }
         guard let proof = status.proof, !ProofSchedule.isDue(proof, spec, status, at: now) else {
@@ -238,8 +233,9 @@ package enum MigrationPlan {
     private static func stuck(_ status: EtcdMigrationStatus, _ progress: MigrationProgress) -> Decision? {
         let isLate = progress.lag ?? .zero > MigrationConditions.longestLag
         if status.phase == .ready, isLate || progress.lastingFailure != nil { return .advance(.replaying) }
-        return (progress.failure ?? (isLate ? "\(progress.lagRevisions) revisions behind the source" : nil)).map(
-            Decision.wait)
+        return (progress.failure ?? (isLate ? "\(progress.lagRevisions.counted("revision")) behind the source" : nil))
+            .map(
+                Decision.wait)
     }
 
     private static func cutover(_ migration: EtcdMigration, _ facts: MigrationFacts, at now: Timestamp) -> Decision {
@@ -543,6 +539,7 @@ package enum MigrationPlan {
         case .none: .findLateWrites
         case .underway: .idle
         case .done(.late(let revision, let writes)): .takeLateWrites(revision: revision, writes)
+        case .done(.unfrozen(let revision)): .takeLateWrites(revision: revision, status.lateWrites)
         case .done(.freeze(isActive: false)): .freezeReturned
         // A source that does not answer takes no writes. Any other failure is reported, and the next search continues.
         case .done, .failed: .rest

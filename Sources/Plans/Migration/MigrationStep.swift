@@ -77,9 +77,10 @@ package struct MigrationStep {
         }
         MigrationFigures.update(&step.record.status, by: facts, at: now)
         if MigrationRefill.isStable(status, at: now) { status.refills = 0 }
+        MigrationFigures.noteFreeze(in: &step, by: facts)
         WayBackFigures.update(&step.record, by: facts.partner)
         if let preparing = FailoverStep.prepare(&self) {
-            MigrationConditions.set(in: &step.record, failure: facts.progress?.lastingFailure, at: now)
+            setConditions()
             return preparing
         }
         let planned: MigrationPlan.Decision = MigrationPlan.next(step.record.pursued, facts, at: now)
@@ -93,9 +94,15 @@ package struct MigrationStep {
         FailoverStep.advise(&self)
         WayBackStep.keepLeases(&self)
         status.rollbackUntil = status.lacksMovedKeys ? nil : step.record.wayBackEnds
-        MigrationConditions.set(in: &step.record, failure: facts.progress?.lastingFailure, at: now)
+        MigrationFigures.withdrawOutdated(in: &step.record, by: facts)
+        setConditions()
         facts.startFailure?.show(decision, in: &self, after: stored)
         return LeaseStep.follow(&self, after: outcome)
+    }
+
+    private mutating func setConditions() {
+        let failure: String? = facts.progress?.lastingFailure
+        MigrationConditions.set(in: &step.record, failure: failure, destination: facts.destinationState, at: now)
     }
 
     /// Returns nil if the pass fails.
@@ -108,6 +115,7 @@ package struct MigrationStep {
         case .prove: start(.prove)
         case .verify: start(.verify)
         case .wayBack(let decision): WayBackStep.take(decision, &self)
+        case .rollback(let decision): RollbackStep.take(decision, &self)
         case .freezeSource: start(.freeze)
         case .cutOver: start(.cutOver)
         case .findLateWrites: start(.lateWrites)
@@ -371,9 +379,10 @@ package struct MigrationStep {
             spec.selection.isEmpty ? "" : KubernetesOverride.flag(for: spec.selection, at: facts.destinationEndpoints)
         let proven = proof.verdict == .equal ? "equal to the source" : "with accepted differences"
         let frozen = status.freezeTime != nil && spec.cutover.source == .frozen ? Self.frozenNote : ""
+        let first: Int64 = proof.destinationRevision ?? revision
         return end(
             .completed,
-            "\(spec.destinationRef.name) serves from revision \(revision) on, \(proven); writes were "
+            "\(spec.destinationRef.name) serves from revision \(first) on, \(proven); writes were "
                 + "stopped for \(pause.wholeMilliseconds.goText)\(frozen)")
     }
 
@@ -407,7 +416,7 @@ package struct MigrationStep {
         let loss = FailoverLoss(status, keeping: status.applied ?? 0)
         return end(
             .completed,
-            "failed over to \(spec.destinationRef.name) at revision \(loss.kept); "
+            "failed over to \(spec.destinationRef.name) at \(loss.keptRevision(of: spec)); "
                 + loss.text(loss.seen > loss.kept ? "are missing" : "may be missing") + keptChanges)
     }
 
@@ -416,7 +425,7 @@ package struct MigrationStep {
         let left = step.record.unappliedChanges
         return left == 0
             ? ""
-            : "; \(left) recorded changes are not in \(spec.destinationRef.name), and stay on the "
+            : "; \(left.counted("recorded change is", "recorded changes are")) not in \(spec.destinationRef.name), and stay on the "
                 + (status.recordedElsewhere == nil
                     ? "controller's disk until some days after" : "disk of a former leader until")
                 + " this migration is deleted"
@@ -506,7 +515,8 @@ package struct MigrationStep {
         if writes.conflictCount > former?.conflictCount ?? 0 {
             step.warning(
                 "LateWritesConflict",
-                "\(writes.conflictCount) keys differ after late writes, the first is \(writes.conflicts.first ?? "")")
+                "\(writes.conflictCount.counted("key differs", "keys differ")) after late writes, the first is "
+                    + (writes.conflicts.first ?? ""))
         }
         // Before a removal, a person solves the conflicts.
         return spec.cutover.source == .removed ? rest() : rest(for: .zero)
@@ -539,7 +549,7 @@ package struct MigrationStep {
     private mutating func removed(_ count: Int64) -> Outcome {
         forget([.remove])
         status.removedKeys = count
-        step.normal("Removed", "removed \(count) migrated keys from the source")
+        step.normal("Removed", "removed \(count.counted("migrated key")) from the source")
         return .again(after: .zero, because: "the migrated keys are removed")
     }
 
@@ -557,13 +567,14 @@ package struct MigrationStep {
     }
 
     /// Stops all jobs and removes the temporary files; the source is checked again for late writes after `wait`.
-    private mutating func rest(for wait: Duration = watchInterval) -> Outcome {
+    mutating func rest(for wait: Duration = watchInterval) -> Outcome {
         if let stopping = stopJobs() { return stopping }
         if step.record.unappliedChanges == 0 { step.effects.append(.removeChanges) }
         if status.freezeTime == nil { step.effects.append(.releaseSource) }
         let isRemoving = spec.cutover.source == .removed && status.lateWrites?.conflictCount ?? 0 > 0
-        guard MigrationPlan.watchesSource(spec, status) || isRemoving else { return .settled }
-        return .again(after: wait, because: "clients may still write to the source")
+        let watchesDestination: Bool = status.rollback != nil && facts.hasDestination
+        guard MigrationPlan.watchesSource(spec, status) || isRemoving || watchesDestination else { return .settled }
+        return .again(after: wait, because: "clients may still write to the cluster that they should leave")
     }
 }
 

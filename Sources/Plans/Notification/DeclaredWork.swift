@@ -52,6 +52,11 @@ package struct DeclaredWork: Sendable, Equatable {
             // The source stays frozen on purpose, so that no client writes to it by mistake.
             name = "the cut-over of \(migration.metadata.name)"
             explained = [.frozenByMigration]
+        } else if let migration = migrations.first(where: {
+            $0.keepsFrozen(afterRollback: cluster.metadata.name, in: cluster.metadata.namespace)
+        }) {
+            name = "the rollback of \(migration.metadata.name)"
+            explained = [.frozenByMigration]
         } else {
             return nil
         }

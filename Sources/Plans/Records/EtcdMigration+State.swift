@@ -103,17 +103,25 @@ extension EtcdMigration {
     package mutating func noteFreeze(at time: Timestamp) {
         status.freezeTime = time
         status.freezeTag = freezeTag.text
+        status.freezeState = nil
     }
 
     /// Stores that this migration does not freeze the source.
     package mutating func noteThaw() {
         status.freezeTime = nil
         status.freezeTag = ""
+        status.freezeState = nil
     }
 
-    /// Whether the source's record lacks that finalizer; a Local one needs none, because its members stop with it.
-    package func mustHold(_ source: EtcdCluster) -> Bool {
-        source.spec.provider != .local && !source.metadata.finalizers.contains(sourceHold)
+    /// Whether a cluster's record lacks that finalizer; a Local one needs none, because its members stop with it.
+    package func mustHold(_ cluster: EtcdCluster) -> Bool {
+        cluster.spec.provider != .local && !cluster.metadata.finalizers.contains(sourceHold)
+    }
+
+    /// Whether that record is the destination, and its members do not stop with it.
+    package func canThaw(destination record: EtcdCluster) -> Bool {
+        record.metadata.uid == status.destinationUID
+            && (record.spec.provider != .local || record.metadata.deletionTimestamp == nil)
     }
 
     /// Whether the destination runs with leases that expire, with their keys, while no replication renews them.

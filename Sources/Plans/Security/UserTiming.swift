@@ -32,6 +32,7 @@ enum UserTiming {
             // A completed migration may have frozen an earlier cluster of the same name.
             $0.spec.sourceRef.name == cluster.metadata.name && $0.isSourceFrozen
                 && ["", cluster.status.clusterID].contains($0.status.sourceClusterID)
+                || $0.keepsFrozen(afterRollback: cluster.metadata.name, in: cluster.metadata.namespace)
         }
     }
 }

@@ -36,6 +36,7 @@ public struct MigrationReport: Structure {
         if let wayBack = Self.troubledWayBack(migration) { message = "the way back is not in step: \(wayBack.message)" }
         if let leases = status.conditions[.leasesKept], leases.status == .false { message = leases.message }
         if let late = Self.lateWrites(migration) { message = late.message }
+        if let trouble = Self.troubleAfterEnd(migration) { message = trouble }
         state = Self.state(migration)
         finding = MigrationFinding.finding(of: migration, self, at: now).map { ReportedFinding($0) }
     }
@@ -62,7 +63,9 @@ public struct MigrationReport: Structure {
         }
         switch status.phase {
         case .failed: return .attention
-        case .completed where lateWrites(migration) != nil: return .critical
+        case .completed where lateWrites(migration) != nil:
+            return lateWrites(migration)?.reason == "FreezeLifted" ? .attention : .critical
+        case _ where troubleAfterEnd(migration) != nil: return .attention
         case .completed where troubledWayBack(migration) != nil: return .attention
         case .completed, .cancelled, .rolledBack: return leases?.status == .false ? .attention : .ok
         case .ready where synced?.status == .true && isProven: return .ok
@@ -82,13 +85,32 @@ public struct MigrationReport: Structure {
         return [.notInStep, .broken].contains(wayBack.state) ? wayBack : nil
     }
 
-    /// The condition that says that the source has writes which the destination lacks; nil if it has none.
+    /// The condition that says that the source takes or has writes which the destination lacks; nil if there is none.
     private static func lateWrites(_ migration: EtcdMigration) -> Condition? {
-        guard migration.status.phase == .completed else { return nil }
-        let conditions = [migration.status.conditions[.sourceFrozen], migration.status.conditions[.synced]]
-        return conditions.compactMap { $0 }.first {
-            $0.status == .false && ["WritesAfterCutover", "LateWritesConflict"].contains($0.reason)
+        migration.status.phase == .completed ? migration.status.conditions.twoWritableEnds.first : nil
+    }
+
+    /// What is wrong with the destination after the move or after a rollback; nil if nothing is.
+    static func troubleAfterEnd(_ migration: EtcdMigration) -> String? {
+        let status: EtcdMigrationStatus = migration.status
+        if status.phase == .completed, let ready = status.conditions[.ready], lateWrites(migration) == nil {
+            let isStranded: Bool = ready.reason == "DestinationGone" && status.freezeTime != nil
+            let isHeldUp: Bool =
+                ready.reason == "RollingBack"
+                && (status.failures > 0 || status.nextCutoverTime != nil || status.rollback?.message.isEmpty == false)
+            return isStranded || isHeldUp ? ready.message : nil
         }
+        guard status.phase == .rolledBack, let rollback = status.rollback,
+            let freeze = status.conditions[.destinationFrozen], freeze.reason != "DestinationGone"
+        else { return nil }
+        let keys: String?
+        if let newer = rollback.newerKeys {
+            keys = newer.count > 0 ? status.proof?.message : nil
+        } else {
+            keys = "the keys that only \(migration.spec.destinationRef.name) has are not counted yet"
+        }
+        guard freeze.status != .true else { return keys.map { "after the rollback, \($0)" } }
+        return "after the rollback, " + (keys.map { "\($0), and " } ?? "") + freeze.message
     }
 
     public static let fields: [Field<MigrationReport>] = [

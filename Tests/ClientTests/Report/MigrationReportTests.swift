@@ -25,6 +25,7 @@ struct MigrationReportTests {
             (.completed, .synced, .unknown, "NotFollowing", false, false),
             (.completed, .synced, .false, "LateWritesConflict", true, true),
             (.completed, .sourceFrozen, .false, "WritesAfterCutover", true, true),
+            (.completed, .sourceFrozen, .false, "FreezeLifted", true, false),
         ] as [(MigrationPhase, ConditionType, ConditionStatus, String, Bool, Bool)])
     func thresholds(
         phase: MigrationPhase, type: ConditionType, status: ConditionStatus, reason: String, warning: Bool,
@@ -47,6 +48,25 @@ struct MigrationReportTests {
         let finding = MigrationReport(migration, at: Self.now).finding?.finding
         #expect((finding?.message.hasSuffix(": both rates") == true) == isReported)
         #expect((finding?.remedySteps.description.hasPrefix("Reduce the writes to orders") == true) == isReported)
+    }
+
+    @Test(
+        "After a rollback, the report warns unless the destination is frozen and has no newer keys",
+        arguments: [
+            (.true, 0, nil), (.true, 300, "after the rollback, 300 keys"), (.true, nil, "are not counted yet"),
+            (.false, 0, "after the rollback, the freeze"), (.unknown, 300, "300 keys, and the freeze"),
+        ] as [(ConditionStatus, Int64?, String?)])
+    func rollback(frozen: ConditionStatus, keys: Int64?, text: String?) {
+        var migration = migration(
+            .rolledBack, [Condition(.destinationFrozen, frozen, reason: "Any", message: "the freeze")])
+        var (rollback, newer) = (MigrationRollback(), MigrationNewerKeys())
+        newer.created = keys ?? 0
+        rollback.newerKeys = keys == nil ? nil : newer
+        migration.status.rollback = rollback
+        migration.status.proof?.message = "300 keys"
+        let finding = MigrationReport(migration, at: Self.now).finding?.finding
+        #expect(finding?.severity == (text == nil ? nil : .warning))
+        if let text { #expect(finding?.message.hasSuffix(text) == true) }
     }
 
     @Test("A migration whose cut-over has failed is not OK while it follows, and its finding has the cause")

@@ -52,6 +52,13 @@ struct MigrationTests {
             let back = try #require(try await fixture.record(EtcdMigration.self, "orders-to-orders2"))
             #expect(back.status.rollbackUntil == nil)
             #expect(try await put(endpoint, "back").status == 0)
+            #expect(try await put(member, "stale").errors.contains("corrupt cluster"))
+            #expect(back.status.conditions[.ready]?.status == .true && back.status.lagRevisions == nil)
+            try await eventually("the report counts the key that only the destination has") {
+                try await fixture.lodestone("report", "-o", "json").output.contains("1 key exists only in orders2")
+            }
+            try await fixture.succeed("delete", "em", "orders-to-orders2")
+            #expect(try await put(member, "free").status == 0)
         }
     }
 

@@ -73,6 +73,7 @@ struct MigrationLateWritesTests {
 
         var decided = frozen
         decided.spec.goal = .rolledBack
+        decided.status.rollback = MigrationRollback()
         #expect(next(decided) == .thaw)
         var part = frozen
         part.spec.selection = [MigrationSelection()]

@@ -382,11 +382,6 @@ struct MigrationPlanTests {
         var released = kept
         released.spec.cutover.source = .released
         #expect(next(released, facts()) == .thaw)
-        let back = migration(.completed) { $0.spec.goal = .rolledBack }
-        guard case .end(.rolledBack, _) = next(back, facts()) else {
-            Issue.record("it did not end")
-            return
-        }
         guard case .end(.failed, _) = next(migration(.ready), facts(nil) { $0.destinationUID = nil }) else {
             Issue.record("it did not fail")
             return

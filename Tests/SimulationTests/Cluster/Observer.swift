@@ -154,7 +154,7 @@ final class Observer {
             old.mayRun && !members.contains { $0.name == old.name || $0.endpoint == old.endpoint }
         }.map(\.name)
         observation.learners = listing.learners.map(probe)
-        observation.knownFreezes = Set(controller.store.migrations.all.map(\.freezeTag))
+        observation.knownFreezes = Set(controller.store.migrations.all.flatMap(\.knownTags))
         if observation.knownFreezes?.isEmpty == false { controller.migrations.note(freezes: observation.freezes) }
         return observation
     }

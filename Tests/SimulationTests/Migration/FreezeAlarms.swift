@@ -4,7 +4,7 @@ import Model
 final class FreezeAlarms: Activity {
     private let life: Life
     private var delayed: [(time: Timestamp, raft: Raft, tag: MemberID)] = []
-    /// The active alarms that a delayed request has raised.
+    /// The active alarms that a delayed request has raised, or whose only answer was lost.
     private(set) var late: Set<MemberID> = []
     /// When an alarm last rejected the write of a client, by the name of the cluster.
     var rejections: [String: Timestamp] = [:]
@@ -21,6 +21,9 @@ final class FreezeAlarms: Activity {
     func raiseLater(_ tag: MemberID, in raft: Raft) {
         delayed.append((life.now + .seconds(life.draw(1...25)), raft, tag))
     }
+
+    /// Notes an alarm that stays, because its migration never learned of it and could not lift it.
+    func abandon(_ tag: MemberID) { late.insert(tag) }
 
     func lift(_ tag: MemberID, in raft: Raft) {
         guard raft.isFrozen(by: tag) else { return }

@@ -67,7 +67,8 @@ final class MigrationModel: Activity {
             let isLeaving = old?.metadata.deletionTimestamp != new?.metadata.deletionTimestamp
             return store.migrations.all.filter {
                 hasProgressed && cluster.spec.restore?.migrationRef?.name == $0.metadata.name
-                    || isLeaving && $0.spec.sourceRef.name == cluster.metadata.name
+                    || isLeaving
+                        && [$0.spec.sourceRef.name, $0.spec.destinationRef.name].contains(cluster.metadata.name)
             }.map(\.metadata.name)
         }
         loop.follow(store.migrations) { old, new in
@@ -89,6 +90,7 @@ final class MigrationModel: Activity {
             && new.cutoverFailures == old.cutoverFailures && new.frozenRevision == old.frozenRevision
             && new.gateways == old.gateways && new.wayBack?.state == old.wayBack?.state
             && new.wayBack?.closeTime == old.wayBack?.closeTime && new.lateWrites == old.lateWrites
+            && new.rollback == old.rollback && new.freezeState == old.freezeState
             && new.leases == old.leases && new.conditions[.sourceServes] == old.conditions[.sourceServes]
             && migration.metadata.finalizers == base.metadata.finalizers
     }
@@ -182,6 +184,16 @@ final class MigrationModel: Activity {
             store.clusters.edit(source) { $0.metadata.finalizers.append(migration.sourceHold) }
         case .releaseSource:
             store.clusters.edit(source) { $0.metadata.finalizers.removeAll { $0 == migration.sourceHold } }
+        case .holdDestination:
+            let isLocal = store.clusters[migration.spec.destinationRef.name].map(migration.mustHold) != true
+            // The destination of a way back is never rolled back here, and all others are Local.
+            life.require(isLocal, .modelled, "the finalizer on a destination")
+        case .releaseDestination:
+            let raft = store.clusters[migration.spec.destinationRef.name].flatMap(controller.world.raft(of:))
+            guard raft?.isFrozen(by: migration.rollbackTag) == true, !alarms.late.contains(migration.rollbackTag)
+            else { return }
+            life.require(migration.status.rollback?.frozenRevision == nil, .converges, "a known freeze is left behind")
+            alarms.abandon(migration.rollbackTag)
         case .removeChanges:
             willRemoveChanges(migration)
             spools[migration.metadata.uid] = nil

@@ -17,6 +17,8 @@ final class MigrationPromises: Activity {
     private let source: Raft
     private var sourceRevision: Int64
     private var hasCompleted = false
+    /// Whether the rollback has had to release the source without a freeze of the destination.
+    private var wasDestinationSilent = false
     /// The cluster to which the gateways belong.
     private var home = "old"
     /// How many leases had been granted at the source when a cut-over compared them; a grant changes no revision.
@@ -62,6 +64,25 @@ final class MigrationPromises: Activity {
     // MARK: In every step
 
     func work() {
+        checkSourceAfterCutOver()
+        checkEndsInRollback()
+    }
+
+    /// In a rollback, a source that was frozen takes writes only beside a frozen destination, or a status that says why not.
+    private func checkEndsInRollback() {
+        guard let migration, migration.spec.goal == .rolledBack, migration.metadata.deletionTimestamp == nil,
+            !isSourceLeaving, hasCompleted, migration.status.wayBack == nil, migration.status.frozenRevision != nil,
+            migration.spec.cutover.freeze == .alarm, migration.spec.cutover.source == .frozen,
+            !source.isFrozen(by: migration.freezeTag), new.raft?.isFrozen(by: migration.rollbackTag) == false
+        else { return }
+        let reason = migration.status.conditions[.destinationFrozen]?.reason
+        let isExplained = ["DestinationSilent", "NotFrozen"].contains(reason) || wasDestinationSilent
+        life.require(
+            isExplained, .oneWriter, "both clusters take writes in a rollback, with the reason \(reason ?? "none")")
+        wasDestinationSilent = true
+    }
+
+    private func checkSourceAfterCutOver() {
         defer { sourceRevision = source.state.keys.revision }
         guard source.state.keys.revision > sourceRevision, let migration, hasCompleted, Self.staysFrozen(migration),
             migration.status.wayBack == nil, !migration.status.hasFailedOver
@@ -96,6 +117,11 @@ final class MigrationPromises: Activity {
         }
         if let state = stored.status.wayBack?.state, state != former.status.wayBack?.state {
             life.count(state.rawValue)
+        }
+        if stored.status.conditions[.destinationFrozen]?.status == .true, stored.metadata.deletionTimestamp == nil,
+            stored.status.rollback?.frozenRevision != nil, !isSourceLeaving
+        {
+            life.require(new.raft?.isFrozen(by: stored.rollbackTag) != false, .freshEvidence, "no freeze is set")
         }
         guard stored.status.phase != former.status.phase else { return }
         switch stored.status.phase {
@@ -197,7 +223,29 @@ final class MigrationPromises: Activity {
             status.phase != .completed || new.record?.spec.restore == nil
                 || new.record?.status.restore?.phase == .succeeded
         else { return (.converges, "the destination does not serve") }
+        if let breach = breach(atDestinationOf: migration) { return breach }
         return status.wayBack == nil ? breach(atSourceOf: migration, isHeld: isHeld) : breach(ofWayBack: migration)
+    }
+
+    /// After a rollback, the destination is frozen or the status says that it is not, and its newer keys are counted.
+    private func breach(atDestinationOf migration: EtcdMigration) -> Breach? {
+        let status = migration.status
+        guard status.phase == .rolledBack else { return nil }
+        guard status.conditions[.ready]?.status == .true else { return (.converges, "the rollback is not Ready") }
+        guard old.record != nil, let raft = new.raft, status.wayBack?.state != .returned || back == nil else {
+            return nil
+        }
+        let mustFreeze =
+            migration.spec.cutover.freeze == .alarm && status.wayBack?.state != .returned
+            && !raft.state.keys.users.isEnabled && raft.state.alarms.allSatisfy { $0.memberID == migration.rollbackTag }
+        let isFrozen = raft.isFrozen(by: migration.rollbackTag)
+        guard isFrozen == mustFreeze, status.conditions[.destinationFrozen]?.status == (isFrozen ? .true : .false)
+        else {
+            return (.oneWriter, "the destination is \(isFrozen ? "" : "not ")frozen: \(status.conditions)")
+        }
+        let newer = Int64(Set(raft.state.keys.writes).subtracting(source.state.keys.writes).count)
+        return status.rollback?.newerKeys?.created == newer
+            ? nil : (.oneWriter, "\(newer) keys exist only in the destination, but the status does not count them")
     }
 
     private func breach(atSourceOf migration: EtcdMigration, isHeld: Bool) -> Breach? {
@@ -228,7 +276,8 @@ final class MigrationPromises: Activity {
         let isDestinationFrozen = back.map { new.raft?.isFrozen(by: $0.freezeTag) == true } ?? isFrozenInTime(new.raft)
         guard status.phase == .completed else {
             if isSourceFrozen, old.record != nil { return (.converges, "the source is frozen after the rollback") }
-            return isDestinationFrozen == (state == .returned && back != nil)
+            guard state == .returned else { return nil }
+            return isDestinationFrozen == (back != nil)
                 ? nil : (.oneWriter, "the destination is \(isDestinationFrozen ? "" : "not ")frozen after the rollback")
         }
         if isDestinationFrozen { return (.converges, "the destination is frozen") }

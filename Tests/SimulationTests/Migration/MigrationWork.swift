@@ -37,6 +37,14 @@ struct MigrationWork {
         case .freeze: CutOverModel(.freeze, self).job
         case .cutOver: CutOverModel(.cutOver, self).job
         case .sealGateways: CutOverModel(.lossyRollback, self).job
+        case .releaseGateways:
+            MigrationJob {
+                releaseGateways()
+                return .ended
+            }
+        case .lookAtDestination: MigrationJob { .destination(try lookAtDestination()) }
+        case .thawDestination: MigrationJob(proceed: thawDestination)
+        case .countNewerKeys: MigrationJob(proceed: countNewerKeys)
         case .lookAtSource: CutOverModel(.look, self).job
         case .watchSource: CutOverModel(.watch, self).job
         case .stopGateways: CutOverModel(.lossyFailover, self).job
@@ -105,8 +113,8 @@ struct MigrationWork {
 
     // MARK: Freezes
 
-    func raiseAlarm(at source: MigrationEnd) throws {
-        let (raft, tag) = (try source.reach(), migration.freezeTag)
+    func raiseAlarm(at source: MigrationEnd, tag: MemberID? = nil) throws {
+        let (raft, tag) = (try source.reach(), tag ?? migration.freezeTag)
         guard !raft.state.keys.users.isEnabled, raft.state.alarms.allSatisfy({ $0.memberID == tag }) else {
             throw MigrationFailure("Unsupported", "the source has users or another alarm", .over)
         }
@@ -118,19 +126,21 @@ struct MigrationWork {
         if strikes(10) { throw lostAnswer() }
     }
 
-    func liftAlarm(at end: MigrationEnd) throws {
+    func liftAlarm(at end: MigrationEnd, tag: MemberID? = nil) throws {
         let (raft, isLost) = (try end.reach(), strikes(20))
-        if !isLost || life.chance(50) { model.alarms.lift(migration.freezeTag, in: raft) }
+        if !isLost || life.chance(50) { model.alarms.lift(tag ?? migration.freezeTag, in: raft) }
         if isLost { throw lostAnswer() }
     }
 
-    private func thaw() throws -> MigrationResult? {
-        defer {
-            let gateways = GatewayHandover.moving(migration, among: controller.store.gateways.all)
-            for id in migration.abandonedHolds.reversed() {
-                _ = controller.gateways.send(GatewayOrder(.release, id: id), to: gateways)
-            }
+    private func releaseGateways() {
+        let gateways = GatewayHandover.moving(migration, among: controller.store.gateways.all)
+        for id in migration.abandonedHolds.reversed() {
+            _ = controller.gateways.send(GatewayOrder(.release, id: id), to: gateways)
         }
+    }
+
+    private func thaw() throws -> MigrationResult? {
+        defer { releaseGateways() }
         guard migration.isSourceFrozen, let record = sourceRecord,
             record.spec.provider != .local || record.metadata.deletionTimestamp == nil
         else { return .thawed }
@@ -152,6 +162,38 @@ struct MigrationWork {
         return .closed(
             revision: keys.revision, common: (try? destination()) == nil ? known : common,
             isFrozen: source.raft.isFrozen(by: migration.freezeTag))
+    }
+
+    // MARK: The destination of a rollback
+
+    private func lookAtDestination() throws -> DestinationLook {
+        if migration.awaitsDestinationFreeze, (try? source()) == nil { return .sourceSilent }
+        let end = try destination()
+        let (state, tag) = (end.raft.state, migration.rollbackTag)
+        let revision = state.keys.revision
+        guard migration.isDestinationFrozen else { return .writable(revision: revision) }
+        if end.raft.isFrozen(by: tag) { return .frozen(revision: revision) }
+        guard migration.awaitsDestinationFreeze else { return .writable(revision: revision) }
+        guard !state.keys.users.isEnabled, state.alarms.isEmpty else {
+            return .refused(revision: revision, cause: "it has users or an alarm", isFinal: state.keys.users.isEnabled)
+        }
+        try migration.requireDestinationFreezeWanted(by: controller.store.migrations[migration.metadata.name])
+        try raiseAlarm(at: end, tag: tag)
+        return .frozen(revision: revision)
+    }
+
+    private func thawDestination() throws -> MigrationResult? {
+        if let record = destinationRecord, migration.canThaw(destination: record) {
+            try liftAlarm(at: try destination(), tag: migration.rollbackTag)
+        }
+        return .thawed
+    }
+
+    private func countNewerKeys() throws -> MigrationResult? {
+        let (old, new) = (try source().keys(), try destination().keys())
+        var keys = MigrationNewerKeys()
+        (keys.revision, keys.created) = (new.revision, Int64(Set(new.writes).subtracting(old.writes).count))
+        return .newerKeys(keys, duration: .milliseconds(10))
     }
 
     // MARK: After the cut-over
@@ -182,7 +224,10 @@ struct MigrationWork {
             let status = migration.status
             guard !status.hasFailedOver else { return try awaitReturn(until: end) }
             let keys = try source().keys()
-            guard !migration.isSourceFrozen else { return .late(revision: keys.revision, status.lateWrites) }
+            guard !migration.isSourceFrozen else {
+                return try source().raft.isFrozen(by: migration.freezeTag)
+                    ? .late(revision: keys.revision, status.lateWrites) : .unfrozen(revision: keys.revision)
+            }
             let destination = try destination().raft
             var writes = status.lateWrites ?? MigrationLateWrites()
             let count = keys.revision - max(writes.revision, migration.commonRevision ?? 0)

@@ -17,7 +17,10 @@ struct LateWritesJob: MigrationJob {
         guard !migration.status.hasFailedOver else { return try await awaitReturn() }
         let source = try await work.source()
         guard !migration.isSourceFrozen else {
-            return .late(revision: try await work.revision(of: source), migration.status.lateWrites)
+            let tag: MemberID = migration.hasCommonFreeze ? SourceFreeze.commonTag : migration.freezeTag
+            let isFrozen: Bool = try await source.isFrozen(by: tag)
+            let revision: Int64 = try await work.revision(of: source)
+            return isFrozen ? .late(revision: revision, migration.status.lateWrites) : .unfrozen(revision: revision)
         }
         let found = try await lateWrites(of: source).run(after: handled, for: Self.span)
         return .late(revision: found.revision, note(found))

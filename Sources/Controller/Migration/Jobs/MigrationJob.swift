@@ -133,17 +133,21 @@ struct MigrationWork: Sendable {
         try await RevisionPadding(destination.endpoints, name: copyName).run(to: revision)
     }
 
+    /// The selected directories of a v2 store, and the prefixes of their keys at the destination.
+    var v2Rules: [(from: String, to: String)] {
+        migration.spec.selection.map { selection in
+            // A selection names a directory, with or without a trailing slash.
+            let prefix: String = selection.rewriteTo ?? selection.prefix
+            return (selection.prefix, prefix.hasSuffix("/") ? prefix : "\(prefix)/")
+        }
+    }
+
     /// The replication of the source's v2 store to keys of the destination.
     func v2Replication(_ source: MigrationEnd, _ destination: MigrationEnd) throws -> EtcdV2Replication {
         var options = EtcdV2Replication.Options()
         options.hiddenPaths = migration.spec.hiddenPaths.map { EtcdV2Path($0) }
         options.conflictPolicy = migration.spec.conflictPolicy == .overwrite ? .overwrite : .refuse
-        let rules = migration.spec.selection.map { (selection) -> EtcdV2Mapping.Rule in
-            // A selection names a directory, with or without a trailing slash.
-            let prefix = selection.rewriteTo ?? selection.prefix
-            return EtcdV2Mapping.Rule(
-                from: EtcdV2Path(selection.prefix), to: prefix.hasSuffix("/") ? prefix : "\(prefix)/")
-        }
+        let rules: [EtcdV2Mapping.Rule] = v2Rules.map { EtcdV2Mapping.Rule(from: EtcdV2Path($0.from), to: $0.to) }
         return EtcdV2Replication(
             name: copyName, source: source.v2Client(ends.engine), destination: destination.endpoints,
             mapping: rules.isEmpty ? .everything : try EtcdV2Mapping(rules), options: options)

@@ -105,7 +105,7 @@ extension MigrationProof {
                     + "\(hashKV.map { "the HashKV \($0)" } ?? "no keys") at revision \(base)"
                     + (base < evidence.revision ? ", and the same changes up to revision \(evidence.revision)" : "")
             case .different, .unknown:
-                "\(differenceCount) differences at revision \(evidence.revision): "
+                "\(differenceCount.counted("difference")) at revision \(evidence.revision): "
                     + (evidence.differences.first?.description ?? "")
             }
     }
@@ -113,7 +113,7 @@ extension MigrationProof {
     init(_ result: KeyspaceComparisonResult) {
         self.init()
         verdict = result.isEqual ? .equal : .different
-        revision = result.sourceRevision
+        (revision, destinationRevision) = (result.sourceRevision, result.targetRevision)
         keys = Int64(result.sourceKeys)
         differenceCount = Int64(result.differenceCount)
         differences = result.differences.prefix(Self.listed).map {
@@ -123,7 +123,7 @@ extension MigrationProof {
         let kept = result.keptKeys > 0 ? ", \(result.keptKeys) existing keys of the destination were kept" : ""
         message =
             result.isEqual
-            ? "\(result.sourceKeys) keys are equal at the source's revision \(result.sourceRevision)\(kept)"
+            ? "\(result.sourceKeys.counted("key is", "keys are")) equal at the source's revision \(result.sourceRevision)\(kept)"
             : "\(result.differenceCount) of \(result.sourceKeys) keys differ at the source's revision "
                 + "\(result.sourceRevision): \(result.differences.first?.description ?? "")"
     }
@@ -137,6 +137,7 @@ extension MigrationProof {
         verdict =
             (isAtRest ? result.isProof : result.isEqual) ? .equal : result.sourceMoved ? .unknown : .different
         revision = Int64(clamping: result.index)
+        destinationRevision = result.revision
         keys = Int64(result.keys)
         differenceCount = Int64(result.differenceCount)
         differences = result.differences.prefix(100).map {
@@ -149,7 +150,7 @@ extension MigrationProof {
             result.isEqual && result.sourceMoved && isAtRest
             ? "the v2 store changed although it should be frozen; stop its writers"
             : result.isEqual
-                ? "\(result.keys) nodes are equal at index \(result.index) of the v2 store\(doubtful)"
+                ? "\(result.keys.counted("node is", "nodes are")) equal at index \(result.index) of the v2 store\(doubtful)"
                 : "\(result.differenceCount) of \(result.keys) nodes differ at index \(result.index) of the v2 store: "
                     + (result.differences.first?.description ?? "")
     }

@@ -52,7 +52,7 @@ enum LeaseStep {
             if let carried = report?.carried, carried > 0 {
                 draft.step.warning(
                     "LeasesLeft",
-                    "\(carried) leases are not carried any more; they end unless their holders renew them at \(leases.to)"
+                    "\(carried.counted("lease is", "leases are")) not carried any more; they end unless their holders renew them at \(leases.to)"
                 )
             }
             close(&draft.status)
@@ -76,9 +76,8 @@ enum LeaseStep {
     private static func isOver(_ draft: MigrationStep) -> Bool {
         guard let leases = draft.status.leases else { return false }
         let (facts, isBack): (MigrationFacts, Bool) = (draft.facts, draft.status.phase == .rolledBack)
-        let hasSource: Bool = !facts.isSourceGone && !facts.isSourceLeaving
         let (hasFormer, hasServing): (Bool, Bool) =
-            isBack ? (facts.hasDestination, hasSource) : (hasSource, facts.hasDestination)
+            isBack ? (facts.hasDestination, facts.hasSource) : (facts.hasSource, facts.hasDestination)
         let hasArrived: Bool = leases.arrivalEnd.map { $0 < draft.now } ?? false
         return !hasServing || draft.step.record.hasReturned(by: facts.partner)
             || hasArrived && (!hasFormer || draft.status.removedKeys != nil && leases.carried == 0)
@@ -123,20 +122,22 @@ enum LeaseStep {
             return Condition(
                 .leasesKept, .false, reason: "LeasesSplit",
                 message:
-                    "clients renew \(split) leases at \(leases.from) that have ended at \(leases.to), so a lock can have "
+                    "clients renew \(split.counted("lease")) at \(leases.from) that ended at \(leases.to), so a lock can have "
                     + "two holders; restart these clients with the endpoints of \(leases.to)")
         }
         if leases.ended > 0 {
             return Condition(
                 .leasesKept, .false, reason: "LeasesEnded",
                 message:
-                    "the move has ended \(leases.ended) leases, so a lock may have had two holders; check the clients that "
+                    "the move has ended \(leases.ended.counted("lease")), so a lock may have had two holders; check the clients that "
                     + "use locks or elections, then delete the migration")
         }
         if let end = leases.arrivalEnd, now < end, let carried = report?.carried {
             return Condition(
                 .leasesKept, .true, reason: "Carried",
-                message: "\(carried) leases are carried until \(end), and while clients renew them at \(leases.from)")
+                message:
+                    "\(carried.counted("lease is", "leases are")) carried until \(end), and while clients renew them at \(leases.from)"
+            )
         }
         guard let renewed = leases.renewedAtSource, report?.carried != nil else {
             return Condition(

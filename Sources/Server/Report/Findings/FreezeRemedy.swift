@@ -7,7 +7,7 @@ enum FreezeRemedy {
         guard let index = report.findings.firstIndex(where: { $0.finding.code == .frozenByMigration }),
             let migration = migrations.first(where: {
                 $0.metadata.namespace == report.namespace && $0.spec.sourceRef.name == report.name
-                    && $0.status.freezeTime != nil
+                    && $0.status.freezeTime != nil || $0.keepsFrozen(afterRollback: report.name, in: report.namespace)
             })
         else { return report }
         var report = report
@@ -17,6 +17,10 @@ enum FreezeRemedy {
 
     private static func remedy(for migration: EtcdMigration) -> Remedy {
         let (metadata, name) = (migration.metadata, migration.metadata.name)
+        guard !migration.isDestinationFrozen else {
+            return
+                "Connect the clients to \(migration.spec.sourceRef.name). To lift the freeze, run \(metadata.command("delete em \(name)"))."
+        }
         guard migration.status.phase == .completed else {
             return "Wait for the end of the cut-over. To stop it, run \(metadata.command("migrate cancel \(name)"))."
         }

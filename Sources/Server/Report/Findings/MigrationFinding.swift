@@ -6,6 +6,10 @@ enum MigrationFinding {
     private static let patience: Duration = .seconds(30)
     /// The findings that say that a cluster does not serve.
     private static let outages: Set<FindingCode> = [.clusterQuorumLost, .quorumLost, .clusterUnreachable]
+    /// The reasons of the conditions that make a migration critical.
+    private static let criticalReasons: Set<String> = [
+        "LeasesSplit", "Different", "SourceHistoryChanged", "WritesAfterCutover", "LateWritesConflict",
+    ]
 
     /// The finding; nil if the migration has no problem.
     static func finding(of migration: EtcdMigration, _ report: MigrationReport, at now: Timestamp) -> Finding? {
@@ -19,11 +23,34 @@ enum MigrationFinding {
         let losing: Condition? = migration.status.conditions[.catchingUp].flatMap { $0.status == .false ? $0 : nil }
         if losing != nil, report.state != .critical { remedy = catchUpRemedy(metadata, report) }
         if report.state != .critical, startFailure(of: migration) != nil { remedy = startRemedy(metadata, report) }
+        if report.state != .critical, let own = remedyAfterEnd(of: migration) { remedy = own }
         var finding = Finding(
             .migrationProblem, report.state == .critical ? .critical : .warning,
             "migration \(name) to \(report.destination): \(trouble(of: migration, report, stall))", remedy: remedy)
         finding.since = (stall ?? losing)?.lastTransitionTime
         return finding
+    }
+
+    /// The remedy for a rollback that leaves keys or clients behind, and for a lifted freeze; nil for other problems.
+    private static func remedyAfterEnd(of migration: EtcdMigration) -> Remedy? {
+        let (metadata, name): (ObjectMeta, String) = (migration.metadata, migration.metadata.name)
+        let (source, destination): (String, String) = (
+            migration.spec.sourceRef.name, migration.spec.destinationRef.name
+        )
+        if migration.status.conditions[.sourceFrozen]?.reason == "FreezeLifted" {
+            var remedy: Remedy = "Connect all clients to \(destination), and stop \(source)."
+            remedy += " To return to \(source) instead, run \(metadata.command("migrate rollback \(name)"))."
+            remedy += " To keep both clusters in use, run \(metadata.command("delete em \(name)"))."
+            return remedy
+        }
+        guard migration.status.phase == .rolledBack, MigrationReport.troubleAfterEnd(migration) != nil else {
+            return nil
+        }
+        var remedy: Remedy = "Connect all clients of the moved keys to \(source)."
+        remedy += " Copy the keys that you need from \(destination)."
+        remedy += " Then run \(metadata.command("delete em \(name)"))."
+        if migration.isDestinationFrozen { remedy += " That also lifts the freeze of \(destination)." }
+        return remedy
     }
 
     private static func catchUpRemedy(_ metadata: ObjectMeta, _ report: MigrationReport) -> Remedy {
@@ -66,7 +93,7 @@ enum MigrationFinding {
         return synced
     }
 
-    /// The conditions that are not met, or else the message of the report.
+    /// The worst condition that is not met, or else the message of the report.
     private static func trouble(of migration: EtcdMigration, _ report: MigrationReport, _ stall: Condition?) -> String {
         let conditions = migration.status.conditions
         let types: [ConditionType] = [
@@ -80,7 +107,11 @@ enum MigrationFinding {
             return condition
         }
         if report.state != .critical, let failure = startFailure(of: migration) { return failure.message }
-        guard unmet.isEmpty else { return unmet.map(\.message).joined(separator: "; ") }
+        if let critical = unmet.first(where: { criticalReasons.contains($0.reason) }), report.state == .critical {
+            return critical.message
+        }
+        if let trouble = MigrationReport.troubleAfterEnd(migration) { return trouble }
+        if let first = unmet.twoWritableEnds.first ?? unmet.first { return first.message }
         if let stall { return "\(report.destination) does not get the changes of \(report.source): \(stall.message)" }
         let failures = report.phase.isOver ? 0 : migration.status.cutoverFailures
         return failures > 0 ? "failed cut-overs: \(failures); \(report.message)" : report.message
