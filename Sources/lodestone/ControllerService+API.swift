@@ -10,6 +10,7 @@ import Hosts
 import Services
 import Store
 import Synchronization
+import System
 import Telemetry
 import Transport
 import Trends
@@ -134,6 +135,12 @@ extension ControllerService {
         admission.warnings = { new, kind in await rules.warnings(new, of: kind) }
         admission.consequences = { new, old, kind, isTrial in
             await rules.consequences(new, replacing: old, of: kind, isTrial: isTrial)
+        }
+        admission.creationWarnings = { new, kind in
+            await CreationWarnings.warnings(new, of: kind) { namespace in
+                // A machine that does not answer must not hold up the creation.
+                (try? await withTimeLimit(.seconds(2)) { await current.deleted.all(in: namespace) }) ?? []
+            }
         }
         admission.removalWarnings = { record, kind in await rules.consequences(ofRemoving: record, of: kind) }
         admission.objection = { record, kind in

@@ -33,7 +33,6 @@ struct MigrateApproveCommand: Command {
                     "etcdmigration/\(change.name) needs no approval: its spec.cutover.mode is "
                         + record.spec.cutover.mode.rawValue)
             }
-            try MigrationChange.warnOfOpenSource(of: record, in: session)
             record.spec.cutover.approved = true
         }
     }

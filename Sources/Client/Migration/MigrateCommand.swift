@@ -128,7 +128,6 @@ struct MigrateCommand: Command {
         {
             record.spec.cutover.freeze = .gateway
         }
-        if automatic, !dryRun { try MigrationChange.warnOfOpenSource(of: record, in: session) }
         var document = record.document
         document["status"] = nil
         if dryRun {

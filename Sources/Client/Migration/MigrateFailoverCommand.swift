@@ -61,27 +61,15 @@ struct MigrateFailoverCommand: Command {
                         + "\(record.spec.method.rawValue); a failover needs the phase Replaying, Ready or Opening, and a method "
                         + "other than Snapshot")
             }
-            // The recorded changes are applied before the destination opens.
-            let loss = FailoverLoss(status, keeping: status.keptRevision)
-            let former = status.recordedElsewhere.map {
-                "; a former leader has the changes up to revision \($0), which are kept only if it answers"
-            }
-            let (source, destination): (String, String) = (record.spec.sourceRef.name, record.spec.destinationRef.name)
+            let stored: EtcdMigration = record
             let isHeard: Bool = status.lagRevisions != nil && !losesWrites && !record.spec.failoverLosesWrites
-            let locks: String =
-                "a client that still reaches \(source) can lose its lease at \(destination), so a lock can have two holders"
-            try change.confirm(
-                (isHeard ? "\(source) serves, so the failover is a cut-over without loss. If it stops serving, " : "")
-                    + "\(destination) will have revision \(loss.kept); \(loss.text("would be lost"))"
-                    + (former ?? "") + "; \(locks)", isSure: isSure || losesWrites, in: session)
-            if !isHeard, !change.isDryRun { try session.warnOnce("\(locks); stop such clients") }
             if let safeFreeze, isHeard, record.spec.cutover.freeze == .alarm, status.freezeTime == nil {
                 record.spec.cutover.freeze = safeFreeze
             }
-            if isHeard { try MigrationChange.warnOfOpenSource(of: record, in: session) }
             record.spec.goal = .failedOver
             if losesWrites { record.spec.failoverLosesWrites = true }
             record.spec.failoverRevisionBump = revisionBump.map { Int64($0) } ?? record.spec.failoverRevisionBump
+            try change.confirm(record, replacing: stored, isSure: isSure || losesWrites)
         }
     }
 

@@ -30,11 +30,11 @@ struct MigrateRemoveCommand: Command {
             guard record.status.proof?.verdict == .equal else {
                 throw CommandFailure("etcdmigration/\(change.name) was not verified as equal; nothing was removed")
             }
-            let keys = record.status.proof?.keys.map { "\($0) keys" } ?? "the keys"
-            try change.confirm(
-                "\(keys) would be removed from \(record.spec.sourceRef.name)", isSure: isSure,
-                advice: "use --yes if all clients of these keys use \(record.spec.destinationRef.name)", in: session)
+            let stored: EtcdMigration = record
             record.spec.cutover.source = .removed
+            try change.confirm(
+                record, replacing: stored, isSure: isSure,
+                advice: "use --yes if all clients of these keys use \(record.spec.destinationRef.name)")
         }
     }
 }

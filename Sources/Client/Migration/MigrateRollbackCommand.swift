@@ -9,8 +9,11 @@ struct MigrateRollbackCommand: Command {
     static let name = "migrate rollback"
     static let summary = "Return to the source after the cut-over"
     static let discussion = """
-        The source takes writes again, and gateways return to it. Connect all other clients to the source yourself. A
-        rollback is possible until spec.rollbackWindow ends.
+        The controller freezes the destination. Then the source takes writes again, and gateways return to it. Connect all
+        other clients to the source yourself. A rollback is possible until spec.rollbackWindow ends.
+
+        The freeze ends when you delete the migration. A destination that can hold other data or requires users is not
+        frozen. The report then warns, and it counts the keys that only the destination has.
 
         With a way back ("lodestone migrate --way-back"), the source has followed the destination. The rollback is then a
         cut-over in the other direction, and keeps all writes, leases, users and revisions. It waits while the way back
@@ -42,20 +45,13 @@ struct MigrateRollbackCommand: Command {
                     "etcdmigration/\(change.name) is not completed; use "
                         + "\(record.metadata.command("migrate cancel \(change.name)"))")
             }
+            let (stored, wayBack): (EtcdMigration, MigrationWayBack?) = (record, record.status.wayBack)
             record.spec.goal = .rolledBack
-            let wayBack = record.status.wayBack
             if record.spec.wayBack, wayBack?.isActive == true, !losesWrites { return }
-            let revision = wayBack?.applied ?? record.status.frozenRevision ?? record.status.applied ?? 0
-            let locks: String = "leases and locks that are newer end, so a lock can have two holders"
-            try change.confirm(
-                (wayBack == nil || losesWrites ? "" : "the way back has ended: ")
-                    + "writes to \(record.spec.destinationRef.name) after revision \(revision) are missing in "
-                    + "\(record.spec.sourceRef.name) and would be lost; \(locks)", isSure: isSure || losesWrites,
-                in: session)
-            if !change.isDryRun {
-                try session.warnOnce("\(record.spec.sourceRef.name) returns at revision \(revision); \(locks)")
-            }
             record.spec.wayBack = false
+            try change.confirm(
+                record, replacing: stored, isSure: isSure || losesWrites,
+                cause: wayBack == nil ? "" : "the way back has ended: ")
         }
     }
 }

@@ -23,23 +23,16 @@ struct MigrationChange: Sendable {
         self.timeout = timeout
     }
 
-    /// Refuses a change that loses something and is not confirmed; a dry run only warns of the loss.
-    func confirm(_ loss: String, isSure: Bool, advice: String = "use --yes to continue", in session: Session) throws {
-        if isDryRun {
-            try session.warnOnce(loss)
-        } else if !isSure {
-            throw CommandFailure("\(loss); \(advice)")
-        }
-    }
-
-    /// Warns before a cut-over after which clients can still take a lock at the source.
-    static func warnOfOpenSource(of record: EtcdMigration, in session: Session) throws {
-        let spec: EtcdMigrationSpec = record.spec
-        guard spec.method != .v2ToV3, spec.cutover.freeze == MigrationFreeze.none || spec.cutover.source != .frozen
-        else { return }
-        try session.warnOnce(
-            "\(spec.sourceRef.name) takes writes after the cut-over; until all clients have moved, a lock that is free "
-                + "can get a holder in each cluster")
+    /// Refuses a change that loses something and is not confirmed; a dry run needs no confirmation.
+    ///
+    /// The controller warns of the loss when it gets the change.
+    func confirm(
+        _ new: EtcdMigration, replacing old: EtcdMigration, isSure: Bool, cause: String = "",
+        advice: String = "use --yes to continue"
+    ) throws {
+        let losses: [String] = MigrationWarnings(new, replacing: old).losses
+        guard !isDryRun, !isSure, !losses.isEmpty else { return }
+        throw CommandFailure(cause + (losses + [advice]).joined(separator: "; "))
     }
 
     /// Changes the record and follows the migration.

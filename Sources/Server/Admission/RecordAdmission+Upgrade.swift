@@ -32,6 +32,11 @@ extension RecordAdmission {
         {
             return await moves(new, replacing: old)
         }
+        if kind == EtcdMigration.kind, let new = try? EtcdMigration(document: new),
+            let old = try? EtcdMigration(document: old)
+        {
+            return MigrationWarnings(new, replacing: old).all
+        }
         guard kind == EtcdCluster.kind, let new = try? EtcdCluster(document: new),
             let old = try? EtcdCluster(document: old)
         else { return [] }

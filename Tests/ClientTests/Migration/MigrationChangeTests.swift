@@ -1,3 +1,4 @@
+import API
 import Client
 import Model
 import Store
@@ -11,7 +12,12 @@ struct MigrationChangeTests {
             ("remove", .completed, "would be removed from a"),
         ])
     func dryRun(command: String, phase: MigrationPhase, loss: String) async throws {
-        let fixture = try await ControllerFixture()
+        let fixture = try await ControllerFixture {
+            $0.admission.consequences = { new, old, _, _ in
+                (try? MigrationWarnings(EtcdMigration(document: new), replacing: EtcdMigration(document: old)).all)
+                    ?? []
+            }
+        }
         try await fixture.serving { _ in
             let manifest = """
                 apiVersion: lodestone.dev/v1alpha1

@@ -19,6 +19,8 @@ public struct Admission: Sendable {
     public var consequences: @Sendable (_ new: Value, _ old: Value, _ kind: Kind, _ isTrial: Bool) async -> [String] = {
         _, _, _, _ in []
     }
+    /// Returns what the creation of a record means for what already exists, as warnings.
+    public var creationWarnings: @Sendable (_ new: Value, _ kind: Kind) async -> [String] = { _, _ in [] }
     /// Returns the reason why a record cannot be deleted, in a sentence; nil if it can.
     public var objection: @Sendable (_ record: Value, _ kind: Kind) async -> String? = { _, _ in nil }
     /// Returns what a deletion means for what still runs, as warnings.
@@ -40,6 +42,12 @@ public struct Admission: Sendable {
     /// - Parameter problems: Returns the problems of a write; empty to allow it.
     public init(problems: @escaping @Sendable (_ new: Value, _ old: Value?, _ kind: Kind) async -> [FieldProblem]) {
         self.problems = problems
+    }
+
+    /// The warnings about a write that changes the spec: first those about the change, then those about the record.
+    func allWarnings(_ new: Value, replacing old: Value?, _ kind: Kind, _ isTrial: Bool) async -> [String] {
+        guard let old else { return await creationWarnings(new, kind) + warnings(new, kind) }
+        return await consequences(new, old, kind, isTrial) + warnings(new, kind)
     }
 
     /// No rules: every valid record can be written and deleted.

@@ -275,8 +275,6 @@ extension RecordEndpoint {
         }
         // The warnings concern the spec, so they are not repeated for a change of labels.
         guard new["spec"] != old?["spec"] else { return warnings }
-        var consequences: [String] = []
-        if let old { consequences = await admission.consequences(new, old, registered.kind, parameters.isDryRun) }
-        return warnings + consequences + (await admission.warnings(new, registered.kind))
+        return warnings + (await admission.allWarnings(new, replacing: old, registered.kind, parameters.isDryRun))
     }
 }
