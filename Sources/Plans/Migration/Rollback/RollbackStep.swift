@@ -2,7 +2,7 @@ import Model
 
 /// Turns the decisions of ``RollbackPlan`` into the status and the effects of a migration.
 enum RollbackStep {
-    /// How soon a freeze that is not set yet is tried again after the rollback.
+    /// How soon a freeze or a count that was not possible is tried again after the rollback.
     private static let retryInterval: Duration = .seconds(5)
 
     static func take(_ decision: RollbackPlan.Decision, _ draft: inout MigrationStep) -> Outcome {
@@ -54,6 +54,10 @@ enum RollbackStep {
             return .again(after: isDecided ? .zero : .seconds(1), because: "the destination was checked")
         }
         let hasChanged: Bool = revision != nil && revision != rollback.newerKeys?.revision
+        // A way back that is ending can still copy some of the keys.
+        guard draft.step.record.wayBack(among: draft.facts.partner) == nil else {
+            return draft.rest(for: retryInterval)
+        }
         if hasChanged, rollback.nextCountTime ?? draft.now <= draft.now { return draft.start(.countNewerKeys) }
         return draft.rest(for: draft.step.record.awaitsDestinationFreeze ? retryInterval : MigrationStep.watchInterval)
     }
