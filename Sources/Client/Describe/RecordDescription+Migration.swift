@@ -11,7 +11,7 @@ extension RecordDescription {
         ]
         let optional: [(String, String?)] = [
             ("Source ID", status.sourceClusterID), ("Applied", status.applied.map { "revision \($0) of the source" }),
-            ("Newest", status.sourceRevision.map { "revision \($0) at the source" }),
+            ("Newest", status.sourceRevision.map { newest($0, status) }),
             (
                 "Behind",
                 status.lagRevisions.map { count in
@@ -47,6 +47,12 @@ extension RecordDescription {
         ]
         rows += optional.compactMap { name, value in value.flatMap { $0.isEmpty ? nil : (name, $0) } }
         return facts(rows) + section("Comparison", proof(status.proof))
+    }
+
+    /// The revision of the source; without a lag, it is not read any more and only a lower bound.
+    private func newest(_ revision: Int64, _ status: EtcdMigrationStatus) -> String {
+        guard status.lagRevisions == nil else { return "revision \(revision) at the source" }
+        return "at least revision \(revision) at the source" + (status.sourceTime.map { ", seen \(age($0)) ago" } ?? "")
     }
 
     private func leases(_ leases: MigrationLeases) -> String {

@@ -95,9 +95,10 @@ public struct MigrationReport: Structure {
         let status: EtcdMigrationStatus = migration.status
         if status.phase == .completed, let ready = status.conditions[.ready], lateWrites(migration) == nil {
             let isStranded: Bool = ready.reason == "DestinationGone" && status.freezeTime != nil
+            let lacksSource: Bool = status.rollback.map { $0.freezeState == .pending && !$0.message.isEmpty } ?? false
             let isHeldUp: Bool =
                 ready.reason == "RollingBack"
-                && (status.failures > 0 || status.nextCutoverTime != nil || status.rollback?.message.isEmpty == false)
+                && (status.failures > 0 || status.nextCutoverTime != nil || lacksSource)
             return isStranded || isHeldUp ? ready.message : nil
         }
         guard status.phase == .rolledBack, let rollback = status.rollback,
@@ -110,7 +111,7 @@ public struct MigrationReport: Structure {
             keys = "the keys that only \(migration.spec.destinationRef.name) has are not counted yet"
         }
         guard freeze.status != .true else { return keys.map { "after the rollback, \($0)" } }
-        return "after the rollback, " + (keys.map { "\($0), and " } ?? "") + freeze.message
+        return "after the rollback, " + freeze.message + (keys.map { "; \($0)" } ?? "")
     }
 
     public static let fields: [Field<MigrationReport>] = [

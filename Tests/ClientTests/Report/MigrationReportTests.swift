@@ -54,7 +54,7 @@ struct MigrationReportTests {
         "After a rollback, the report warns unless the destination is frozen and has no newer keys",
         arguments: [
             (.true, 0, nil), (.true, 300, "after the rollback, 300 keys"), (.true, nil, "are not counted yet"),
-            (.false, 0, "after the rollback, the freeze"), (.unknown, 300, "300 keys, and the freeze"),
+            (.false, 0, "after the rollback, the freeze"), (.unknown, 300, "the freeze; 300 keys"),
         ] as [(ConditionStatus, Int64?, String?)])
     func rollback(frozen: ConditionStatus, keys: Int64?, text: String?) {
         var migration = migration(

@@ -77,7 +77,9 @@ struct RollbackTests {
         #expect(run[.ready]?.status == .true && run[.ready]?.reason == "RolledBack")
         #expect(run[.destinationFrozen]?.status == .true)
         #expect(run[.proven]?.status == .false && run.migration.status.lagRevisions == nil)
-        #expect(run[.proven]?.message == "300 keys exist only in b, 1 key has a newer value in b (at its revision 400)")
+        #expect(
+            run[.proven]?.message.hasPrefix("300 keys exist only in b, 1 key has a newer value in b (counted at")
+                == true)
     }
 
     @Test("A destination that does not answer delays the rollback only briefly, and is frozen when it returns")

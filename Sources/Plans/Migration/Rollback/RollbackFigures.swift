@@ -13,7 +13,8 @@ enum RollbackFigures {
         return switch rollback.freezeState {
         case .frozen: condition(.true, "FrozenByMigration", "\(name) is frozen, and rejects all writes")
         case .lifted: condition(.false, "FreezeLifted", "\(name) accepts writes, because its freeze was lifted by hand")
-        case .notFrozen: condition(.false, "NotFrozen", "\(name) may accept writes, because \(rollback.message)")
+        case .notFrozen:
+            condition(.false, "NotFrozen", "\(name) may accept writes: it is not frozen, because \(rollback.message)")
         case .unknown: condition(.unknown, "DestinationSilent", "\(name) does not answer, and may accept writes")
         case .pending:
             condition(
@@ -40,6 +41,7 @@ enum RollbackFigures {
             (keys.changed, "\(keys.changed.counted("key has", "keys have")) a newer value in \(name)"),
             (keys.deleted, "\(keys.deleted.counted("key was", "keys were")) deleted only in \(name)"),
         ]
-        return counts.filter { $0.0 > 0 }.map(\.1).joined(separator: ", ") + " (at its revision \(keys.revision))"
+        return counts.filter { $0.0 > 0 }.map(\.1).joined(separator: ", ")
+            + (keys.time.map { " (counted at \($0))" } ?? "")
     }
 }

@@ -44,7 +44,7 @@ export function migrationPage(namespace, name) {
   });
   const message = part("section", (status) => [h("h2", "Progress"), h("p", status.message ? prose(status.message) : words(status.phase)), h("div.figures", [
     ["Copied", status.progress != null && `${status.progress} %`], ["Revisions behind", status.lagRevisions != null && num(status.lagRevisions)], ["Oldest missing change", status.lag],
-    ["Per second", status.rate != null && num(Math.round(status.rate))], ["Applied revision", status.applied != null && num(status.applied)], ["Source revision", status.sourceRevision != null && num(status.sourceRevision)],
+    ["Per second", status.rate != null && num(Math.round(status.rate))], ["Applied revision", status.applied != null && num(status.applied)], ["Source revision", status.sourceRevision != null && `${status.lagRevisions == null ? "at least " : ""}${num(status.sourceRevision)}`],
     ["Pause of writes", status.pause], ["Refills", status.seeding > 1 && num(status.seeding - 1)],
   ].filter(([, value]) => value).map(([title, value]) => h("div", h("span", title), h("b", value))))]);
   const chart = drawing(130, "Revisions behind the source since this page was opened", (width, height) => draw(samples, width, height));
