@@ -55,6 +55,11 @@ package struct NotifierStep: TimedStage {
     private mutating func advance(by facts: Facts) -> Outcome? {
         guard notifier.metadata.deletionTimestamp == nil else { return .settled }
         if status.observedGeneration != notifier.metadata.generation { status.retryTime = nil }
+        if let ready = status.conditions[.ready], ready.status == .true,
+            ready.observedGeneration != notifier.metadata.generation
+        {
+            showUntried("since the spec changed")
+        }
         status.observedGeneration = notifier.metadata.generation
         if let id = notifier.metadata.annotations[EtcdNotifier.testKey] {
             step.record.metadata.annotations[EtcdNotifier.testKey] = nil
@@ -82,6 +87,12 @@ package struct NotifierStep: TimedStage {
         }
     }
 
+    private mutating func showUntried(_ period: String) {
+        set(
+            .unknown, "NothingSent",
+            "no message was sent \(period); run `lodestone notifier test \(notifier.metadata.name)`")
+    }
+
     /// Nothing fails and nothing waits until the notifier is resumed.
     private mutating func suspend() -> Outcome {
         set(.unknown, "Suspended", "no messages are sent because spec.suspend is true")
@@ -99,10 +110,7 @@ package struct NotifierStep: TimedStage {
         let isUntried: Bool = status.deliveredTime == nil && status.failures == 0
         let ready: Condition? = status.conditions[.ready]
         if ready?.reason == "Suspended" || isUntried && ready?.status ?? .unknown == .unknown {
-            let period: String = isUntried ? "yet" : "since the notifier was resumed"
-            set(
-                .unknown, "NothingSent",
-                "no message was sent \(period); run `lodestone notifier test \(notifier.metadata.name)`")
+            showUntried(isUntried ? "yet" : "since the notifier was resumed")
         }
         return .again(after: Self.interval, because: "the problems of the fleet are compared again")
     }

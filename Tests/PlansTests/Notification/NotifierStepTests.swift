@@ -77,6 +77,15 @@ struct NotifierStepTests {
         #expect(pass.record.metadata.annotations.isEmpty)
     }
 
+    @Test("A delivery proves nothing about a later spec", arguments: [(2, ConditionStatus.true), (3, .unknown)])
+    func edited(generation: Int, expected: ConditionStatus) {
+        let pass = Self.pass(fleet: .success(FleetProblems(at: Pass.now))) {
+            ($0.metadata.generation, $0.status.deliveredTime) = (Int64(generation), Pass.now)
+            $0.status.conditions.set(Condition(.ready, .true, reason: "R", message: ""), at: Pass.now, generation: 2)
+        }
+        #expect(pass.record.status.conditions[.ready]?.status == expected)
+    }
+
     @Test("A suspended notifier sends only tests")
     func suspended() {
         let pass = Self.pass {
