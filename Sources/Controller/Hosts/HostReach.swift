@@ -38,13 +38,13 @@ public struct HostReach: Sendable {
     static func doubtful(_ hosts: [EtcdHost], _ clusters: [EtcdCluster], isThorough: Bool = false) -> [String] {
         // No controller reaches a Pod that does not run.
         let running = hosts.filter { $0.spec.pod == nil || $0.status.pod?.problem == "" }
-        let agents = running.filter { !$0.spec.url.isEmpty }.map { ([$0.spec.url], $0.status.conditions) }
+        let agents = running.filter { !$0.spec.url.isEmpty }.map { ([$0.spec.url], $0.status.answers) }
         if isThorough, !agents.isEmpty { return agents.flatMap(\.0) }
         let imported = clusters.filter { $0.spec.provider == .imported }.map {
-            (Array($0.spec.endpoints.prefix(3)), $0.status.conditions)
+            (Array($0.spec.endpoints.prefix(3)), $0.status.conditions[.available]?.status == .true)
         }
         let places = agents.isEmpty ? imported : agents
-        return places.contains { $0.1[.ready]?.status == .true } ? [] : places.flatMap(\.0)
+        return places.contains(where: \.1) ? [] : places.flatMap(\.0)
     }
 
     private func first<Object: Resource>(_ type: Object.Type) async -> [Object] {

@@ -34,7 +34,7 @@ public struct EtcdHost: SpecifiedResource {
     ]
 
     public static let columns: [Column<EtcdHost>] = [
-        Column("Ready", "Whether the machine answers.") { record in
+        Column("Ready", "Whether the machine answers, and has no members left if it is drained.") { record in
             let ready = record.status.conditions[.ready]?.status ?? .unknown
             let use = record.spec.drained ? " (drained)" : record.spec.unschedulable ? " (cordoned)" : ""
             return .string(ready.rawValue + use)
@@ -219,4 +219,14 @@ public struct ClusterPlacement: Structure {
             "How long a machine may be away before its members are replaced on other machines.",
             .between(.seconds(10), .seconds(7 * 86400))),
     ]
+}
+
+extension EtcdHostStatus {
+    /// The reason with which Ready is False while members still have to leave a machine that answers.
+    package static let drainingReason: String = "Draining"
+
+    /// Whether the machine answered the last call.
+    package var answers: Bool {
+        conditions[.ready].map { $0.status == .true || $0.reason == Self.drainingReason } ?? false
+    }
 }

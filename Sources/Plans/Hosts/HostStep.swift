@@ -93,7 +93,7 @@ package enum HostStep: TimedStage {
             let count = members.count
             let what = count == 0 ? "" : "; the state of its \(count == 1 ? "member" : "\(count) members") is unknown"
             ready = Condition(.ready, .unknown, reason: "NoAnswer", message: problem + what)
-            if old.conditions[.ready]?.status == .true {
+            if old.answers {
                 step.record.status.membersUnknown = facts.isFirstCall || old.members > count
             }
             step.effects.append(.publish(silence: problem, missing: members))
@@ -121,13 +121,13 @@ package enum HostStep: TimedStage {
     /// A Pod that ends has little time, and one that starts is awaited.
     private static func pause(after status: EtcdHostStatus, at now: Timestamp) -> Duration {
         guard let ready = status.conditions[.ready] else { return interval }
-        if let pod = status.pod, pod.ending || !pod.problem.isEmpty || ready.status != .true {
+        if let pod = status.pod, pod.ending || !pod.problem.isEmpty || !status.answers {
             let isRecent = ready.lastTransitionTime.map { now - $0 < HostView.patience } ?? true
-            if ready.status == .true || isRecent || pod.problem.isEmpty && status.observedTime == nil {
+            if status.answers || isRecent || pod.problem.isEmpty && status.observedTime == nil {
                 return .seconds(1)
             }
         }
-        return ready.reason == "Draining" ? .seconds(2) : interval
+        return ready.reason == EtcdHostStatus.drainingReason ? .seconds(2) : interval
     }
 
     private static func readiness(isDrained: Bool, _ members: [String]) -> Condition {
@@ -137,9 +137,9 @@ package enum HostStep: TimedStage {
             } else if members.isEmpty {
                 ("Drained", "the machine has no members")
             } else {
-                ("Draining", "members that still have to move: \(members.joined(separator: ", "))")
+                (EtcdHostStatus.drainingReason, "members that still have to move: \(members.joined(separator: ", "))")
             }
-        return Condition(.ready, .true, reason: reason, message: message)
+        return Condition(.ready, isDrained && !members.isEmpty ? .false : .true, reason: reason, message: message)
     }
 
     /// The members that a drain moves from a host, as `orders-1 of default/orders`.
@@ -171,10 +171,12 @@ package enum HostStep: TimedStage {
                     + "both, for example with chrony")
         }
         // A Pod is silent until it has started for the first time.
-        guard old?.status != new?.status, let new, step.record.spec.pod == nil || before.observedTime != nil else {
+        guard old == nil || before.answers != step.record.status.answers, let new,
+            step.record.spec.pod == nil || before.observedTime != nil
+        else {
             return
         }
-        if new.status != .true {
+        if !step.record.status.answers {
             step.warning("HostSilent", new.message)
         } else if old != nil {
             step.normal("HostAnswers", new.message)

@@ -108,6 +108,6 @@ extension HostView {
             return !isPod || record.metadata.annotations[HostSupply.foundKey] != nil
         }
         // The first heartbeat without an answer compares the host with the records.
-        return status.conditions[.ready]?.status == .true || status.membersUnknown || isPod && status.members > 0
+        return status.answers || status.membersUnknown || isPod && status.members > 0
     }
 }

@@ -60,7 +60,7 @@ struct HostSupply {
     }
 
     /// Whether a host leaves or is replaced at a time that no change of a record announces.
-    var isWaiting: Bool { hosts.contains { $0.spec.drained || !answers($0) } }
+    var isWaiting: Bool { hosts.contains { $0.spec.drained || !$0.status.answers } }
 
     /// Whether a host has been silent for as long as the record allows.
     ///
@@ -76,7 +76,7 @@ struct HostSupply {
 
     /// Whether a host has not answered for at least this time.
     func isSilent(_ host: EtcdHost, for time: Duration) -> Bool {
-        !answers(host) && host.status.conditions[.ready]?.lastTransitionTime.map { now - $0 >= time } ?? false
+        !host.status.answers && host.status.conditions[.ready]?.lastTransitionTime.map { now - $0 >= time } ?? false
     }
 
     private func isUsable(_ host: EtcdHost) -> Bool {
@@ -94,17 +94,18 @@ struct HostSupply {
         {
             return true
         }
-        guard !answers(host) else { return host.status.members > 0 }
+        guard !host.status.answers else { return host.status.members > 0 }
         // After a restore of older records, the host may have got a member since its last answer.
         let isAwaited = user.exists && !isLost(host) && !foreignNames.contains(host.metadata.name)
         return !isComplete && (host.status.members > 0 || isAwaited)
     }
 
-    private func answers(_ host: EtcdHost) -> Bool { host.status.conditions[.ready]?.status == .true }
-
     /// Orders spare hosts from the best.
     private func rank(_ host: EtcdHost) -> (Int, Int, String) {
-        (answers(host) ? 0 : host.status.observedTime == nil ? 1 : 2, host.metadata.name.count, host.metadata.name)
+        (
+            host.status.answers ? 0 : host.status.observedTime == nil ? 1 : 2, host.metadata.name.count,
+            host.metadata.name
+        )
     }
 
     private func time(_ key: String, of host: EtcdHost) -> Timestamp? {

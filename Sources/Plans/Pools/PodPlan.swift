@@ -43,7 +43,7 @@ struct PodPlan {
         }
         guard !pod.isDeleting else { return effects }
         if state.hasEnded { return effects + [.delete(pod)] }
-        guard state.isRunning, host.status.conditions[.ready]?.status == .true else { return effects }
+        guard state.isRunning, host.status.answers else { return effects }
         let copiers = missingVersions(of: host).map { (version: $0, name: currentCopier(of: $0, in: state)) }
             .filter { !state.preparations.contains($0.name) && state.additions[$0.name] == nil }
             .map { documents.copier(of: $0.version, named: $0.name) }

@@ -11,7 +11,7 @@ extension RecordAdmission {
             return "it is the controller's own machine; to run no members there, run `lodestone host drain \(name)`"
         }
         // A lost machine can be given up with the members that are still on it.
-        if host.spec.drained, host.status.conditions[.ready]?.status != .true { return nil }
+        if host.spec.drained, !host.status.answers { return nil }
         let members = try await store.list(EtcdCluster.self).flatMap { cluster in
             cluster.hostedMembers.filter { $0.hostName == name }.map { "\($0.name) of \(cluster.displayName)" }
         }
@@ -30,8 +30,8 @@ extension RecordAdmission {
         var machines: [HostView] = []
         for var record in records {
             if record.metadata.name == new.metadata.name { record.spec = new.spec }
-            let (isOwn, ready) = (record.metadata.name == HostName.own, record.status.conditions[.ready])
-            let machine = HostView(record, isOwn: isOwn, isSilent: !isOwn && ready?.status != .true, at: .now)
+            let isOwn: Bool = record.metadata.name == HostName.own
+            let machine = HostView(record, isOwn: isOwn, isSilent: !isOwn && !record.status.answers, at: .now)
             machines.insert(machine, at: isOwn ? 0 : machines.endIndex)
         }
         let lines = DrainOutline(of: new.metadata.name, clusters, on: machines).lines

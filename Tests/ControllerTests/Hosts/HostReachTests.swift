@@ -19,7 +19,7 @@ struct HostReachTests {
         #expect(HostReach.doubtful([own, silent, Self.host("b", .true)], [cluster]).isEmpty)
         #expect(HostReach.doubtful([own, silent, Self.host("b", .unknown)], [cluster]) == ["a", "b"])
         #expect(HostReach.doubtful([own], [cluster]) == ["i"])
-        cluster.status.conditions = own.status.conditions
+        cluster.status.conditions = [Condition(.available, .true, reason: "Test", message: "")]
         #expect(HostReach.doubtful([own], [cluster], isThorough: true).isEmpty)
         #expect(HostReach.doubtful([own, Self.host("b", .true)], [], isThorough: true) == ["b"])
         var pod = Self.host("p", .unknown)

@@ -91,6 +91,7 @@ struct HostRecordTests {
             record.spec.drained = true
             try await parts.store.update(record)
             let draining = try await observe("b", in: parts).status.conditions[.ready]
+            #expect(draining?.status == .false)
             #expect(draining?.reason == "Draining" && draining?.message.contains("orders-1") ?? false)
             var cluster = try await parts.store.get(EtcdCluster.self, named: "orders", in: "default")
             cluster.status.members.removeLast()

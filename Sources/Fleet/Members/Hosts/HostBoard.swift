@@ -274,7 +274,7 @@ package final class HostBoard: Sendable {
                 ? "Check the machine, its network and its service lodestone-host."
                 : "Check the Pod with this name and its node, and whether the controller reaches its DNS name."
             let since = entry.record.status.conditions[.ready].flatMap {
-                $0.status == .true ? nil : $0.lastTransitionTime
+                entry.record.status.answers ? nil : $0.lastTransitionTime
             }
             let members = entry.missing.joined(separator: ", ")
             var finding = Finding(

@@ -76,7 +76,7 @@ const use = (spec) => (spec.drained ? "Drained" : spec.unschedulable ? "Cordoned
 const stateOf = (host, isSilent) => {
   const { status, reason } = conditionOf(host);
   if (isSilent || status === "Unknown") return "Unknown";
-  return status === "True" || reason === "Drained" ? (use(host.spec ?? {}) ? "Hibernated" : "OK") : "Attention";
+  return status === "True" || ["Drained", "Draining"].includes(reason) ? (use(host.spec ?? {}) ? "Hibernated" : "OK") : "Attention";
 };
 
 /** How much of a disk or memory is in use, with the free part and the type of the file system as text. */
