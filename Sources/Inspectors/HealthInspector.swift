@@ -320,7 +320,7 @@ public struct HealthInspector: Inspector {
                     Finding(
                         .quotaNearlyUsed,
                         sample.urgency(atQuota: Double(quota.bytes), wasCritical: wasCritical), members: [member.name],
-                        "the database of \(member.name) is nearly full: it has \(ByteCount(sample.dbSize).rounded), \(percent) % of its "
+                        "the database of \(member.name) is \(percent < 100 ? "nearly full" : "full"): it has \(ByteCount(sample.dbSize).rounded), \(percent) % of its "
                             + "quota of \(quota.rounded); at 100 % the cluster rejects all writes",
                         remedy: remedies.freeSpace(compactingTo: revision, clearingAlarms: false)))
             }

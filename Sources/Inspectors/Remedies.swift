@@ -110,9 +110,9 @@ struct Remedies {
         guard firstContact != nil, members.contains(where: { $0.endpoint.hasPrefix("https://") }),
             let edit = onCluster("edit")
         else { return correctCredentials }
-        return
-            "\(correctCredentials) No member has ever answered, so check the port and the scheme of each endpoint too: "
-            + "members without TLS need http. To correct spec.endpoints, run \(edit)."
+        return "No member has ever answered, so check the port and the scheme of each endpoint: members without TLS "
+            + "need http. To correct spec.endpoints, run \(edit). If they are right, check the credentials. "
+            + correctCredentials
     }
 
     private var correctCredentials: Remedy {

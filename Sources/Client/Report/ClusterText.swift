@@ -9,9 +9,13 @@ struct ClusterText {
     func lines(_ cluster: ClusterReport) -> [String] {
         let tables: [String] = members(cluster) + facts(cluster)
         // On a terminal the worst fact comes first.
-        let isUrgent: Bool = paint.columns != nil && cluster.findings.contains { $0.severity > .info }
-        let body: [String] =
-            isUrgent ? blocks(of: cluster.findings) + [""] + tables : tables + findings(cluster.findings)
+        let groups: [FindingText] = paint.columns == nil ? [] : texts(of: cluster.findings)
+        let (urgent, other): ([FindingText], [FindingText]) = (
+            groups.filter { $0.finding.severity > .info }, groups.filter { $0.finding.severity == .info }
+        )
+        let parts: [[String]] =
+            urgent.isEmpty ? [tables + findings(cluster.findings)] : [blocks(urgent), tables, blocks(other)]
+        let body: [String] = Array(parts.filter { !$0.isEmpty }.joined(separator: [""]))
         return [headline(cluster)] + body.map { $0.isEmpty ? "" : "  \($0)" }
     }
 
@@ -218,7 +222,7 @@ struct ClusterText {
     func findings(_ findings: [ReportedFinding]) -> [String] {
         guard !findings.isEmpty else { return [paint(.bold, "Findings") + "      none"] }
         let heading: [String] = [paint(.bold, "Findings")]
-        if paint.columns != nil { return heading + blocks(of: findings).map { $0.isEmpty ? "" : "  \($0)" } }
+        if paint.columns != nil { return heading + blocks(texts(of: findings)).map { $0.isEmpty ? "" : "  \($0)" } }
         let width: Int = findings.map(\.severity.rawValue.count).max() ?? 0
         return heading + texts(of: findings).flatMap { $0.plainLines(labelWidth: width) }.map { "  \($0)" }
     }
@@ -230,9 +234,20 @@ struct ClusterText {
     }
 
     /// The findings for a terminal, with empty lines between them, and with room for an indent of four columns.
-    private func blocks(of findings: [ReportedFinding]) -> [String] {
+    ///
+    /// A problem that several members have is one block, if it has one remedy.
+    private func blocks(_ texts: [FindingText]) -> [String] {
+        var merged: [FindingText] = []
+        for text in texts {
+            if let index = merged.firstIndex(where: { $0.isAlike(text) }) {
+                merged[index].alike.append(text.finding)
+                merged[index].explained += text.explained
+            } else {
+                merged.append(text)
+            }
+        }
         let wrap: LineWrap = LineWrap(width: (paint.columns ?? .max) - 4)
-        return Array(texts(of: findings).map { $0.lines(wrap) }.joined(separator: [""]))
+        return Array(merged.map { $0.lines(wrap) }.joined(separator: [""]))
     }
 }
 

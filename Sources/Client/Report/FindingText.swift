@@ -7,9 +7,16 @@ import Report
 /// which scripts read.
 struct FindingText {
     let finding: Finding
-    let explained: [Finding]
+    var explained: [Finding]
     let paint: Paint
     let now: Timestamp
+    /// The same finding about other members.
+    var alike: [Finding] = []
+
+    func isAlike(_ other: FindingText) -> Bool {
+        finding.code == other.finding.code && finding.severity == other.finding.severity
+            && finding.remedySteps == other.finding.remedySteps
+    }
 
     private var label: String { finding.severity.rawValue.uppercased() }
 
@@ -45,6 +52,7 @@ struct FindingText {
         var lines: [String] = wrap.lines(headline.text, after: paint(finding.severity.style, label) + "  ")
         lines += headline.details.flatMap { wrap.lines($0, after: "  ", indent: 4) }
         lines += wrap.lines(origin, after: "  ", indent: 4).map { paint(.dim, $0) }
+        lines += alike.flatMap { wrap.lines($0.message.printable, after: "  Also: ", indent: 4) }
         // The row of the consistency inspection shows which members were not compared.
         let news: [Finding] = explained.filter { $0.message != finding.message && $0.code != .notCompared }
         for other in news.filter(Symptoms.isCause) + news.filter({ !Symptoms.isCause($0) }) {

@@ -4,7 +4,9 @@ struct Headline: Equatable {
     let details: [String]
 
     /// Other first words can be names, which keep their case.
-    private static let openings: Set<Substring> = ["no", "none", "only", "the", "all", "new", "one", "many", "much"]
+    private static let openings: Set<Substring> = [
+        "no", "none", "only", "the", "all", "new", "one", "many", "much", "check",
+    ]
 
     /// Divides a message at the ends of its sentences and clauses.
     ///

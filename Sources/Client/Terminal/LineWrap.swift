@@ -10,14 +10,16 @@ struct LineWrap {
 
     /// The lines of a text; the first one begins with `lead`, and the others with as many spaces, or with `indent`.
     func lines(_ text: String, after lead: String = "", indent: Int? = nil) -> [String] {
-        let margin: String = String(repeating: " ", count: indent ?? lead.visibleWidth)
+        let margin: Int = indent ?? lead.visibleWidth
         var lines: [String] = []
         var line: String = lead
         var hasWord: Bool = false
         for word in Self.words(of: text) {
             if hasWord, line.visibleWidth + 1 + word.visibleWidth > width {
                 lines.append(line)
-                (line, hasWord) = (margin, false)
+                // A long word moves to the left, if it fits then.
+                let room: Int = width - word.visibleWidth
+                (line, hasWord) = (String(repeating: " ", count: room < 0 ? min(margin, 4) : min(margin, room)), false)
             }
             line += hasWord ? " \(word)" : word
             hasWord = true
@@ -32,16 +34,24 @@ struct LineWrap {
             String(line[..<gap.upperBound]).visibleWidth <= width / 3
         }
         let start: String.Index = gap?.upperBound ?? line.startIndex
-        return lines(String(line[start...]), after: String(line[..<start]))
+        let (lead, text): (String, String) = (String(line[..<start]), String(line[start...]))
+        // A line without a label may be one of a list, whose entries must stay apart.
+        let isEntry: Bool = !lead.isEmpty && lead.allSatisfy { $0 == " " }
+        return lines(text, after: lead, indent: isEntry ? lead.count + 2 : nil)
     }
 
-    /// The words of a text; a command with its quotes is one word.
+    /// The words of a text; a command with its quotes is one word, and so is a number with what it counts.
     private static func words(of text: String) -> [String] {
         var rest: ArraySlice<Substring> = text.split(separator: " ", omittingEmptySubsequences: false)[...]
         var words: [String] = []
         while !rest.isEmpty {
             let count: Int = lengthOfCommand(atStartOf: rest) ?? 1
-            words.append(rest.prefix(count).joined(separator: " "))
+            let word: String = rest.prefix(count).joined(separator: " ")
+            if let last = words.last, last.last?.isNumber ?? false, Double(last) != nil, word.first?.isLetter ?? false {
+                words[words.count - 1] += " \(word)"
+            } else {
+                words.append(word)
+            }
             rest = rest.dropFirst(count)
         }
         return words.filter { !$0.isEmpty }

@@ -36,6 +36,16 @@ struct ConsequenceTests {
         #expect(text.contains("Consequence: QuorumAtRisk: only 2 serve\n") && text.hasSuffix("Remedy: Start it."))
     }
 
+    @Test("On a terminal, an alarm of several members has its remedy once")
+    func sharedRemedy() {
+        let alarms = (0..<3).map {
+            Finding(.alarmNoSpace, .critical, members: ["m\($0)"], "m\($0) is full", remedy: "Free.")
+        }
+        let report = F.report([F.cluster()], [F.inspection(.health) { $0.status.findings = alarms }])
+        let text = ReportText(paint: Paint(isEnabled: false).fitted(to: 80)).lines(report).joined(separator: "\n")
+        #expect(text.ranges(of: "Remedy:").count == 1 && text.contains("Also: m2 is full"), "\(text)")
+    }
+
     @Test("A consequence at another member keeps its remedy")
     func otherMember() {
         let cluster = F.cluster { ($0.status.phase, $0.status.members[2].phase) = (.degraded, .unreachable) }

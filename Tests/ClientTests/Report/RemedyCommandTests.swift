@@ -115,7 +115,7 @@ struct RemedyCommandTests {
         }
         var remedies: [String: Remedy] = [:]
         var (linked, inPods) = (NodeFindingTests.cluster, imported)
-        linked.formerClusterIDs = ["8"]
+        (linked.formerClusterIDs, inPods.formerClusterIDs) = (["8"], ["8"])
         inPods.spec.endpoints = ["http://etcd.shop.svc:2379"]
         for cluster in [imported, withStray, nil, linked, inPods] {
             let health = HealthInspector(thresholds: InspectionThresholds(), cluster: cluster)

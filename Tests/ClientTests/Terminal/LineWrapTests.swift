@@ -12,6 +12,7 @@ struct LineWrapTests {
             ("run ('lodestone recover a') now", ["run", "('lodestone recover a')", "now"]),
             ("it answers \"unhealthy cluster\"", ["it answers", "\"unhealthy cluster\""]),
             ("a `lone tick does not join words", ["a `lone tick does", "not join words"]),
+            ("the file has now 28 KiB", ["the file has now", "28 KiB"]),
             ("", [""]),
         ])
     func commands(text: String, lines: [String]) {

@@ -151,7 +151,7 @@ export function headline(message) {
   const place = links.findIndex((link, index) => index > 0 && index < links.length - 1 && /^\S*\/\S*$/.test(link));
   const location = place < 0 ? [] : [`Location: ${links.splice(place, 1)}`];
   return [links.join(": "), ...location, ...parts.slice(1)].map((part) =>
-    part.replace(/^(no|none|only|the|all|new|one|many|much) /, (word) => word[0].toUpperCase() + word.slice(1)));
+    part.replace(/^(no|none|only|the|all|new|one|many|much|check) /, (word) => word[0].toUpperCase() + word.slice(1)));
 }
 
 /** A drawing in real pixels, drawn again when its width changes, with its content as text. */

@@ -94,6 +94,8 @@ package enum Symptoms {
     package static func needsOwnRemedy(_ explained: Finding, besides finding: Finding) -> Bool {
         // The members that are left only wait for the others.
         if explained.code == .memberWithoutQuorum, finding.code == .clusterQuorumLost { return false }
+        // Space is freed on all members.
+        if finding.code == .alarmNoSpace { return false }
         return !explained.members.isEmpty && Set(explained.members).isDisjoint(with: finding.members)
     }
 
