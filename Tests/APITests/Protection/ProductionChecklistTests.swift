@@ -42,6 +42,7 @@ struct ProductionChecklistTests {
     mutating func origin(secret: String) {
         (cluster.metadata.name, cluster.spec.backup, cluster.spec.auth) = ("orders", nil, ClusterAuth())
         cluster.spec.auth?.secretRef.name = secret
+        report.backup.isScheduled = false
         let remedies = ProductionChecklist(cluster, report, setup).items.map(\.encoded.json).joined()
         #expect(remedies.contains("import again") == (secret == "orders-import"))
         #expect(remedies.contains("Set spec.backup with") == (secret == "own"))
