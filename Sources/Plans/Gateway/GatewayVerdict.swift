@@ -67,7 +67,7 @@ struct GatewayVerdict {
         let phases = instances.map(\.phase)
         if phases.contains(.failed) { return unmet("InstanceFailed", troubles) }
         if instances.contains(where: { $0.phase == .noLeader && !$0.startTime.isRecent(now) }) {
-            return unmet("NoLeader", troubles)
+            return unmet("NoLeader", troubles + (avoidance.map { "; \($0)" } ?? ""))
         }
         if phases.contains(.unknown) { return Condition(.ready, .unknown, reason: "HostSilent", message: troubles) }
         guard phases == Array(repeating: .serving, count: gateway.spec.replicas) else {
@@ -96,15 +96,17 @@ struct GatewayVerdict {
         gateway.status.route?.formerClusters.contains(gateway.spec.clusterRef.name) ?? false
     }
 
+    private var avoidance: String? {
+        guard let avoided = cluster?.status.outvotedMembers, !avoided.isEmpty else { return nil }
+        return "the gateway avoids \(avoided.map(\.name).listed), whose data differs from that of the majority"
+    }
+
     private var notes: [String] {
         var notes: [String] = []
         if isOutdated {
             notes.append("spec.clusterRef is ignored, because the gateway has left \(gateway.spec.clusterRef.name)")
         }
-        if let avoided = cluster?.status.outvotedMembers, !avoided.isEmpty {
-            notes.append(
-                "the gateway avoids \(avoided.map(\.name).listed), whose data differs from that of the majority")
-        }
+        if let avoidance { notes.append(avoidance) }
         if let users = facts.front?.onlyUsers {
             notes.append(
                 "the members accept only clients with the common name \(users.joined(separator: " or ")); "
