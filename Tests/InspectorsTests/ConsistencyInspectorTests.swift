@@ -72,11 +72,11 @@ struct ConsistencyInspectorTests {
         #expect(spared.verdict == .unknown && spared.findings.map(\.severity) == [.info])
     }
 
-    @Test("Members that agree are consistent, with revision, keys and hash in the message")
+    @Test("Members that agree are consistent, with the revision and the kind of evidence in the message")
     func agreement() {
         let judgement = Self.judge(Self.observation())
         #expect(judgement.verdict == .consistent)
-        #expect(judgement.message == "3 members agree at revision 50")
+        #expect(judgement.message == "3 members agree at revision 50; evidence: hashes")
         #expect(judgement.findings.isEmpty)
         #expect(judgement.evidence.map(\.verdict) == [.consistent, .consistent, .consistent])
     }
@@ -260,7 +260,7 @@ struct ConsistencyInspectorTests {
     func single() {
         let judgement = Self.judge(Self.observation(1))
         #expect(judgement.verdict == .consistent)
-        #expect(judgement.message == "1 member at revision 50")
+        #expect(judgement.message == "1 member at revision 50; evidence: hashes")
     }
 
     @Test("If a member rejects the user, the remedy is the missing right")

@@ -22,12 +22,13 @@ struct InspectionMarkdown {
         lines += ["", "## Findings", ""] + (cluster.findings.isEmpty ? ["None."] : cluster.findings.flatMap(item))
         lines += ["", "## Members", ""]
         lines += table(
-            ["member", "role", "phase", "version", "database", "in use", "revision"],
+            ["member", "role", "phase", "version", "database", "in use", "revision", "keys", "counted"],
             cluster.members.map(\.status).map { member in
                 [
                     member.name, member.role.rawValue, member.phase.rawValue, member.version,
                     member.dbSize?.rounded ?? "", member.dbSizeInUse?.rounded ?? "",
-                    member.revision.map { String($0) } ?? "",
+                    member.revision.map { String($0) } ?? "", member.keys.map { String($0) } ?? "",
+                    member.keysTime?.description ?? "",
                 ]
             })
         lines += ["", "## Inspections", ""]

@@ -53,6 +53,9 @@ package struct TrendSampler: Sendable {
         sample.values[.peakLatency] = reads.last
         sample.values[.size] = statuses.map { Double($0.dbSize) }.max()
         sample.values[.used] = statuses.map { Double($0.dbSizeInUse) }.max()
+        sample.values[.keys] = own.compactMap(\.keyCount).filter { !$0.isStale(at: health.takenAt) }.map {
+            Double($0.keys)
+        }.max()
         if let quota = health.quota?.bytes, quota > 0, !statuses.isEmpty { sample.values[.quota] = Double(quota) }
         guard !led.isEmpty, let earlier, let counters, counters.clusterID == earlier.clusterID,
             counters.term >= earlier.term, counters.index >= earlier.index

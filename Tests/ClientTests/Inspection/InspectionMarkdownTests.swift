@@ -25,7 +25,7 @@ struct InspectionMarkdownTests {
         #expect(lines.contains("| quota | Healthy | 3 % \\| 2 GiB |"))
         // Each row of a table has as many cells as its heading.
         let rows = lines.filter { $0.hasPrefix("| orders-") }
-        #expect(rows.count == 3 && rows.allSatisfy { $0.count { $0 == "|" } == 8 })
+        #expect(rows.count == 3 && rows.allSatisfy { $0.count { $0 == "|" } == 10 })
     }
 
     @Test("The document of one check has only its result and its findings")

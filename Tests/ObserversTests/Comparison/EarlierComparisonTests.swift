@@ -110,8 +110,8 @@ struct EarlierComparisonTests {
         now.takenAt = earlier.takenAt
         EarlierComparison.carry(try #require(EarlierComparison.recorded(judge(earlier).evidence, of: now)), into: &now)
         #expect(judge(now).verdict == .consistent && judge(now).message == judge(earlier).message)
-        #expect(
-            judge(now).message.hasSuffix(", 30m old") && judge(now).message.contains("evidence: \(source.rawValue)"))
+        #expect(judge(now).message.contains("evidence: \(source.rawValue)"))
+        #expect(judge(now).evidence.allSatisfy { $0.figures["comparedAt"] == earlier.comparedAt?.description })
     }
 
     @Test(

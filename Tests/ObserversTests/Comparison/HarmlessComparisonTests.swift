@@ -178,7 +178,7 @@ struct HarmlessComparisonTests {
             #expect(await comparer.judge().verdict == .consistent)
             let revision = try await comparer.compact()
             let kept = await comparer.judge()
-            #expect(kept.verdict == .consistent && kept.message.contains("revision \(revision), hash"), "\(kept)")
+            #expect(kept.verdict == .consistent && kept.message.contains("revision \(revision);"), "\(kept)")
             #expect(kept.message.contains("evidence: hashes of a compaction"))
             (comparer.target.holdLimit, comparer.target.slowLimit) = (.seconds(60), .zero)
             #expect(await comparer.judge(isRequested: true).message.hasSuffix("is slow"))
