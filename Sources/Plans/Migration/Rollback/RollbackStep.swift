@@ -62,7 +62,9 @@ enum RollbackStep {
         return draft.rest(for: draft.step.record.awaitsDestinationFreeze ? retryInterval : MigrationStep.watchInterval)
     }
 
-    /// Returns the revision of the destination. Before `isFinal`, a rebuild of the destination can lift the freeze.
+    /// Returns the revision of the destination.
+    ///
+    /// Before `isFinal`, a rebuild of the destination can lift the freeze.
     private static func note(_ look: DestinationLook, in rollback: inout MigrationRollback, isFinal: Bool) -> Int64? {
         switch look {
         case .frozen(let revision):
