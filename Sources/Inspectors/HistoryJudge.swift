@@ -20,7 +20,7 @@ public struct HistoryJudge {
         var history = cluster.history ?? ClusterHistoryStatus()
         // One member with wrong data must not decide the revision.
         let revision = samples.map(\.revision).sorted()[(samples.count - 1) / 2]
-        if history.wentBack {
+        if history.wentBack || isGivenUp {
             guard isAccepted(history) else { return history }
             (history.lowerRevision, history.acceptedTime) = (nil, now)
         } else if revision < history.highestRevision {
@@ -56,7 +56,12 @@ public struct HistoryJudge {
     }
 
     private func isAccepted(_ history: ClusterHistoryStatus) -> Bool {
-        cluster.metadata.annotations[EtcdCluster.acceptedLoss] == String(history.highestRevision)
+        isGivenUp || cluster.metadata.annotations[EtcdCluster.acceptedLoss] == String(history.highestRevision)
+    }
+
+    /// A cluster that was forced apart can have another history without a lower revision.
+    private var isGivenUp: Bool {
+        cluster.metadata.annotations[EtcdCluster.givenUpIncarnation] == cluster.acceptedIncarnation
     }
 
     /// The answers of the voting members of the record's cluster that serve.

@@ -56,6 +56,16 @@ struct HistoryJudgeTests {
         #expect(Self.findings(Self.cluster(), seen).map(\.severity) == (lower == nil ? [] : [.critical]))
     }
 
+    @Test("A history that a person gives up ends its incarnation once, also without a lower revision")
+    func givenUp() {
+        var cluster = Self.cluster()
+        cluster.metadata.annotations[EtcdCluster.givenUpIncarnation] = "7"
+        for seconds in [10, 20] {
+            cluster.status.history = HistoryJudge(Self.observation([120], after: seconds), of: cluster).history
+            #expect(cluster.backupIncarnation == "7-accepted-1010" && cluster.history?.highestRevision == 120)
+        }
+    }
+
     @Test("A loss stays when new writes pass the former revision, until exactly this loss is accepted")
     func acceptance() {
         var cluster = Self.cluster(after: Self.observation([1]), Self.observation([500], after: 20))

@@ -31,6 +31,11 @@ extension EtcdCluster {
     /// Its value is the `status.history.highestRevision` that is given up. The controller removes it.
     public static let acceptedLoss: String = "lodestone.dev/accept-loss-of-revision"
 
+    /// The annotation that gives up the history of the incarnation in its value, although the cluster has kept its ID.
+    ///
+    /// It begins a new incarnation, as an accepted loss does. The controller removes it.
+    package static let givenUpIncarnation: String = "lodestone.dev/give-up-incarnation"
+
     /// The end of the incarnation whose backups were made after the revision went back, and before a user accepted that.
     public static let unacceptedSuffix: String = "-unaccepted"
 

@@ -51,6 +51,9 @@ package struct ClusterIdentity {
     /// Stores the highest revision of the cluster, or that the revision went back.
     package static func followHistory(_ cluster: inout EtcdCluster, by health: HealthObservation) {
         cluster.status.history = HistoryJudge(health, of: cluster).history
+        if cluster.metadata.annotations[EtcdCluster.givenUpIncarnation] != cluster.acceptedIncarnation {
+            cluster.metadata.annotations[EtcdCluster.givenUpIncarnation] = nil
+        }
         // The annotation must not accept a later loss.
         if !(cluster.history?.wentBack ?? false) { cluster.metadata.annotations[EtcdCluster.acceptedLoss] = nil }
     }
