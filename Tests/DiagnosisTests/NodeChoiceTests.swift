@@ -103,6 +103,8 @@ struct NodeChoiceTests {
         #expect(choice(Self.seen("bcd", of: "abcde")) == "start")
         #expect(choice(Self.seen("bcd", of: "abcde")) { $0.disk = .init() } == "silentBeside")
         #expect(choice(Self.seen("bc"), gone: "bc") { $0.disk = .init() } == "join bc -a")
+        let apart = Self.seen("e", 1_000_000_090, of: "e", in: Self.new)
+        #expect(choice(Self.seen("bcd", of: "abcde"), apart) { $0.disk = .init() } == "join bcd -ea")
         #expect(choice(Self.seen("bc")) { $0.storageProblem = "down" } == "start")
         #expect(choice(Self.seen("bc", of: "bcd"), gone: "d") { $0.disk = .init() } == "join bc -d")
         #expect(choice(Self.seen("bc", of: "Abc"), Self.seen("A", of: "Abc", serves: false)) == "promote")
@@ -136,7 +138,8 @@ struct NodeChoiceTests {
         #expect(choice(Self.seen("b", 1, serves: false), gone: "c") { $0.stored?.revision = 5000 } == "storage")
         #expect(choice(gone: "bc") { $0.stored?.revision = 101 } == "storage")
         #expect(choice(gone: "bc") { ($0.disk.revision, $0.disk.pending) = (88, 2) } == "disk")
-        #expect(choice(gone: "bc") { $0.outvoted = ["a"] } == "storage")
+        #expect(choice(gone: "bc") { $0.outvoted = ["a"] } == "asks")
+        #expect(choice(gone: "bc") { ($0.outvoted, $0.replaces) = (["a"], true) } == "storage")
         #expect(choice { $0.disk = .init() } == "silent bc")
         #expect(
             choice(gone: "bc") { ($0.disk, $0.own) = (.init(), EtcdMember(name: "a", peerURLs: ["http://x:2380"])) }
@@ -277,7 +280,7 @@ struct NodeChoiceTests {
         #expect(choice(empty, gone: "bc") == "twoHistories")
         #expect(choice(empty, change: blind) == "otherCluster")
         #expect(choice(empty, gone: "bc") { $0.replaces = true } == "storage")
-        #expect(choice(Self.seen("b", 1, of: "b"), gone: "c") { $0.stored = nil } == "otherCluster")
+        #expect(choice(Self.seen("b", 1, of: "b"), gone: "c") { $0.stored = nil } == "twoHistories")
         #expect(choice(Self.seen("b", 1, of: "b"), gone: "bc") == "disk")
         #expect(choice(Self.seen("bc", 1)) { $0.stored = nil } == "twoHistories")
         #expect(choice(Self.seen("x", 900, of: "x", in: 8)) == "otherCluster")

@@ -20,7 +20,11 @@ struct LossText {
     func lines(of plan: RepairPlan) -> [String] {
         let proven: [GivenUpLine] = plan.givenUp.filter(\.measured.hasOwn)
         let open: [GivenUpLine] = plan.givenUp.filter { !$0.measured.hasOwn && !$0.measured.isNone }
-        var lines: [String] = proven.flatMap(provenLoss)
+        let ofDisk: UnsharedWrites? = proven.first { $0.pair.line == .disk }?.measured.writes
+        var lines: [String] = proven.flatMap { line in
+            let isOnDisk: Bool = line.pair.line == .storage && line.measured.writes == ofDisk
+            return isOnDisk ? ["The storage has these writes too."] : provenLoss(line)
+        }
         if case .found(let fromDisk) = plan.choice { lines += lossOfOtherNodes(fromDisk: fromDisk) }
         lines += open.map(openLoss)
         let none: [String] = plan.givenUp.filter(\.measured.isNone).map { proof($0.pair, $0.measured) }

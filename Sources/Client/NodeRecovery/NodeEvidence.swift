@@ -124,6 +124,13 @@ struct NodeEvidence {
         return NodeRecoveryOptions.arguments([("namespace", namespace == "default" ? nil : namespace)])
     }
 
+    /// Whether the choice of a plan is kept; the controller stores only that its record leaves a cluster for another line.
+    func canStoreChoice(of plan: RepairPlan, _ facts: NodeFacts) -> Bool {
+        guard storage?.isWritable != true else { return true }
+        guard let left = controller?.cluster, let chosen = plan.choice.group?.cluster else { return false }
+        return plan.abandoning.contains(left) && !facts.descends(chosen, from: left)
+    }
+
     /// Adds the comparisons that the choice and its loss depend on.
     func measure(_ facts: inout NodeFacts) async throws {
         let comparer: LineComparer = LineComparer(

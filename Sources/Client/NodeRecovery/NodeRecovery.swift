@@ -89,7 +89,7 @@ struct NodeRecovery {
         if Self.founds(facts), facts.groups.isEmpty { try await requireSilenceAtController() }
 
         let plan: RepairPlan = RepairPlan(facts)
-        try show(text(facts).rows(for: plan) + text(facts).rows(with: diagnosis))
+        try show(text(facts).rows(for: plan) + text(facts).rows(with: diagnosis, beside: plan))
         if case .refuse(let cause) = plan.choice { throw refusal(RefusalText(recovery: text(facts)).text(of: cause)) }
         if case .nothing(let group) = plan.choice, plan.steps.isEmpty {
             let isSound: Bool = !diagnosis.findings.contains {
@@ -145,7 +145,8 @@ struct NodeRecovery {
             return try await next.run(hasFailedToStart: true)
         } catch  where !Task.isCancelled {
             let state: RepairStateText = RepairStateText(
-                plan: plan, progress: run.progress, name: facts.own.label, again: text(facts).again { _ in })
+                plan: plan, progress: run.progress, name: facts.own.label, again: text(facts).again { _ in },
+                plain: text(facts).elsewhere)
             throw CommandFailure(
                 (["\(error)"] + state.lines).joined(separator: "\n"), code: ExitCode(of: error) ?? .failure)
         }

@@ -44,18 +44,33 @@ struct NodeRecoveryText {
         return "\(elsewhere) \(options.ownArguments)"
     }
 
-    /// The rows of what was found.
-    func rows(with diagnosis: NodeDiagnosis) -> [Row] {
-        let members: [String] = facts.sightings.map { seen in
-            let revision: String = seen.revision.map { ", revision \($0)" } ?? ""
-            let state: String =
-                seen.cluster.map {
-                    "\(seen.serves ? "serves" : "answers, but does not serve"): cluster \($0)\(revision)"
-                }
-                ?? (seen.distrust == nil ? "does not answer" : "is alive, but cannot be asked")
-            return "\(seen.member.label) (\((seen.member.peerURLs + seen.member.clientURLs).first ?? "")) \(state)"
-                + (facts.outvoted.contains(seen.member.name) ? "; its data differs from that of the majority" : "")
+    /// One line for the members that answer alike, and one with its address for each other member.
+    private var members: [String] {
+        var alike: [[PeerSighting]] = []
+        for seen in facts.sightings where seen.cluster != nil && !seen.serves {
+            let index: Int? = alike.firstIndex { $0[0].cluster == seen.cluster && $0[0].revision == seen.revision }
+            if let index { alike[index].append(seen) } else { alike.append([seen]) }
         }
+        let answering: [String] = (facts.groups.map(\.sightings) + alike).map { all in
+            let (one, several): (String, String) =
+                all[0].serves ? ("serves", "serve") : ("answers, but does not serve", "answer, but do not serve")
+            let revision: String = all.compactMap(\.revision).max().map { ", revision \($0)" } ?? ""
+            return "\(all.map(\.member.label).listed) \(all.count == 1 ? one : several): "
+                + "cluster \(all[0].cluster ?? 0)\(revision)"
+        }
+        let silent: [String] = facts.sightings.filter { $0.cluster == nil }.map { seen in
+            "\(seen.member.label) (\((seen.member.peerURLs + seen.member.clientURLs).first ?? "")) "
+                + (seen.distrust == nil ? "does not answer" : "is alive, but cannot be asked")
+        }
+        let wrong: [String] =
+            facts.outvoted.isEmpty ? [] : ["The data of \(facts.outvoted.listed) differs from that of the majority."]
+        return answering + silent + wrong
+    }
+
+    /// The rows of what was found; a plan that acts needs no finding that only repeats the row of the members.
+    func rows(with diagnosis: NodeDiagnosis, beside plan: RepairPlan? = nil) -> [Row] {
+        let repeated: [FindingCode] =
+            plan?.steps.contains(.setAside) == true ? [.quorumLost, .memberOfOtherCluster] : []
         let stored: String =
             evidence.storage.map {
                 "revision \($0.plan.revision) of cluster \($0.stored.cluster) (\($0.plan.shownTime ?? ""))"
@@ -63,7 +78,7 @@ struct NodeRecoveryText {
             ?? facts.storageProblem.map { "cannot be read: \($0)" }
             ?? "not asked; name it with --from LOCATION --key-file FILE"
         // The plan or the error says what to do about the other causes.
-        let findings: [String] = diagnosis.causes.flatMap { cause in
+        let findings: [String] = diagnosis.causes.filter { !repeated.contains($0.finding.code) }.flatMap { cause in
             ["\(cause.finding.code.rawValue): \(cause.finding.message)"]
                 + ([.advice, .danger].contains(cause.treatment) ? ["Remedy: \(cause.finding.remedy)"] : [])
         }
@@ -78,7 +93,8 @@ struct NodeRecoveryText {
     func rows(for plan: RepairPlan) -> [Row] {
         var histories: [String] = []
         if case .refuse(.twoHistories(let one, let other)) = plan.choice { histories = loss.table(one, other) }
-        let choice: [String] = plan.abandoning.map(\.text).sorted().map { "Store that cluster \($0) no longer counts." }
+        let stored: Set<ClusterID> = evidence.canStoreChoice(of: plan, facts) ? plan.abandoning : []
+        let choice: [String] = stored.map(\.text).sorted().map { "Store that cluster \($0) no longer counts." }
         let steps: [String] = steps(of: plan.choice)
         let files: [String] = steps.isEmpty ? [] : evidence.preparation.notes
         return [("Loss", loss.lines(of: plan)), ("Plan", node.server != nil ? [] : files + steps + choice)]
@@ -94,25 +110,21 @@ struct NodeRecoveryText {
     }
 
     private func steps(of choice: NodeChoice) -> [String] {
-        let stop: String =
-            facts.ownSighting == nil ? "Try etcd on this node with throwaway data" : "Stop etcd on this node"
-        let prepare: String =
-            facts.disk.hasData
-            ? "\(stop), and keep its data as \(FormerFile.name(of: "member", at: time))." : "\(stop)."
+        let prepare: [String] =
+            [facts.ownSighting == nil ? "Try etcd on this node with throwaway data." : "Stop etcd on this node."]
+            + (facts.disk.hasData ? ["Keep its data as \(FormerFile.name(of: "member", at: time))."] : [])
         switch choice {
         case .nothing, .refuse: return []
         case .start:
             return ["Start etcd with its present data\(command.node.address == nil ? "" : ", at its new peer URL")."]
         case .promote: return ["Wait until the learner \(name) has caught up, and promote it."]
         case .join(let group, let former):
-            return [prepare]
+            return prepare
                 + (former.isEmpty ? [] : ["Remove \(former.map(\.label).listed) from cluster \(group.cluster)."])
-                + ["Add \(name) as a learner, start it, and promote it. The other members keep serving."]
+                + ["Add \(name) as a learner, start it, and promote it."]
         case .found(let fromDisk):
-            return [
-                prepare,
-                "Start a new cluster with the only member \(name), from \(fromDisk ? "this disk and its write-ahead log" : "the backup and the changes after it").",
-            ]
+            let origin: String = fromDisk ? "this disk and its log" : "the backup and the change log"
+            return prepare + ["Start a new cluster of only \(name), from \(origin)."]
                 + (command.revisionBump == 0 ? [] : ["Raise the revision, so that watchers read everything again."])
         }
     }

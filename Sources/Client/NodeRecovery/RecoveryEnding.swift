@@ -21,9 +21,7 @@ struct RecoveryEnding {
     private var hasActed: Bool { plan.steps.contains(where: \.concernsMember) }
 
     func conclude(in group: ServingGroup, isSound: Bool = true) async throws -> ExitCode {
-        let apart: [PeerSighting] = facts.peers.filter {
-            $0.cluster != group.cluster || $0.serves && !group.isServed(by: $0.member)
-        }
+        let apart: [PeerSighting] = facts.peers(apartFrom: group)
         let joining: ShellCommand = "\(text.elsewhere) --join \(group.urls.first ?? "")"
         let down: [String] = group.members.filter { !$0.isLearner && !group.isServed(by: $0) }.map(\.label)
         let state: String =
@@ -42,7 +40,7 @@ struct RecoveryEnding {
         }
         for seen in apart {
             try session.warnOnce(
-                "\(seen.member.label.inert) runs in another cluster\(seen.serves ? ", and clients can write to it" : ""); run \(facts.chosen == nil ? text.elsewhere : joining) there"
+                "\(seen.member.label.inert) runs in another cluster\(seen.serves ? ", and clients can write to it" : ""); run \(facts.needsJoin(seen, to: group) ? joining : text.elsewhere) there"
             )
         }
         if !down.isEmpty { try say("Run \(text.elsewhere) on \(down.listed).") }
@@ -64,9 +62,10 @@ struct RecoveryEnding {
         if hasActed, group.cluster != facts.stored?.cluster {
             try await evidence.storage?.store(RecoveryNote(of: facts.own, in: group.cluster, at: group.revision ?? 0))
         }
-        if !plan.abandoning.isEmpty, evidence.storage == nil, evidence.controller == nil {
+        if !plan.abandoning.isEmpty, !evidence.canStoreChoice(of: plan, facts) {
             try session.warnOnce("without --from, the choice is not stored, so a later repair may ask again")
         }
+        if plan.replacesStoredHistory(facts) { try await beginHistory() }
         var isSynced: Bool = false
         // A recovery needs no controller, and the timer repeats the sync.
         if var link = command.link(in: starter.machine) {
@@ -85,7 +84,7 @@ struct RecoveryEnding {
             return .success
         }
         let isChosen: Bool =
-            facts.chosen != nil || facts.keeps || !plan.abandoning.isEmpty || hasActed && plan.choice.group == nil
+            facts.hasChoice || !plan.abandoning.isEmpty || hasActed && plan.choice.group == nil
         let isNew: Bool
         do {
             isNew = try await controller.follow(group, facts, moved: preparation.savedMembers, isChosen: isChosen)
@@ -95,6 +94,18 @@ struct RecoveryEnding {
         guard isNew else { return .success }
         return try await controller.recovery(command, waits: waits, in: session).confirm(
             group.cluster.text, until: starter.deadline)
+    }
+
+    /// The change log must not continue the other history, and no restore may take that by default.
+    private func beginHistory() async throws {
+        let former: String = evidence.storage?.plan.backup.cluster.incarnation ?? ""
+        if let controller = evidence.controller, (try? await controller.beginHistory(after: former)) != nil {
+            return try say("The backups begin a new incarnation; the other history stays in \(former.inert).")
+        }
+        let request: ShellCommand =
+            "lodestone annotate ec \(evidence.cluster ?? "NAME") \(evidence.namespaceArguments) \("\(EtcdCluster.givenUpIncarnation)=\(former)")"
+        try session.warnOnce(
+            "the backups still continue the other history; run \(request) where the controller answers")
     }
 
     private func say(_ sentence: String) throws { try session.console.state(sentence, besides: command.output) }

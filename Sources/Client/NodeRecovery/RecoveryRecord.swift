@@ -22,6 +22,10 @@ struct RecoveryRecord {
     }
     var cluster: ClusterID? { ClusterID(text: record.status.clusterID) }
 
+    private var query: RecordQuery {
+        RecordQuery(EtcdCluster.kind, namespace: connection.namespace, name: record.metadata.name)
+    }
+
     /// The part of the command that watches this record.
     func recovery(_ given: RecoverCommand, waits: Bool, in session: Session) -> ImportedRecovery {
         var command: RecoverCommand = given
@@ -49,6 +53,13 @@ struct RecoveryRecord {
                 \.clientURLs.first)
     }
 
+    /// Lets the backups begin a new incarnation, unless they have left the given one already.
+    func beginHistory(after incarnation: String) async throws {
+        _ = try await connection.client.change(query) { (record: inout EtcdCluster) in
+            record.metadata.annotations[EtcdCluster.givenUpIncarnation] = incarnation
+        }
+    }
+
     /// Gives the record the addresses of the cluster, and lets it accept one that was restored from its own, or that was chosen over it.
     ///
     /// - Returns: Whether the cluster is new to the record.
@@ -69,8 +80,6 @@ struct RecoveryRecord {
                 || Self.endpoints(record.spec.endpoints, former: members + moved, present: group.members)
                     != record.spec.endpoints
         else { return false }
-        let query: RecordQuery = RecordQuery(
-            EtcdCluster.kind, namespace: connection.namespace, name: record.metadata.name)
         _ = try await connection.client.change(query) { (record: inout EtcdCluster) in
             if isNew { record.metadata.annotations[EtcdCluster.acceptedClusterID] = group.cluster.text }
             guard record.spec.endpointMap.isEmpty else { return }

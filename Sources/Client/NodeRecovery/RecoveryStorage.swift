@@ -26,6 +26,7 @@ final class RecoveryStorage: RepairStorage, StoredLine {
     private let feed: (StateOptions, _ isPlanOnly: Bool) -> StatePart.Feed
     /// Nil if the controller reads the storage.
     private let place: (location: BackupLocation, keys: BackupKeyring?)?
+    var isWritable: Bool { place != nil }
     private let session: Session
     private var fetched: (path: String, summary: DatabaseSummary)?
     private var descriptors: [Int32] = []

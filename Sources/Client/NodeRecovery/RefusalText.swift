@@ -99,6 +99,14 @@ struct RefusalText {
                 "\(peer.member.label) is alive and \(peer.revision.map { "has revision \($0), which is newer than this disk" } ?? "may have newer data"); "
                 + "run \(there) on \(peer.member.label) first, and then this command again"
         case .silent(let names):
+            if let forced = facts.groups.first(where: {
+                $0.cluster == facts.disk.identity?.cluster && !$0.lists(facts.own)
+            }) {
+                return
+                    "no answer comes from \(names.listed), and \(forced.names.listed) ends each former member as removed\n"
+                    + "stop etcd on \(forced.names.listed), and start it here and on \(names.listed); then run \(elsewhere) on \(forced.names.listed)\n"
+                    + "if \(names.listed) cannot return, run \(again { $0.gone += names })"
+            }
             return
                 "no majority serves, and no answer comes from \(names.listed)\na silent member may serve behind a broken network, or have newer data; "
                 + "if its machine exists, start its etcd, or compare its disk with --dry-run there\n"

@@ -12,9 +12,16 @@ struct RepairStateText {
     let name: String
     /// The command that was typed.
     let again: ShellCommand
+    /// The command without the options that concern this run.
+    let plain: ShellCommand
 
-    var lines: [String] {
-        [cluster, node, "to go on, remove the cause, and run \(again)"] + [back].compactMap(\.self)
+    var lines: [String] { [cluster, node, forward] + [back].compactMap(\.self) }
+
+    private var forward: String {
+        let hasGivenWay: Bool = [.awaitTurn, .claim].contains(plan.steps.dropFirst(progress.done.count).first)
+        return hasGivenWay
+            ? "to go on, let the other node end its repair, and run \(plain)"
+            : "to go on, remove the cause, and run \(again)"
     }
 
     private var removed: [String] {

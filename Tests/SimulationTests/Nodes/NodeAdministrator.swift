@@ -62,8 +62,8 @@ final class NodeAdministrator {
     private func begin(_ command: Command) -> RepairModel {
         let run = RepairModel(
             on: command.node, command.options, hasFailedToStart: command.hasFailedToStart, in: site, without: missing)
-        var name = String("\(run.plan.choice)".prefix(while: \.isLetter))
-        if case .refuse(let refusal) = run.plan.choice { name = String("\(refusal)".prefix(while: \.isLetter)) }
+        var name = caseName(of: run.plan.choice)
+        if case .refuse(let refusal) = run.plan.choice { name = caseName(of: refusal) }
         if !run.plan.unchosenLoss.isEmpty { name = "unchosen loss" }
         life.count(
             name,
@@ -94,7 +94,7 @@ final class NodeAdministrator {
         if let line = run.plan.unchosenLoss.first, run.outcome == .refused {
             return choosing(LineChoice(line.pair.other, over: line.pair.line, run.facts))
         }
-        guard case .refuse(let refusal) = run.plan.choice else { return nil }
+        guard case .refuse(let refusal) = run.plan.choice else { return bringInNext(after: run) }
         switch refusal {
         case .twoHistories(let one, let other):
             let (chosen, rejected) = prefers(one, to: other, run) ? (one, other) : (other, one)
@@ -128,6 +128,15 @@ final class NodeAdministrator {
         default: return nil
         }
         return next
+    }
+
+    /// The command names the other nodes, and the cluster that they should join.
+    private func bringInNext(after run: RepairModel) -> Command? {
+        guard let group = run.plan.choice.group,
+            let peer = run.facts.peers(apartFrom: group).first(where: { run.facts.needsJoin($0, to: group) }),
+            let next = site.node(at: peer.member)
+        else { return nil }
+        return Command(node: next, options: .init(join: group.urls.first))
     }
 
     /// The person stays with one history: that of the first choice, as long as it exists.

@@ -39,6 +39,8 @@ final class NodeSite {
     var abandoned: Set<ClusterID> = []
     /// The cluster that the controller backs up.
     var followed = ClusterID(7)
+    /// Whether a person has given up the stored history of that cluster.
+    var beginsHistory = false
 
     init(_ life: Life, size: Int, hasStorage: Bool) {
         self.life = life
@@ -127,8 +129,9 @@ final class NodeSite {
         }
         guard var all = stored, let data = serving.first(where: { $0.cluster == followed }) ?? successor else { return }
         // A revision that goes back waits for a person.
-        guard all.allSatisfy({ $0.data.cluster != data.cluster || $0.data.revision <= data.revision }) else { return }
-        followed = data.cluster
+        let wentBack = all.contains { $0.data.cluster == data.cluster && $0.data.revision > data.revision }
+        guard !wentBack || beginsHistory else { return }
+        (followed, beginsHistory) = (data.cluster, false)
         life.advance(by: .seconds(60))
         all.removeAll { $0.data.cluster == data.cluster }
         stored = all + [(data, life.now)]

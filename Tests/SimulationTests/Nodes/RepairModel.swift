@@ -14,8 +14,6 @@ final class RepairModel {
         var join: String?
         var keeps = false
         var replaces = false
-
-        var chooses: Bool { join != nil || keeps || replaces || !gone.isEmpty }
     }
 
     enum Outcome { case running, done, refused, failed }
@@ -83,9 +81,9 @@ final class RepairModel {
             waits += 1
             return
         }
-        life.note("\(node.name): \(step.name)\(isDone ? "" : " fails")")
+        life.note("\(node.name): \(caseName(of: step))\(isDone ? "" : " fails")")
         guard isDone else {
-            life.count("\(step.name) fails")
+            life.count("\(caseName(of: step)) fails")
             if plan.goesBack(after: done, facts) { site.start(node) }
             outcome = .failed
             return
@@ -97,7 +95,8 @@ final class RepairModel {
             site.notes.append((cluster, node.name, nil))
         }
         // The record follows a choice.
-        if facts.chosen != nil || facts.keeps || !plan.abandoning.isEmpty || built != nil { site.followed = cluster }
+        if facts.hasChoice || !plan.abandoning.isEmpty || built != nil { site.followed = cluster }
+        if plan.replacesStoredHistory(facts) { site.beginsHistory = true }
     }
 
     /// The members of the chosen cluster that serve now, and that this node reaches.
@@ -180,6 +179,5 @@ final class RepairModel {
     }
 }
 
-extension RepairStep {
-    var name: String { String("\(self)".prefix(while: \.isLetter)) }
-}
+/// The name of a case of an enum; a description of its values would take most of a life's time.
+func caseName(of value: some Sendable) -> String { Mirror(reflecting: value).children.first?.label ?? "\(value)" }

@@ -35,13 +35,15 @@ final class RepairPromises {
 
     /// Judges a run that has ended without a new fault; `voters` served before it in the cluster that it has chosen.
     func checkEnd(_ run: RepairModel, servingBefore voters: [NodeSite.Node]) {
-        let hasChanged = run.done.contains { $0.name == "remove" || $0 == .setAside }
+        let hasChanged = run.done.contains { caseName(of: $0) == "remove" || $0 == .setAside }
         life.require(
             run.outcome != .failed || !hasChanged, .provenFirst, "the repair of \(run.node.name) has failed half-way")
         let lost = voters.filter { !$0.serves }
         life.require(lost.isEmpty, .quorumKept, "\(lost.map(\.name)) served before the repair of \(run.node.name)")
         guard run.outcome == .done, let kept = run.node.data else { return }
+        // A repair leaves the backups of the cluster's own ID as they are.
         if let stored = run.lines[.storage], run.plan.choice.group != nil,
+            stored.cluster != kept.cluster || stored.revision > kept.revision,
             !site.abandoned.contains(stored.cluster) || run.plan.abandoning.contains(stored.cluster)
         {
             checkLoss(of: .storage, stored.writes(notIn: kept), run)
@@ -57,6 +59,9 @@ final class RepairPromises {
         for line in run.plan.givenUp {
             guard let data = run.lines[line.pair.line], run.plan.abandoning.contains(data.cluster) else { continue }
             rejected.formUnion(data.writes(notIn: kept))
+        }
+        for (data, _) in site.stored ?? [] where !site.abandoned.contains(data.cluster) {
+            rejected.subtract(data.writes)
         }
     }
 

@@ -1,14 +1,14 @@
 import Etcd
 import Hosts
 import Inspectors
-import Model
+package import Model
 import Transport
 
 extension FindingCode {
     /// The data of a node's member is missing or damaged.
     static let memberDataLost: FindingCode = "MemberDataLost"
     /// A member is in another cluster than the members that list its address.
-    static let memberOfOtherCluster: FindingCode = "MemberOfOtherCluster"
+    package static let memberOfOtherCluster: FindingCode = "MemberOfOtherCluster"
     /// The list of members has a peer URL at which the member does not listen.
     static let peerURLStale: FindingCode = "PeerURLStale"
     /// A member has joined as a learner, and was not promoted.
@@ -256,7 +256,8 @@ struct MembershipCauses {
             let isHidden: Bool = seen != nil && !member.clientURLs.contains { HostName.isOnNetwork(url: $0) }
             let isVoter: Bool =
                 !member.isLearner && !member.name.isEmpty && !facts.disk.leftovers.contains { $0.id == member.id }
-            return isVoter && !member.matches(facts.own) && seen?.serves != true && !isHidden
+            let isApart: Bool = facts.peers.contains { $0.member.hasAddress(of: member) && $0.cluster != node.cluster }
+            return isVoter && !member.matches(facts.own) && seen?.serves != true && !isHidden && !isApart
         }.map(\.label)
         guard !names.isEmpty else { return nil }
         return NodeCause(

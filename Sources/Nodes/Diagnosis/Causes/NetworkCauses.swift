@@ -55,7 +55,9 @@ struct NetworkCauses {
         guard let former = (bound + (isUnanswered ? advertised : [])).first, !node.serves || isUnanswered
         else { return nil }
         let present: [String] = machine.addresses.filter { !HostName.isLoopback($0) && !$0.hasPrefix("fe80:") }
-        let new: String? = machine.routes[former] ?? present.first { $0.contains(":") == former.contains(":") }
+        let new: String? =
+            machine.routes[former].flatMap { present.contains($0) ? $0 : nil }
+            ?? present.first { $0.contains(":") == former.contains(":") }
         let nat: Remedy =
             bound.isEmpty ? "If others reach this machine at \(former) through a NAT, change nothing. " : ""
         let keep: Remedy =

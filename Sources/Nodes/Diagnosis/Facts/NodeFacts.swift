@@ -91,7 +91,8 @@ package struct NodeFacts: Sendable {
 
     /// The member as its files describe it, with the ID of its data.
     package var own: EtcdMember
-    package var sightings: [PeerSighting] = []
+    package var sightings: [PeerSighting] = [] { didSet { groups = ServingGroup.all(among: sightings) } }
+    package private(set) var groups: [ServingGroup] = []
     package var disk: Disk = Disk()
     /// The member on another machine that has the ID of this disk, which is then a copy.
     package var original: EtcdMember?
@@ -141,19 +142,29 @@ package struct NodeFacts: Sendable {
     /// The other members that answer.
     package var peers: [PeerSighting] { sightings.filter { $0.cluster != nil && !$0.member.matches(own) } }
 
-    package var groups: [ServingGroup] { ServingGroup.all(among: sightings) }
     package var lines: KnownLines { KnownLines(self) }
     /// The cluster that the record or the backups are for.
     var followed: ClusterID? { recorded ?? stored?.cluster }
+    /// Whether the user has chosen a history, which the other nodes then have to join by name.
+    package var hasChoice: Bool { chosen != nil || keeps }
     var isOutvoted: Bool { outvoted.contains(own.name) }
     /// Whether the member of this node is a serving cluster of its own.
     var servesAlone: Bool { groups.contains { $0.members.allSatisfy(own.matches) } }
 
     /// The serving members of the cluster that this node's data belongs to; without data, of any cluster.
     package var ownGroup: ServingGroup? {
-        let all: [ServingGroup] = groups
         let cluster: ClusterID? = ownSighting?.cluster ?? disk.identity?.cluster
-        return all.first { $0.isServed(by: own) } ?? all.first { $0.cluster == cluster ?? $0.cluster }
+        return groups.first { $0.isServed(by: own) } ?? groups.first { $0.cluster == cluster ?? $0.cluster }
+    }
+
+    /// The members that answer, but are not in a serving cluster.
+    package func peers(apartFrom group: ServingGroup) -> [PeerSighting] {
+        peers.filter { $0.cluster != group.cluster || $0.serves && !group.isServed(by: $0.member) }
+    }
+
+    /// Whether the repair of such a member finds the cluster only by `--join`.
+    package func needsJoin(_ peer: PeerSighting, to group: ServingGroup) -> Bool {
+        hasChoice || !areRelated(peer.cluster, group.cluster)
     }
 
     /// Whether the user has named a member as lost, by its name or its ID.

@@ -84,7 +84,10 @@ struct FoundingQuestions {
     /// Another node may have started a cluster that serves behind a broken network.
     private func hasNobodyStarted(from source: ClusterID?) throws(Inquiry.Halt) {
         let successor: NodeFacts.Successor? = facts.successors.last { noted in
-            let isGivenUp: Bool = facts.gone.contains(noted.cluster.text) || facts.abandoned.contains(noted.cluster)
+            // This question is asked only if the user has given up each cluster that serves.
+            let serves: Bool = facts.groups.contains { facts.lineage(of: $0.cluster).contains(noted.cluster) }
+            let isGivenUp: Bool =
+                serves || facts.gone.contains(noted.cluster.text) || facts.abandoned.contains(noted.cluster)
             return !noted.isOwn && !isGivenUp && facts.descends(noted.cluster, from: source)
         }
         if let successor { throw .refusal(.silentSuccessor(successor)) }

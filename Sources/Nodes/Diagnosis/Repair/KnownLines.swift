@@ -54,7 +54,8 @@ package struct KnownLines {
     /// It does not if it has only recorded that cluster, or if an earlier repair or a person has already decided.
     func storageMayBeAhead(of group: ServingGroup) -> Bool {
         guard let stored = facts.stored, !facts.abandoned.contains(stored.cluster) else { return false }
-        guard stored.cluster != group.cluster else { return stored.revision > group.revision ?? .max }
+        // A cluster that was forced apart keeps its ID, so the storage may have recorded the other side.
+        if stored.cluster == group.cluster { return facts.hasChoice || stored.revision > group.revision ?? .max }
         let isStartedFromIt: Bool =
             RestoredCluster.isRestored(group.cluster, from: stored.cluster)
             && sourceRevision(of: group.cluster) ?? 0 >= stored.revision

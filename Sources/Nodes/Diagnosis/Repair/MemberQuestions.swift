@@ -5,6 +5,7 @@ import Model
 struct MemberQuestions {
     private let inquiry: Inquiry
     private let group: ServingGroup
+    private let peers: [PeerSighting]
     private var facts: NodeFacts { inquiry.facts }
     private var own: EtcdMember { facts.own }
     private var serves: Bool { group.isServed(by: own) }
@@ -12,6 +13,7 @@ struct MemberQuestions {
     init(_ inquiry: Inquiry, beside group: ServingGroup) {
         self.inquiry = inquiry
         self.group = group
+        peers = inquiry.facts.peers
     }
 
     func whatDoesTheMemberNeed() throws(Inquiry.Halt) -> NodeChoice {
@@ -94,7 +96,8 @@ struct MemberQuestions {
     }
 
     private func canTheClusterTakeANewMember() throws(Inquiry.Halt) {
-        let staying: [EtcdMember] = group.members.filter { !(gone + former).contains($0) }
+        let leaving: [EtcdMember] = gone + former
+        let staying: [EtcdMember] = group.members.filter { !leaving.contains($0) }
         if serves, (group.sightings.count - 1) * 2 <= staying.count(where: { !$0.isLearner }) {
             throw .refusal(.needed)
         }
@@ -107,7 +110,7 @@ struct MemberQuestions {
     }
 
     /// The other members of the cluster that answer.
-    private var alive: [EtcdMember] { facts.peers.filter { $0.cluster == group.cluster }.map(\.member) }
+    private var alive: [EtcdMember] { peers.filter { $0.cluster == group.cluster }.map(\.member) }
 
     /// The entries that a new member on this node replaces.
     ///
@@ -118,8 +121,12 @@ struct MemberQuestions {
         return matching.isEmpty && named.count == 1 ? named : matching
     }
 
-    /// The entries that the user has named as lost, and that do not answer.
+    /// The entries that do not answer, and that the user has named as lost or whose nodes now run in another cluster.
     private var gone: [EtcdMember] {
-        group.members.filter { facts.isGone($0) && !former.contains($0) && !alive.contains(where: $0.matches) }
+        let former: [EtcdMember] = former
+        return group.members.filter { member in
+            let hasLeft: Bool = facts.isGone(member) || peers.contains { $0.member.hasAddress(of: member) }
+            return !former.contains(member) && !alive.contains(where: member.matches) && hasLeft
+        }
     }
 }

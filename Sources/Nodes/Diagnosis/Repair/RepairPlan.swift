@@ -49,12 +49,14 @@ package struct RepairPlan: Sendable, Equatable {
         case .promote: steps = storing + [.promote]
         case .join(let group, let former):
             let members: [EtcdMember] = group.members.filter { !former.contains($0) } + [facts.own]
-            let stopping: [RepairStep] = [.stop] + confirmation(facts, beside: group) + [.writeFiles(members: members)]
-            let removals: [RepairStep] = storing + former.map(RepairStep.remove)
             // The others may need the vote of a member that runs, until they have removed it.
             let known: [MemberID] =
                 facts.ownSighting.flatMap { $0.cluster == group.cluster ? $0.members : nil }?.map(\.id) ?? []
             let mayVote: Bool = group.sightings.contains { known.contains($0.member.id) }
+            let follows: Bool = mayVote && group.members.contains { $0.id == facts.disk.identity?.member }
+            let stopping: [RepairStep] =
+                [.stop] + (follows ? [] : confirmation(facts, beside: group)) + [.writeFiles(members: members)]
+            let removals: [RepairStep] = storing + former.map(RepairStep.remove)
             steps =
                 (mayVote ? removals + stopping : stopping + trial + removals) + [
                     .addLearner, .setAside, .start, .promote,
@@ -77,6 +79,12 @@ package struct RepairPlan: Sendable, Equatable {
         let hasLeft: Bool = done.contains { if case .remove = $0 { true } else { $0 == .setAside } }
         return facts.ownSighting != nil && steps.contains(.setAside) && done.contains(.stop) && !hasLeft
             && !facts.disk.isDeleted
+    }
+
+    /// Whether the storage has another history under the ID of the chosen cluster, whose backups must then begin again.
+    package func replacesStoredHistory(_ facts: NodeFacts) -> Bool {
+        choice.group?.cluster == facts.stored?.cluster
+            && givenUp.contains { $0.pair.line == .storage && $0.measured.hasOwn }
     }
 
     package var isPlainStart: Bool { if case .start = choice { true } else { false } }

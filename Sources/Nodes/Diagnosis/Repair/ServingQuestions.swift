@@ -16,6 +16,7 @@ struct ServingQuestions {
         if let chosen = try whichDidTheUserChoose() { return chosen }
         var kept: [ServingGroup] = []
         for group in facts.groups where mayBeOurs(group) {
+            if try isForeign(group) { continue }
             if facts.isGivenUp(group), try lacksWritesThatAreKept(group) { continue }
             kept.append(group)
         }
@@ -47,7 +48,7 @@ struct ServingQuestions {
     // MARK: Each cluster alone
 
     private func mayBeOurs(_ group: ServingGroup) -> Bool {
-        !hasOnlyReplacedMember(group) && !facts.abandoned.contains(group.cluster) && !isForeign(group)
+        !hasOnlyReplacedMember(group) && !facts.abandoned.contains(group.cluster)
             && !hasLeftLiveMembers(group) && !hasForgottenItsMembers(group)
     }
 
@@ -56,11 +57,15 @@ struct ServingQuestions {
         facts.replaces && group.members.allSatisfy(facts.own.matches)
     }
 
-    private func isForeign(_ group: ServingGroup) -> Bool {
+    /// Without backups, only a shared write shows that two restored clusters have the same source.
+    private func isForeign(_ group: ServingGroup) throws(Inquiry.Halt) -> Bool {
         let own: Set<ClusterID> = facts.disk.identity.map { [$0.cluster] } ?? []
         // The disk of a single member may be that of a start without data.
         let known: Set<ClusterID> = facts.disk.members.count > 1 && !own.isEmpty ? own : facts.history.union(own)
-        return !group.lists(facts.own) && !known.isEmpty && !known.contains { facts.areRelated(group.cluster, $0) }
+        let isKnown: Bool = known.isEmpty || known.contains { facts.areRelated(group.cluster, $0) }
+        guard !group.lists(facts.own), !isKnown else { return false }
+        guard let serving = facts.groups.first(where: { $0.isServed(by: facts.own) }) else { return true }
+        return try inquiry.writes(of: HistoryLine(group), notIn: HistoryLine(serving)).writes?.sharedRevision ?? 0 == 0
     }
 
     /// Whether a member outside this cluster has data that goes before it.
