@@ -21,7 +21,7 @@ struct NodeNightTests {
         "full_disk taken_port stale_peer_url forced_cluster unstarted_member new_address",
         "other_cluster removed_member unpromoted_learner full_quota",
         "forced_apart little_room unknown_cause",
-        "healed_partition",
+        "healed_partition", "forced_behind_the_log",
         "day_of_compactions two_administrators",
     ]
     static let kubeadmNights: [String] = [

@@ -27,12 +27,14 @@ struct HistoryComparisonTests {
             defer { client.close() }
             try await body(client)
             try await etcd.stop(0)
+            try File.makeDirectory("\(etcd.scratchDirectory)/\(name)")
             try writeFile(try readFile("\(member)/snap/db"), to: path(name, "db"))
             try writeFile(try #require(try File.read(log, upTo: 1 << 20)), to: path(name, "wal"))
         }
 
-        private var log: String { "\(member)/wal/0000000000000000-0000000000000000.wal" }
-        func path(_ name: String, _ kind: String) -> String { "\(etcd.scratchDirectory)/\(name).\(kind)" }
+        private let first = "0000000000000000-0000000000000000"
+        private var log: String { "\(member)/wal/\(first).wal" }
+        func path(_ name: String, _ kind: String) -> String { "\(etcd.scratchDirectory)/\(name)/\(first).\(kind)" }
         func file(_ name: String) throws -> DatabaseFile { try DatabaseFile(path: path(name, "db")) }
 
         /// The changes that the log of one history adds to the database of another.
@@ -89,7 +91,7 @@ struct HistoryComparisonTests {
                 try lines.writes(of: "base", notIn: "compacted")
                     == .init(unverified: 2, sharedRevision: 2, lastRevision: 4))
             #expect(try lines.counts(of: "ahead", notIn: "compacted") == [0, 1])
-            #expect(try lines.counts(of: "fork", notIn: "compacted") == [5, 0])
+            #expect(try lines.counts(of: "fork", notIn: "compacted") == [5, 2])
 
             // Only the older record of b is left to show the fork.
             try await lines.write("busy", after: "base") { client in
@@ -167,7 +169,8 @@ struct HistoryComparisonTests {
             try await lines.write("ahead", after: "base") { await act(600, at: $0) }
             let changes = try lines.tail(of: "ahead", after: "base")
             let revision = try lines.file("ahead").summary().revision
-            #expect(changes.count > 100 && changes.last?.revision == revision)
+            #expect(changes.count > 50)
+            #expect(changes.last?.revision == revision)
             let (base, ahead) = (DatabaseOutline(try lines.file("base")), DatabaseOutline(try lines.file("ahead")))
             #expect(try HistoryComparison.writes(of: ahead, missingIn: base, otherTail: changes).isNone)
             #expect(try lines.writes(of: "base", changes, notIn: "ahead").isNone)

@@ -11,13 +11,13 @@ type_printed() { # N PATTERN
     local command
     command=$(printed "$2")
     printf '\n%d s, cp%s$ %s\n' "$SECONDS" "$1" "$command"
-    echo yes | on "$1" script --quiet --return --command "$command" /dev/null | tr -d '\r' | tee said
+    echo yes | on "$1" NO_COLOR=1 script --quiet --return --command "$command" /dev/null | tr -d '\r' | tee said
     ctl "$1" get any --command-timeout 30s
 }
 
 # The plan is all up to the question. It begins with the loss, and fits on a screen of 80 by 24 characters.
 fits_one_screen() {
-    sed 's/\x1b\[[0-9;]*m//g' said | sed -n '/^Loss/,/Continue?/p' | fold -w 80 >screen
+    sed -n '/^Loss/,/Continue?/p' said | fold -w 80 >screen
     [ -s screen ] && [ "$(wc -l <screen)" -le 24 ]
 }
 
@@ -49,7 +49,7 @@ story_forced_apart() {
     cure 1 FlagsDangerous
     power_on 2
     power_on 3
-    refuses 'two histories' 2
+    refuses 'two histories' 2 prod "${storage[@]}"
     shows 'only here +20 writes[^0-9]+[0-9]+ +5 writes' cat said
     type_printed 2 'for the cluster of'
     shows 'Loss.* 5 writes' cat said
@@ -59,6 +59,32 @@ story_forced_apart() {
     equal "the keys that are back" "$(count_keys 1 /orders/)" 5
     recover 3 --join "https://${address[1]}:2379"
     on 1 lodestone recover prod --here --join "https://${address[1]}:2379" --yes
+}
+
+# The change log has the other history, under the same cluster ID. No restore may take it after the choice.
+story_forced_behind_the_log() {
+    on 1 systemctl stop "$([ "$layout" = kubeadm ] && echo kubelet || echo etcd)"
+    [ "$layout" != kubeadm ] || on 1 kill -s KILL "$(on 1 pgrep -x etcd)"
+    put_keys 2 /given-up/ 20
+    eventually has_followed $(($(status 2 Revision) - 1))
+    power_off 2 3
+    set_flag 1 force-new-cluster true
+    power_off 1
+    power_on 1
+    put_keys 1 /chosen/ 3
+    recover 1 prod --here --keep
+    eventually exports /chosen/3
+    equal "keys of the other history in the newest state" "$(grep -cF /given-up/ cp1/srv/newest.db)" 0
+    rm cp1/srv/newest.db
+    for n in 2 3; do
+        power_on "$n"
+        recover "$n" --join "https://${address[1]}:2379"
+    done
+}
+
+exports() { # KEY
+    rm -f cp1/srv/newest.db
+    on 1 lodestone snapshot export ec/prod --latest /srv/newest.db && grep -qF "$1" cp1/srv/newest.db
 }
 
 # Runs the printed `lodestone restore keys` on a node, with the kubeconfig of the controller.
@@ -74,12 +100,13 @@ has_followed() { [ "$(record '{.status.backup.log.revision}')" -gt "$1" ]; }
 
 # cp1 has the controller. It is cut off and wrongly becomes a new cluster, which the backups follow.
 split_off_first_node() {
-    unplug 1
+    local n
+    for n in 2 3; do on 1 ip neighbour replace "${address[n]}" lladdr 02:00:00:00:00:ff dev eth0; done
     recover 1 prod --here --gone "$(others 1)"
     put_keys 1 /minority/ 3
     eventually has_followed $(($(status 1 Revision) - 1))
     write_at 2 3
-    plug_in 1
+    for n in 2 3; do on 1 ip neighbour delete "${address[n]}" dev eth0; done
 }
 
 # The person chooses the majority. Later two nodes are lost, and the abandoned backups have the higher revision.
@@ -121,29 +148,31 @@ story_little_room() {
     power_on 3
 }
 
-# The diagnosis does not know this cause, so only the trial of etcd finds it.
+# etcd ends without a word, so only the trial of etcd finds it.
 story_unknown_cause() {
     local before
     before=$(member_id 3)
     power_off 3
-    set_flag 3 auto-compaction-mode never
-    set_flag 3 auto-compaction-retention 1
+    set_flag 3 auth-token unknown
+    set_flag 3 log-outputs /dev/null
     power_on 3
     if try_recover 3 --replace; then false; fi
     shows 'members of cluster [0-9a-f]+ are unchanged' cat said
     equal "the ID of the member" "$(member_id 3)" "$before"
-    set_flag 3 auto-compaction-mode periodic
+    set_flag 3 auth-token simple
+    set_flag 3 log-outputs stderr
     recover 3
     equal "the ID of the member" "$(member_id 3)" "$before"
 }
 
 # A fourth voter never starts, so two survivors have no majority.
 story_two_administrators() {
-    local n clusters=() runs=()
+    local n other clusters=() runs=()
     eventually ctl 1 member add other --peer-urls https://10.0.0.19:2380
+    other=$(ctl 1 member list | grep unstarted | cut -d , -f 1)
     power_off 3
     for n in 1 2; do
-        on "$n" lodestone recover --gone "other,$(member 3)" --yes </dev/null >"said$n" 2>&1 &
+        on "$n" lodestone recover --gone "$other,$(member 3)" --yes </dev/null >"said$n" 2>&1 &
         runs[n]=$!
     done
     for n in 1 2; do ! wait "${runs[n]}" || clusters+=("$n"); done
