@@ -75,11 +75,11 @@ def pair(data):
 
 
 class Etcd:
-    def __init__(self, url, certificates=None, user=None, timeout=8):
+    def __init__(self, url, certificates=None, user=None, timeout=8, source=None):
         scheme, self.authority = url.split('://')
         host, port = self.authority.split(':')
         self.stream, self.token = -1, None
-        self.socket = socket.create_connection((host, int(port)), timeout)
+        self.socket = socket.create_connection((host, int(port)), timeout, source and (source, 0))
         try:
             self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
             if scheme == 'https':

@@ -1,11 +1,13 @@
 """A cluster that its owner runs, and changes without Lodestone."""
 import contextlib
 import os
+from collections.abc import Callable
+from typing import Any
 
 from etcd import PASSWORD, Etcd
 from lab import SetUpFailed
-from nodes.machine import Machine
-from system import shell, within
+from nodes.machine import NEIGHBOUR, Machine
+from system import mount_memory, shell, within
 
 REQUEST = ['openssl', 'req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes',
            '-days', '365']
@@ -56,8 +58,11 @@ class ImportedCluster:
     def peer(number):
         return f'http://127.0.0.1:{13000 + number}'
 
+    def volume(self, number: int) -> str:
+        return f'{self.folder}/volume-{number}'
+
     def directory(self, number):
-        return f'{self.folder}/members/default/a/a-{number}'
+        return f'{self.volume(number)}/members/default/a/a-{number}'
 
     def access(self):
         return [self.url(number) for number in list(self.services)], self.folder
@@ -68,16 +73,34 @@ class ImportedCluster:
                  'listen-peer-urls': self.peer(number), 'initial-advertise-peer-urls': self.peer(number),
                  'auto-compaction-retention': '1h', 'bcrypt-cost': 4}
         if self.scheme == 'https':
-            flags.update({'trusted-ca-file': f'{self.folder}/ca.crt', 'cert-file': f'{self.folder}/tls.crt',
-                          'key-file': f'{self.folder}/tls.key', 'client-cert-auth': 'true'})
+            _, authority, _, certificate, _, key = self.issue(f'a-{number}')
+            flags.update({'trusted-ca-file': authority, 'cert-file': certificate, 'key-file': key,
+                          'client-cert-auth': 'true'})
+        mount_memory(self.volume(number))
         self.services[number] = Machine(
             f'{self.folder}/machine-{number}', f'{self.lab.out}/imported-{number}',
             [f'{os.environ["ETCD_DIR"]}/{self.plan.version}/etcd', *(f'--{k}={v}' for k, v in flags.items())],
             {'ETCD_INITIAL_CLUSTER': ','.join(f'a-{member}={self.peer(member)}' for member in members),
              'ETCD_INITIAL_CLUSTER_STATE': state})
 
+    @staticmethod
+    def number(name: str) -> int:
+        return int(name.removeprefix('a-'))
+
+    def names(self) -> list[str]:
+        return [f'a-{number}' for number in sorted(self.services)]
+
     def machine(self, name):
-        return self.services[int(name.removeprefix('a-'))]
+        return self.services[self.number(name)]
+
+    def connect(self, name: str, timeout: float = 8) -> Etcd:
+        """This also reaches a machine that is cut off."""
+        return Etcd(self.url(self.number(name)), self.folder, 'root' if self.login else None, timeout, NEIGHBOUR)
+
+    def ask(self, name: str, work: Callable[[Etcd], Any], timeout: float = 8) -> Any:
+        """None if the member does not answer."""
+        with contextlib.suppress(OSError), self.connect(name, timeout) as etcd:
+            return work(etcd)
 
     def stop(self):
         while self.services:

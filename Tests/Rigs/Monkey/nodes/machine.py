@@ -3,11 +3,15 @@ import itertools
 import os
 import shutil
 import signal
+import subprocess
 from pathlib import Path
 
 from system import Service, send, shell, within
 
-SYSTEMCTL = Path(__file__).resolve().parents[2] / 'Nodes/stand-ins/systemctl'
+STAND_INS = Path(__file__).resolve().parents[2] / 'Nodes/stand-ins'
+# The address of a client that is on both sides of a broken network.
+NEIGHBOUR = '127.0.0.2'
+VARIABLES = '/etc/default/etcd'
 # All machines share one network, which knows the sockets of each by their group.
 GROUPS = itertools.count(60000)
 BOOT = '''cd "$0"
@@ -30,10 +34,12 @@ class Machine:
 
     def install(self) -> None:
         """Only the files of the first day are left, as after a run of the owner's playbook."""
+        self.marks = []  # The marked writes that the data of its member has.
         shutil.rmtree(self.disk, ignore_errors=True)
         for path in 'etc/systemd/system', 'etc/default', 'work', 'var/lib', 'usr/local/bin':
             (self.disk / path).mkdir(parents=True)
-        (self.disk / 'usr/local/bin/systemctl').symlink_to(SYSTEMCTL)
+        for program in 'systemctl', 'journalctl':
+            (self.disk / 'usr/local/bin' / program).symlink_to(STAND_INS / program)
         (self.disk / 'etc/default/etcd').write_text(''.join(f'{k}={v}\n' for k, v in self.variables.items()))
         (self.disk / 'etc/systemd/system/etcd.service').write_text(
             f'[Service]\nEnvironmentFile=/etc/default/etcd\nExecStart={" ".join(self.command)}\n'
@@ -59,8 +65,18 @@ class Machine:
         return ['nsenter', '--target', str(self.pid), '--mount', '--pid', '--setgid', str(self.group),
                 'env', 'PATH=/usr/local/bin:/usr/bin:/bin']
 
+    def run(self, line: str) -> subprocess.CompletedProcess:
+        return shell(*self.login(), 'bash', '-c', line, check=False)
+
+    def service_does(self, verb: str) -> None:
+        self.run(f'systemctl {verb} etcd').check_returncode()
+
+    def set_variable(self, name: str, value: str) -> None:
+        """The next start of etcd reads it."""
+        self.run(f"sed -i '/^{name}=/d' {VARIABLES} && echo {name}={value} >>{VARIABLES}").check_returncode()
+
     def cut_off(self, ports: str) -> None:
-        """Until unblock(), the machine reaches only its own ports, and no other reaches these."""
+        """Until unblock(), the machine reaches only its own ports, and only NEIGHBOUR reaches these."""
         shell('nft', '-f', '-', text=f'''table inet monkey {{ chain out {{ type filter hook output priority 0
             meta skgid {self.group} tcp dport != {{ {ports} }} tcp sport != {{ {ports} }} drop
-            meta skgid != {self.group} tcp dport {{ {ports} }} drop; }}; }}''')
+            meta skgid != {self.group} ip saddr != {NEIGHBOUR} tcp dport {{ {ports} }} drop; }}; }}''')
