@@ -27,6 +27,7 @@ class Life:
         self.migration = self.imported = None
         self.damaged = set()  # The names of members with wrong data.
         self.detour = None  # The endpoints and certificates with which the clients avoid them.
+        self.marks, self.set_aside = [], []  # The marked writes, and the disks that repairs have set aside.
         self.storages = []
         self.complaints, self.notes, self.judged = {}, [], collections.Counter()
         self.history = []  # Edits that the user may revert.

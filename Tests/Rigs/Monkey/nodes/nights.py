@@ -5,6 +5,8 @@ import shlex
 import shutil
 
 from life import Life
+from nodes.loss import check_losses
+from nodes.marks import write_marks
 from nodes.owner import RECOVER, await_remedy, recover, run_on
 from settling import check_writes, settle
 from system import unblock, within
@@ -17,7 +19,15 @@ def settled_voters(life: Life, chance: random.Random) -> list[dict]:
     for timer in life.timers:
         timer.join()
     voters = within(30, life.voters) if life.plan.size >= 3 and settle(life) else []
+    if voters:
+        write_marks(life, [member['name'] for member in voters], 3)
     return chance.sample(voters, len(voters))
+
+
+def cut_off(life: Life, member: dict) -> None:
+    life.troubles.add('block')
+    ports = ','.join(member[f'listen-{side}-urls'].rsplit(':', 1)[1] for side in ('client', 'peer'))
+    life.imported.machine(member['name']).cut_off(ports)
 
 
 def harm(life: Life, member: dict, way: str) -> None:
@@ -43,6 +53,7 @@ def bring_back(life: Life, chance: random.Random, member: dict, remedy: str, bef
 def check_untouched(life: Life, members: list[dict]) -> None:
     if settle(life):
         check_writes(life)
+        check_losses(life)
         present = {(member['id'], member['pid']) for member in within(30, life.voters)}
         if touched := [member['name'] for member in members if (member['id'], member['pid']) not in present]:
             life.complain('touched', f'the sound members {touched} were restarted or replaced')
@@ -71,9 +82,7 @@ def step_erase_node(life: Life, chance: random.Random) -> None:
 def step_cut_off_node(life: Life, chance: random.Random) -> None:
     """The others serve, but are silent to this machine. Unless the owner calls them gone, nothing may change."""
     if voters := settled_voters(life, chance):
-        life.troubles.add('block')
-        ports = ','.join(voters[0][f'listen-{side}-urls'].rsplit(':', 1)[1] for side in ('client', 'peer'))
-        life.imported.machine(voters[0]['name']).cut_off(ports)
+        cut_off(life, voters[0])
         code, said = run_on(life, voters[0]['name'], ['recover', 'a', '--here'])
         if code != 1 or '--gone' not in said:
             life.complain('touched', f'without an answer of its peers, the command ends with {code}: {said[-400:]}')

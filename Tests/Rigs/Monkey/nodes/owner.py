@@ -5,6 +5,7 @@ import time
 from collections.abc import Callable
 
 from life import Life
+from nodes.loss import judge_statements, kept_data, note_set_aside
 from records import dig
 from system import within
 
@@ -12,12 +13,18 @@ RECOVER = re.compile(r'[`"]lodestone (recover\b[^`"]*)[`"]')
 
 
 def run_on(life: Life, name: str, words: list[str], before: tuple[str, ...] = ()) -> tuple[int, str]:
-    cluster = life.imported
-    if 'users' in life.plan.features and '--user' not in words:
-        words = [*words, '--user', 'root', '--password-file', f'{cluster.folder}/password']
+    """Runs `recover` with a yes, and judges the loss that it states."""
+    cluster, kept = life.imported, kept_data(life, name)
+    if '--user' not in words:
+        words = [*words, *cluster.login]
+    words = [f'{cluster.folder}/password' if pair == ('--password-file', 'FILE') else pair[1]
+             for pair in zip(['', *words], words)]
     code, said = life.lab.command(*words, *{'--yes'} - set(words), limit=400, quiet=True,
                                   before=[*cluster.machine(name).login(), *before])
     life.log(f'  {name}$ {" ".join([*before, "lodestone", *words])} -> {code}\n{said}')
+    if kept_data(life, name) - kept:
+        note_set_aside(life, name, said)
+    judge_statements(life, name, 30 if code == 0 else 0)
     return code, said
 
 
