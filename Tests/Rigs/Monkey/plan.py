@@ -13,9 +13,11 @@ EVERYWHERE = {'field': 12, 'backup': 3, 'restore_time': 3, 'restore_keys': 3, 'o
 LOCAL = {'scale': 8, 'upgrade': 6, 'setting': 5, 'bad_setting': 2, 'switch_users': 4, 'revert': 5, 'migrate': 9,
          'hibernate': 3, 'delete': 3, 'wipe': 6, 'lose_majority': 4, 'kill_gateway': 2}
 MACHINES = {**LOCAL, 'lose_machine': 8, 'drain': 4}
+CAUSES = {'fill_disk': 2, 'take_port': 2, 'leave_force_flag': 2, 'stale_peer_url': 2, 'remove_member': 2,
+          'forget_learner': 2, 'stop_service': 2, 'expire_certificate': 2}
 STEPS = {'local': {**LOCAL, 'switch_tls': 4}, 'hosts': MACHINES, 'controllers': MACHINES,
          'imported': {'owner_replaces': 10, 'owner_compacts': 8, 'break_node': 6, 'erase_node': 6, 'cut_off_node': 4,
-                      'lose_nodes': 6, 'owner_renews': 6}}
+                      'lose_nodes': 6, 'owner_renews': 6, **CAUSES}}
 
 Step = collections.namedtuple('Step', 'number name pause seed')
 
