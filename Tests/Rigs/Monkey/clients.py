@@ -108,6 +108,9 @@ class Clients:
         self.paused = True
         within(60, lambda: self.idle, 0.1)
 
+    def resume(self) -> None:
+        self.paused = self.idle = False
+
     def forfeit(self, safe, cluster):
         """Gives up the writes to a cluster after a revision, because the user has accepted their loss."""
         self.forfeited |= {w.key for w in self.acknowledged if w.revision > safe and w.cluster == cluster}

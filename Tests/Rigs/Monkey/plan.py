@@ -15,9 +15,10 @@ LOCAL = {'scale': 8, 'upgrade': 6, 'setting': 5, 'bad_setting': 2, 'switch_users
 MACHINES = {**LOCAL, 'lose_machine': 8, 'drain': 4}
 CAUSES = {'fill_disk': 2, 'take_port': 2, 'leave_force_flag': 2, 'stale_peer_url': 2, 'remove_member': 2,
           'forget_learner': 2, 'stop_service': 2, 'expire_certificate': 2}
+SPLITS = {'wrong_owner': 4, 'force_cluster': 3, 'two_owners': 3}
 STEPS = {'local': {**LOCAL, 'switch_tls': 4}, 'hosts': MACHINES, 'controllers': MACHINES,
          'imported': {'owner_replaces': 10, 'owner_compacts': 8, 'break_node': 6, 'erase_node': 6, 'cut_off_node': 4,
-                      'lose_nodes': 6, 'owner_renews': 6, **CAUSES}}
+                      'lose_nodes': 6, 'owner_renews': 6, **CAUSES, **SPLITS}}
 
 Step = collections.namedtuple('Step', 'number name pause seed')
 

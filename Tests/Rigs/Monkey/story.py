@@ -19,12 +19,12 @@ from age.promises import Promises
 from age.start import grow_old
 from etcd import PASSWORD
 from lab import SetUpFailed
-from nodes import causes, nights
+from nodes import causes, nights, splits
 from system import within
 
 STEPS = {name.removeprefix('step_'): step
          for module in (clients, divergence, faults, fields, imported, merging, migration, operations, restores,
-                        storages, nights, causes)
+                        storages, nights, causes, splits)
          for name, step in vars(module).items() if name.startswith('step_')}
 
 
