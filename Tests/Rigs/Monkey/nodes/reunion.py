@@ -3,18 +3,20 @@ import random
 import re
 import shlex
 
+from etcd import Etcd
 from life import Life
 from nodes.owner import run_on
 from system import within
 
 ROUNDS = 3
+NAME = re.compile(r'a-\d+')
 FIRST_COMMAND = 'recover a --here'
 COMMAND = r'run `lodestone (recover [^`]*)`'
 CHOICE = re.compile(rf'^for (.*), {COMMAND}$', re.M)
 OTHER_CLUSTER = re.compile(rf'the serving cluster of (.*?) \(.*\nto continue without its data, {COMMAND}\n'
                            rf'if it is the right cluster, {COMMAND}')
 ACCEPTANCE = re.compile(rf'that only (.*) has\nto accept it, {COMMAND}')
-SILENT = re.compile(rf'if they are lost, {COMMAND}')
+RESTARTS = re.compile(rf'stop etcd on (.*), and start it here and on (.*); then {COMMAND} on (a-\d+)')
 STORED = re.compile(r'Store that cluster (\w+) no longer counts')
 FURTHER = re.compile(rf'On each further node, one after the other, {COMMAND}')
 ELSEWHERE = re.compile(rf'(a-\d+) runs in another cluster.*; {COMMAND} there')
@@ -36,10 +38,9 @@ class Reunion:
         self.advice: dict[str, str] = {}  # By member: the command that a run on another machine has printed.
         self.command, self.said = FIRST_COMMAND, ''
         self.abandoned: set[str] = set()  # The IDs of the clusters against which a choice is stored.
-        self.is_tired = False
 
     def is_wanted(self, line: str, name: str) -> bool:
-        return bool(self.wanted & ({name} if line == 'this disk' else set(re.findall(r'a-\d+', line))))
+        return bool(self.wanted & ({name} if line == 'this disk' else set(NAME.findall(line))))
 
     def way_on(self, name: str) -> str:
         """The command in a refusal that keeps the wanted line; empty if the way on is on another machine."""
@@ -50,10 +51,18 @@ class Reunion:
             return found[3] if self.is_wanted(found[1], name) else found[2] if name in self.wanted else ''
         if (found := ACCEPTANCE.search(self.said)) and not self.is_wanted(found[1], name):
             return found[2]
-        if (found := SILENT.search(self.said)) and self.is_tired and name in self.wanted:
-            self.life.note(f'the only way on at {name} calls a living machine lost: {found[1]}')
-            return found[1]
         return ''
+
+    def restart_majority(self, name: str) -> None:
+        """A forced member ends its former peers, so it has to stop before they can serve again."""
+        cluster = self.life.imported
+        if name in self.wanted and (found := RESTARTS.search(self.said)):
+            for forced in NAME.findall(found[1]):
+                cluster.machine(forced).service_does('stop')
+            for member in name, *NAME.findall(found[2]):
+                cluster.machine(member).service_does('start')
+            within(60, lambda: cluster.ask(name, Etcd.revision))
+            self.advice[found[4]] = found[3]
 
     def check_stored_choice(self, name: str, code: int) -> None:
         row = re.search(r'^ +cluster +(\w+) +(\w+)$', self.said, re.M)
@@ -73,6 +82,7 @@ class Reunion:
             self.advice.update(ELSEWHERE.findall(self.said))
             if reads_all and (further := FURTHER.search(said)):
                 self.command = further[1]
+            self.restart_majority(name)
             command = self.way_on(name) if code else ''
 
     def is_done(self) -> bool:
@@ -80,8 +90,7 @@ class Reunion:
 
     def run(self, chance: random.Random) -> None:
         names = self.life.imported.names()
-        for visits, name in enumerate(chance.sample(names, len(names)) * ROUNDS):
-            self.is_tired = visits >= len(names)
+        for name in chance.sample(names, len(names)) * ROUNDS:
             if self.life.complaints or self.is_done():
                 return
             self.visit(name, chance.random() < 0.5)
