@@ -47,8 +47,11 @@ struct RecoveryEnding {
         if hasActed,
             (facts.disk.members + facts.remembered).contains(where: { !group.members.map(\.name).contains($0.name) })
         {
+            // --join also accepts a loss, so it is named only after a choice, or if the nodes cannot find this one.
+            let isFound: Bool = !facts.isMoving && preparation.writer == nil || evidence.storage?.isWritable == true
+            let next: ShellCommand = isFound && !facts.hasChoice ? text.elsewhere : joining
             try say(
-                "On each further node, one after the other, run \(joining).\(command.source == nil ? " An erased node also needs --from LOCATION --key-file FILE." : "")"
+                "On each further node, one after the other, run \(next).\(command.source == nil ? " An erased node also needs --from LOCATION --key-file FILE." : "")"
             )
         }
         for line in await text.followUp(in: group, on: starter.machine, hasActed: hasActed) { try say(line) }
