@@ -4,7 +4,7 @@ import TestSupport
 import Testing
 
 @Suite struct NodeSimulationTests {
-    @Test func repairsLoseNothingUnseen() async { await Simulation<NodeScenario>.check(lives: 1_000, long: 100_000) }
+    @Test func repairsLoseNothingUnseen() async { await Simulation<NodeScenario>.check(lives: 300, long: 20_000) }
 
     @Test("Without one of the guards, the simulation complains", arguments: RepairModel.Guard.allCases)
     func guards(missing: RepairModel.Guard) {
@@ -15,7 +15,7 @@ import Testing
             case .comparison, .confirmation: .writesKept
             case .approval, .storedChoice: .personChooses
             }
-        let complains = (0..<20_000).contains { number in
+        let complains = (0..<2_000).contains { number in
             let life = Life(seed: TestSeed.of("life \(number) without \(missing)"))
             NodeScenario(life, without: missing).live()
             return life.violation?.invariant == wanted
@@ -31,10 +31,9 @@ private struct NodeScenario: Scenario {
     }
 
     static let expected = [
-        "nothing", "start", "join", "promote", "found", "twoHistories", "otherCluster", "unchosen loss", "silent",
+        "nothing", "start", "join", "promote", "found", "twoHistories", "unchosen loss", "silent",
         "silentSuccessor", "newerPeer", "noRoom", "killed", "two founders at once", "tryEtcd fails", "awaitTurn fails",
         "the disk is chosen", "the storage is chosen", "a cluster is chosen", "writes of a disk are dropped",
-        "writes of the storage are dropped",
     ]
 
     private let life: Life

@@ -40,6 +40,10 @@ final class RepairPromises {
             run.outcome != .failed || !hasChanged, .provenFirst, "the repair of \(run.node.name) has failed half-way")
         let lost = voters.filter { !$0.serves }
         life.require(lost.isEmpty, .quorumKept, "\(lost.map(\.name)) served before the repair of \(run.node.name)")
+        if case .refuse(.twoHistories(let one, let other)) = run.plan.choice, !run.facts.hasChoice {
+            let decided = [one, other].count { site.abandoned.contains(run.lines[$0]?.cluster ?? 0) }
+            life.require(decided != 1, .personChooses, "\(run.node.name) asks for a choice that a person has made")
+        }
         guard run.outcome == .done, let kept = run.node.data else { return }
         // A repair leaves the backups of the cluster's own ID as they are.
         if let stored = run.lines[.storage], run.plan.choice.group != nil,
