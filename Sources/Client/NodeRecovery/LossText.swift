@@ -122,7 +122,9 @@ struct LossText {
             let log: [String] = node.logDirectory.map { ["--wal-dir", FormerFile.name(of: $0, at: time)] } ?? []
             let command: ShellCommand =
                 "\(restore) --from-file \(kept) \(log) --after-revision \(String(own.sharedRevision)) --overwrite"
-            return "To get them back, run \(command)."
+            return facts.isOutvoted
+                ? "The majority has other data, so they may be damage; to see them, add --dry-run to \(command)."
+                : "To get them back, run \(command)."
         }
     }
 

@@ -134,9 +134,7 @@ struct HistoryComparisonTests {
         func range() -> KeyRange { pick(.key(key()), .key(key()), .key(key()), .prefix("d/"), .from(bytes("e"))) }
         func transaction(depth: Int) -> Transaction {
             func operation() -> Transaction.Operation {
-                let put = PutRequest(
-                    key: key(), value: pick(.bytes([1]), .bytes([2]), .bytes([]), .unchanged),
-                    lease: pick(.none, .none, .id(1), .id(2), .unchanged))
+                let put = PutRequest(key(), pick([1], [2], []), lease: pick(.none, .none, .id(1), .id(2)))
                 if depth > 0, pick(true, false, false) { return .transaction(transaction(depth: depth - 1)) }
                 return pick(.put(put), .put(put), .put(put), .deleteRange(DeleteRangeRequest(range())))
             }
@@ -147,26 +145,35 @@ struct HistoryComparisonTests {
             )
             return Transaction(if: pick([], [condition]), then: [operation(), operation()], otherwise: [operation()])
         }
-        func act(_ count: Int, at client: EtcdClient) async {
+        func act(_ count: Int, at client: EtcdClient) async throws {
+            var isFull = false
             for _ in 0..<count {
                 let alarm = EtcdAlarm(memberID: 7, kind: .noSpace)
                 // Many of these requests fail, and most of those are in the log.
                 switch Int.random(in: 0..<40, using: &random) {
                 case 0..<4: _ = try? await client.leaseGrant(timeToLive: .seconds(600), id: pick(1, 2))
                 case 4..<6: try? await client.leaseRevoke(pick(1, 2))
-                case 6: _ = try? await client.activateAlarm(alarm)
-                case 7..<12: _ = try? await client.deactivateAlarm(alarm)
+                case 6:
+                    _ = try await client.activateAlarm(alarm)
+                    isFull = true
+                case 7..<12:
+                    _ = try await client.deactivateAlarm(alarm)
+                    isFull = false
                 case 12..<14: _ = try? await client.delete(range())
-                case 14..<20: _ = try? await client.put(PutRequest(key(), [pick(1, 2)], lease: pick(.none, .id(1))))
-                default: _ = try? await client.commit(transaction(depth: 1))
+                case 14..<24:
+                    // etcd can end if a transaction deletes a key, and then puts it with its former value.
+                    let value: PutRequest.Value = pick(.bytes([1]), .bytes([2]), .unchanged)
+                    _ = try? await client.put(
+                        PutRequest(key: key(), value: value, lease: pick(.none, .id(1), .unchanged)))
+                default: _ = try? await client.commit(transaction(depth: isFull ? 0 : 1))
                 }
             }
-            _ = try? await client.deactivateAlarm(EtcdAlarm(memberID: 7, kind: .noSpace))
+            _ = try await client.deactivateAlarm(EtcdAlarm(memberID: 7, kind: .noSpace))
         }
         try await withRealEtcd(version: version) { etcd in
             let lines = Histories(etcd: etcd)
-            try await lines.write("base") { await act(60, at: $0) }
-            try await lines.write("ahead", after: "base") { await act(600, at: $0) }
+            try await lines.write("base") { try await act(60, at: $0) }
+            try await lines.write("ahead", after: "base") { try await act(600, at: $0) }
             let changes = try lines.tail(of: "ahead", after: "base")
             let revision = try lines.file("ahead").summary().revision
             #expect(changes.count > 50)

@@ -94,7 +94,12 @@ story_wiped_first_member() {
     [ "$layout" != kubeadm ] || eventually on 1 "$programs/etcdctl" --endpoints https://127.0.0.1:2379 \
         --cacert $pki/ca.crt --cert $pki/peer.crt --key $pki/peer.key put /stray value
     plug_in 1
-    undisturbed 2 3 recover 1
+    if [ "$layout" = kubeadm ]; then
+        refuses 'does not accept the loss' 1
+        undisturbed 2 3 recover 1 --replace
+    else
+        undisturbed 2 3 recover 1
+    fi
     equal "the key of the empty cluster" "$(ctl 1 get /stray)" ''
 }
 

@@ -147,7 +147,7 @@ package struct NodeFacts: Sendable {
     var followed: ClusterID? { recorded ?? stored?.cluster }
     /// Whether the user has chosen a history, which the other nodes then have to join by name.
     package var hasChoice: Bool { chosen != nil || keeps }
-    var isOutvoted: Bool { outvoted.contains(own.name) }
+    package var isOutvoted: Bool { outvoted.contains(own.name) }
     /// Whether the member of this node is a serving cluster of its own.
     var servesAlone: Bool { groups.contains { $0.members.allSatisfy(own.matches) } }
 

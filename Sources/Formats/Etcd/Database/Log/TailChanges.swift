@@ -1,6 +1,7 @@
 /// The changes that etcd would make of the requests in the tail of a log, computed without an etcd.
 ///
 /// It follows conditions, leases and alarms, but not the rights of users: a write that etcd has denied counts as made.
+/// Under the alarm NOSPACE, older releases still make the puts of a nested transaction, and this type does not.
 package struct TailChanges: Sendable {
     package private(set) var changes: [RevisionChange] = []
 
