@@ -161,6 +161,11 @@ struct NodeEvidence {
             _ = try await storage.fetch()
             facts = try await lookOnce()
         }
+        if case .refuse(.untrusted) = NodeChoice(facts) {
+            // A member that ends at each start can end during a handshake.
+            try await Task.sleep(for: .seconds(2))
+            facts = try await lookOnce()
+        }
         let end: ContinuousClock.Instant = .now + .seconds(20)
         while .now < end, Self.isUnsteady(facts) {
             try await Task.sleep(for: .seconds(2))
