@@ -8,7 +8,7 @@ package struct MemberVerdict: Sendable {
     package var disputed: [MemberEvidence] = []
     /// The members that were not compared.
     package var unknown: [MemberEvidence] = []
-    /// The members that no work reads. Work follows the first group, so that nothing joins the data of two groups.
+    /// The members that no work reads; it follows the first group, so that nothing joins the data of two groups.
     package var avoided: [MemberEvidence] = []
     /// The message of an inspection that has found a difference, but no majority that agrees.
     package var dispute: String?
