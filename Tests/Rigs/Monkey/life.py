@@ -24,7 +24,7 @@ class Life:
         self.key_file = f'{self.lab.root}/keys.yaml'
         self.current = 'a'  # The cluster that the clients use.
         self.step = 'first'
-        self.migration = self.imported = None
+        self.migration = self.imported = self.status = None
         self.damaged = set()  # The names of members with wrong data.
         self.detour = None  # The endpoints and certificates with which the clients avoid them.
         self.marks, self.set_aside = [], []  # The marked writes, and the disks that repairs have set aside.

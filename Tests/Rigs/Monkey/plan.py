@@ -9,9 +9,10 @@ FEATURES = {'tls': 0.4, 'users': 0.3, 'log': 0.8, 'gateway': 0.4, 'standby': 0.1
 AGES = {'old': 0.69}
 EVERYWHERE = {'field': 12, 'backup': 3, 'restore_time': 3, 'restore_keys': 3, 'operation': 7, 'new_key': 3,
               'short_lease': 2, 'kill': 7, 'stop': 5, 'block': 5, 'kill_controller': 9, 'power_cut': 2,
-              'storage_fails': 5, 'storage_loses': 5, 'merge': 3, 'diverge': 5}
+              'storage_fails': 5, 'storage_loses': 5, 'merge': 3, 'diverge': 5, 'write_keys': 3, 'raise_alarm': 1}
 LOCAL = {'scale': 8, 'upgrade': 6, 'setting': 5, 'bad_setting': 2, 'switch_users': 4, 'revert': 5, 'migrate': 9,
-         'hibernate': 3, 'delete': 3, 'wipe': 6, 'lose_majority': 4, 'kill_gateway': 2}
+         'hibernate': 3, 'delete': 3, 'wipe': 6, 'lose_majority': 4, 'kill_gateway': 2,
+         'disable_users': 1.5, 'grant_role': 0.5, 'lift_freeze': 1, 'write_after_rollback': 1}
 MACHINES = {**LOCAL, 'lose_machine': 8, 'drain': 4}
 CAUSES = {'fill_disk': 2, 'take_port': 2, 'leave_force_flag': 2, 'stale_peer_url': 2, 'remove_member': 2,
           'forget_learner': 2, 'stop_service': 2, 'expire_certificate': 2}

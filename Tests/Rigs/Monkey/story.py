@@ -20,11 +20,13 @@ from age.start import grow_old
 from etcd import PASSWORD
 from lab import SetUpFailed
 from nodes import causes, nights, splits
+from status import hands
+from status.oracle import StatusOracle
 from system import within
 
 STEPS = {name.removeprefix('step_'): step
          for module in (clients, divergence, faults, fields, imported, merging, migration, operations, restores,
-                        storages, nights, causes, splits)
+                        storages, nights, causes, splits, hands)
          for name, step in vars(module).items() if name.startswith('step_')}
 
 
@@ -83,6 +85,8 @@ def begin(life):
     life.clients.start()
     if not within(60, lambda: life.clients.acknowledged and life.clients.lease):
         raise SetUpFailed(life.clients.error)
+    life.status = StatusOracle(life)
+    life.status.start()
     life.repeat(1, monitor.check_services, life)
     life.repeat(2, monitor.check_outage, life)
     life.repeat(2, accusations.check_accusations, life)
@@ -107,6 +111,7 @@ def live(life, numbers):
             life.step = step.number
             life.judged['steps'] += 1
             STEPS[step.name](life, random.Random(step.seed))
+            life.status.look_soon()
     for timer in life.timers:
         timer.join()
     life.log('the faults have ended')
@@ -122,4 +127,5 @@ def live(life, numbers):
         restores.check_latest(life)
         restores.check_promises(life)
         promises.check_at_end()
+        life.status.end()
         settling.check_leftovers(life)
