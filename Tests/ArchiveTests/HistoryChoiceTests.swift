@@ -7,7 +7,9 @@ import Testing
 @testable import Archive
 
 struct HistoryChoiceTests {
-    /// The cluster `x`; `y` and `z` were restored from it, and `w` from `y`. `n` has started empty.
+    /// The cluster `x`; `y` and `z` were restored from it, and `w` from `y`.
+    ///
+    /// `n` has started empty.
     private static let ids: [Character: ClusterID] = {
         func restored(_ source: ClusterID, _ revision: Int64) -> ClusterID {
             RestoredCluster(members: [], source: source, revision: revision, data: []).id

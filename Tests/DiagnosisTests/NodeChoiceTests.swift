@@ -78,7 +78,7 @@ struct NodeChoiceTests {
         _ sightings: [PeerSighting]..., gone: String = "", own: [String: MeasuredWrites] = [:],
         change: (inout NodeFacts) -> Void = { _ in }
     ) -> String {
-        let plan = RepairPlan(measured(sightings.flatMap(\.self), gone: gone, own: own, change: change))
+        let plan = NodeRepairPlan(measured(sightings.flatMap(\.self), gone: gone, own: own, change: change))
         guard plan.unchosenLoss.isEmpty else { return "asks" }
         switch plan.choice {
         case .join(let group, let former): return "join \(group.names.joined()) -\(former.map(\.name).joined())"
@@ -217,7 +217,7 @@ struct NodeChoiceTests {
     @Test("All that can be tried comes before the first step that cannot be taken back")
     func steps() {
         func steps(_ facts: NodeFacts) -> String {
-            RepairPlan(facts).steps.map { "\($0)".prefix(while: \.isLetter) }.joined(separator: " ")
+            NodeRepairPlan(facts).steps.map { "\($0)".prefix(while: \.isLetter) }.joined(separator: " ")
         }
         let joining = "addLearner setAside start promote"
         #expect(

@@ -17,7 +17,7 @@ struct LossText {
     static let nothingSetAside: String = "no data is set aside"
 
     /// The lines of a plan's loss, the worst first; "none" is only the result of comparisons.
-    func lines(of plan: RepairPlan) -> [String] {
+    func lines(of plan: NodeRepairPlan) -> [String] {
         let proven: [GivenUpLine] = plan.givenUp.filter(\.measured.hasOwn)
         let open: [GivenUpLine] = plan.givenUp.filter { !$0.measured.hasOwn && !$0.measured.isNone }
         let ofDisk: UnsharedWrites? = proven.first { $0.pair.line == .disk }?.measured.writes

@@ -125,7 +125,7 @@ struct NodeEvidence {
     }
 
     /// Whether the choice of a plan is kept; the controller stores only that its record leaves a cluster for another line.
-    func canStoreChoice(of plan: RepairPlan, _ facts: NodeFacts) -> Bool {
+    func canStoreChoice(of plan: NodeRepairPlan, _ facts: NodeFacts) -> Bool {
         guard storage?.isWritable != true else { return true }
         guard let left = controller?.cluster, let chosen = plan.choice.group?.cluster else { return false }
         return plan.abandoning.contains(left) && !facts.descends(chosen, from: left)
@@ -143,7 +143,7 @@ struct NodeEvidence {
                 continue
             }
             // The change log is asked last, because that costs a restore.
-            guard let line = RepairPlan(facts).givenUp.first(where: { $0.pair.line == .disk }),
+            guard let line = NodeRepairPlan(facts).givenUp.first(where: { $0.pair.line == .disk }),
                 asked.insert(line.pair).inserted, let revision = facts.lines.revisionForChangeLog(line.pair),
                 let logged = await comparer.askChangeLog(about: line.pair, at: revision, facts)
             else { return try Task.checkCancellation() }

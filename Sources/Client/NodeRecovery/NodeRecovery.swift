@@ -88,7 +88,7 @@ struct NodeRecovery {
         }
         if Self.founds(facts), facts.groups.isEmpty { try await requireSilenceAtController() }
 
-        let plan: RepairPlan = RepairPlan(facts)
+        let plan: NodeRepairPlan = NodeRepairPlan(facts)
         try show(text(facts).rows(for: plan) + text(facts).rows(with: diagnosis, beside: plan))
         if case .refuse(let cause) = plan.choice { throw refusal(RefusalText(recovery: text(facts)).text(of: cause)) }
         if case .nothing(let group) = plan.choice, plan.steps.isEmpty {
@@ -117,7 +117,8 @@ struct NodeRecovery {
     }
 
     /// Proves what can be proven, asks, and acts.
-    private func perform(_ plan: RepairPlan, _ planned: NodeFacts, _ diagnosis: NodeDiagnosis) async throws -> ExitCode
+    private func perform(_ plan: NodeRepairPlan, _ planned: NodeFacts, _ diagnosis: NodeDiagnosis) async throws
+        -> ExitCode
     {
         var facts: NodeFacts = planned
         let refusals: RefusalText = RefusalText(recovery: text(facts))
@@ -172,7 +173,7 @@ struct NodeRecovery {
         NodeRecoveryText(command: command, evidence: evidence, facts: facts, time: starter.time)
     }
 
-    private func ending(_ plan: RepairPlan, _ facts: NodeFacts) -> RecoveryEnding {
+    private func ending(_ plan: NodeRepairPlan, _ facts: NodeFacts) -> RecoveryEnding {
         RecoveryEnding(plan: plan, text: text(facts), starter: starter, isCured: !cured.isEmpty, session: session)
     }
 

@@ -68,7 +68,7 @@ struct NodeRecoveryText {
     }
 
     /// The rows of what was found; a plan that acts needs no finding that only repeats the row of the members.
-    func rows(with diagnosis: NodeDiagnosis, beside plan: RepairPlan? = nil) -> [Row] {
+    func rows(with diagnosis: NodeDiagnosis, beside plan: NodeRepairPlan? = nil) -> [Row] {
         let repeated: [FindingCode] =
             plan?.steps.contains(.setAside) == true ? [.quorumLost, .memberOfOtherCluster] : []
         let stored: String =
@@ -90,7 +90,7 @@ struct NodeRecoveryText {
     }
 
     /// The rows of a plan, with its loss first; for a choice between two histories, these side by side.
-    func rows(for plan: RepairPlan) -> [Row] {
+    func rows(for plan: NodeRepairPlan) -> [Row] {
         var histories: [String] = []
         if case .refuse(.twoHistories(let one, let other)) = plan.choice { histories = loss.table(one, other) }
         let stored: Set<ClusterID> = evidence.canStoreChoice(of: plan, facts) ? plan.abandoning : []

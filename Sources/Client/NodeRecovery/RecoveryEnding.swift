@@ -8,7 +8,7 @@ import NodeRepair
 
 /// The end of a recovery on a node whose member serves: says what is left to do, and lets the record follow.
 struct RecoveryEnding {
-    let plan: RepairPlan
+    let plan: NodeRepairPlan
     let text: NodeRecoveryText
     let starter: MemberStarter
     let isCured: Bool

@@ -5,9 +5,9 @@ import Model
 import NodeReading
 import NodeRepair
 
-/// In what state a failed repair has left the cluster, and how to go on or back.
+/// In what state a failed repair has left the cluster, and how to continue or return.
 struct RepairStateText {
-    let plan: RepairPlan
+    let plan: NodeRepairPlan
     let progress: RepairRun.Progress
     let name: String
     /// The command that was typed.
@@ -20,8 +20,8 @@ struct RepairStateText {
     private var forward: String {
         let hasGivenWay: Bool = [.awaitTurn, .claim].contains(plan.steps.dropFirst(progress.done.count).first)
         return hasGivenWay
-            ? "to go on, let the other node end its repair, and run \(plain)"
-            : "to go on, remove the cause, and run \(again)"
+            ? "to continue, let the other node end its repair, and run \(plain)"
+            : "to continue, remove the cause, and run \(again)"
     }
 
     private var removed: [String] {
@@ -59,7 +59,7 @@ struct RepairStateText {
     private var back: String? {
         if let learner = progress.learner, !progress.done.contains(.promote) {
             return
-                "to go on without this node, stop its etcd, and run `etcdctl member remove \(learner)` at a serving member"
+                "to continue without this node, stop its etcd, and run `etcdctl member remove \(learner)` at a serving member"
         }
         guard plan.choice.group == nil, isSetAside, !progress.kept.isEmpty else { return nil }
         return

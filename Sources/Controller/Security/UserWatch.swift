@@ -22,7 +22,9 @@ final class UserWatch: Sendable {
 
     init(_ observer: BackgroundObserver) { self.observer = observer }
 
-    /// The newest reading; nil if there is none for this book. One that is due and takes long wakes the cluster.
+    /// The newest reading; nil if there is none for this book.
+    ///
+    /// One that is due and takes long wakes the cluster.
     func reading(of cluster: EtcdCluster, _ book: UserBook, _ access: ClusterAccess, _ finder: MemberFinder) async
         -> UserReading?
     {

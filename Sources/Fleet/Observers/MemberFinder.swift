@@ -146,7 +146,9 @@ public final class MemberFinder: Sendable {
         await members(of: target, named: name, timeout: timeout, followsChanges: false)
     }
 
-    /// The same; a probe `followsChanges`, and reads a list again that is about to change. Other work need not wait for that.
+    /// The same; a probe `followsChanges`, and reads a list again that is about to change.
+    ///
+    /// Other work need not wait for that.
     func members(of target: ClusterTarget, named name: String, timeout: Duration, followsChanges: Bool) async
         -> Membership
     {

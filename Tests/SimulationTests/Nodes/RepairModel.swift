@@ -20,7 +20,7 @@ final class RepairModel {
 
     let node: NodeSite.Node
     let facts: NodeFacts
-    let plan: RepairPlan
+    let plan: NodeRepairPlan
     private(set) var outcome = Outcome.running
     /// The steps that were performed.
     private(set) var done: [RepairStep] = []
@@ -66,7 +66,7 @@ final class RepairModel {
             let guessed = UnsharedWrites(count: Int(min(9, max(0, own.revision - other.revision))))
             facts.comparisons[pair] = .compared(missing == .comparison ? guessed : own.compared(with: other))
         }
-        (self.facts, self.lines, plan) = (facts, lines, RepairPlan(facts))
+        (self.facts, self.lines, plan) = (facts, lines, NodeRepairPlan(facts))
         if case .refuse = plan.choice { outcome = .refused }
         if !plan.unchosenLoss.isEmpty, missing != .approval { outcome = .refused }
         if outcome == .running, plan.steps.isEmpty { outcome = .done }

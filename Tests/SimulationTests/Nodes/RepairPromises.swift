@@ -87,7 +87,7 @@ final class RepairPromises {
         stated.formUnion(lost)
         guard !fresh.isEmpty else { return }
         let givenUp = run.plan.givenUp.first { $0.pair.line == line }
-        // A member that serves goes on writing, so its plan counts a minimum.
+        // A member that serves keeps writing, so its plan counts a minimum.
         let counted = givenUp.map { $0.measured.writes.map { $0.count + $0.unverified } ?? .max } ?? 0
         let planned = lost.count { run.lines[line]?.writes.contains($0) == true }
         life.count("writes of \(line == .disk ? "a disk" : "the storage") are dropped")

@@ -1,6 +1,6 @@
 import Etcd
 
-/// Whether a node may start a new cluster, by a look at the peers after it has stopped its own etcd.
+/// Whether a node may start a new cluster, by the answers of the peers after it has stopped its own etcd.
 ///
 /// Each founder stops its etcd first and looks then, so of two that had seen each other, at least one sees the other go
 /// silent. The one with the later peer URL gives way, and starts its etcd again; the other one waits for that.

@@ -7,7 +7,7 @@ package enum HistoryLine: Sendable, Hashable {
     case disk
     /// The newest state in the storage.
     case storage
-    /// A serving cluster; its members tell it from another one with the same ID.
+    /// A serving cluster; its members distinguish it from another one with the same ID.
     case cluster(ClusterID, members: Set<MemberID>)
 
     package init(_ group: ServingGroup) { self = .cluster(group.cluster, members: Set(group.members.map(\.id))) }

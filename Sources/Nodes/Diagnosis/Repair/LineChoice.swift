@@ -21,7 +21,7 @@ package struct LineChoice: Sendable, Equatable {
         replaces = isOwn || line == .storage && replaces
     }
 
-    /// The options that go on without a serving cluster.
+    /// The options that continue without a serving cluster.
     package init(against group: ServingGroup, _ facts: NodeFacts) {
         self.init(facts.disk.hasData && facts.stored == nil ? .disk : .storage, over: HistoryLine(group), facts)
     }

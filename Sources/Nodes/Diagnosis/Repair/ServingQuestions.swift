@@ -1,7 +1,9 @@
 import Etcd
 import Model
 
-/// Which of the serving clusters counts. Neither its ID, its revision nor its descent decides that, but its writes do.
+/// Which of the serving clusters counts.
+///
+/// Neither its ID, its revision nor its descent decides that, but its writes do.
 struct ServingQuestions {
     private let inquiry: Inquiry
     private var facts: NodeFacts { inquiry.facts }

@@ -127,7 +127,7 @@ package final class LineComparer {
     private static func read(_ disk: MemberDisk) throws -> Content {
         do throws(DatabaseError) {
             let (file, tail): (DatabaseFile, [RevisionChange]) = try disk.history()
-            // This finds damage that the comparison could not tell from damage of the other line.
+            // This finds damage that the comparison could not distinguish from damage of the other line.
             _ = try file.summary()
             return .database(DatabaseOutline(file), tail: tail)
         } catch {

@@ -21,7 +21,7 @@ package struct RepairRun {
 
     package private(set) var progress: Progress = Progress()
 
-    private let plan: RepairPlan
+    private let plan: NodeRepairPlan
     private let facts: NodeFacts
     private let preparation: NodePreparation
     private let starter: MemberStarter
@@ -35,7 +35,7 @@ package struct RepairRun {
     private static let turnTime: Duration = .seconds(90)
 
     package init(
-        _ plan: RepairPlan, _ facts: NodeFacts, preparation: NodePreparation, starter: MemberStarter,
+        _ plan: NodeRepairPlan, _ facts: NodeFacts, preparation: NodePreparation, starter: MemberStarter,
         survey: NodeSurvey,
         storage: (any RepairStorage)?, revisionBump: Int?
     ) {

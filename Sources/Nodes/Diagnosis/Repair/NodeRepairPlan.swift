@@ -8,7 +8,7 @@ package enum RepairStep: Sendable, Equatable {
     case stop
     /// Goes back if the member has taken writes since a comparison that found none of its own.
     case confirmLoss(lastRevision: Int64)
-    /// Asks the peers again, and goes on only as `FoundingTurn` allows.
+    /// Asks the peers again, and continues only as `FoundingTurn` allows.
     case awaitTurn
     /// Writes the node files that are missing, and the flags for these members; none for a plain start.
     case writeFiles(members: [EtcdMember])
@@ -28,8 +28,10 @@ package enum RepairStep: Sendable, Equatable {
     package var concernsMember: Bool { if case .storeChoice = self { false } else { true } }
 }
 
-/// The steps of a choice and what it loses. All that can be tried comes before the first step that cannot be taken back.
-package struct RepairPlan: Sendable, Equatable {
+/// The steps of a choice and what it loses.
+///
+/// All that can be tried comes before the first step that cannot be taken back.
+package struct NodeRepairPlan: Sendable, Equatable {
     package let choice: NodeChoice
     package let givenUp: [GivenUpLine]
     package private(set) var steps: [RepairStep] = []
