@@ -101,9 +101,10 @@ package struct LogTail: Sendable, Equatable {
 
     private static func request(in entry: LogRecord) -> [UInt8] {
         guard let request = entry.payload else { return [] }
-        // From put to alarm, and the calls for users and roles; 1012 is a login.
+        // From put to alarm, and the calls for users and roles; 1012 is a login, and 1013 is AuthStatus.
         let kind: Int = kind(of: request)
-        return (4...alarm).contains(kind) || (1000..<1300).contains(kind) && kind != 1012 ? Array(request) : []
+        let changesUsers: Bool = (1000..<1300).contains(kind) && ![1012, 1013].contains(kind)
+        return (4...alarm).contains(kind) || changesUsers ? Array(request) : []
     }
 
     /// The first field of a request besides its ID and its header; that of a request of the v2 API is 2.
