@@ -34,8 +34,10 @@ export function clusterPage(query, namespace, name) {
   let isOpen = false; // Symptoms stay unfolded when their figures change.
   const findings = part("section.findings", (all = [], offers) => {
     const [causes, symptoms] = [all.filter((one) => !one.cause), all.filter((one) => one.cause)];
-    return all.length > 0 && [causes.map((one) => article(one, offers, membersDown(one, symptoms))), symptoms.length > 0 && h("details", { open: isOpen, ontoggle: ({ currentTarget }) => { isOpen = currentTarget.open; } },
-      h("summary", `${count(symptoms.length, "finding")} with the same cause`), symptoms.map((one) => article(one, offers)))];
+    const show = (isNotice) => causes.filter((one) => (one.severity === "Info") === isNotice)
+      .map((one) => article(one, offers, membersDown(one, symptoms)));
+    return all.length > 0 && [show(false), symptoms.length > 0 && h("details", { open: isOpen, ontoggle: ({ currentTarget }) => { isOpen = currentTarget.open; } },
+      h("summary", `${count(symptoms.length, "finding")} with the same cause`), symptoms.map((one) => article(one, offers))), show(true)];
   });
   const start = (label, preset) => offered().find(([one]) => one === label)?.[3](preset);
   const acts = changeButtons(start);
