@@ -225,7 +225,7 @@ struct MigrationPreflight: MigrationJob {
         guard negative == 0 else {
             throw refusal(
                 "LeasesAtRisk",
-                "\(negative) leases of the source have a negative ID, which etcd \(version) loses at a restart; set "
+                "\(negative.counted("lease of the source has", "leases of the source have")) a negative ID, which etcd \(version) loses at a restart; set "
                     + "spec.destination.version to 3.4.20, 3.5.3 or newer")
         }
     }

@@ -48,7 +48,7 @@ struct BackupCheck: Check {
             [
                 Finding(
                     .backupShrank, .warning,
-                    "many keys are gone: backup \(newest.metadata.name) has \(after) keys, backup \(old) before it had \(before); if the keys "
+                    "many keys are gone: backup \(newest.metadata.name) has \(after.counted("key")), backup \(old) before it had \(before); if the keys "
                         + "were deleted by mistake, \(old) still has them",
                     remedy: "Run \(cluster.metadata.command("describe eb \(old)")) to see where \(old) is stored, and "
                         + "keep it until the deletion is explained.")

@@ -103,7 +103,7 @@ extension RecordRules {
             problems.append(
                 FieldProblem(
                     "spec.cutover.source", .forbidden,
-                    "cannot be Removed while \(late.conflictCount) keys differ after late writes, such as \(first); write "
+                    "cannot be Removed while \(late.conflictCount.counted("key differs", "keys differ")) after late writes, such as \(first); write "
                         + "the right value to both clusters, or delete the key from both"))
         }
         if new.spec.cutover.source == .removed, old.spec.cutover.source != .removed, old.status.hasFailedOver {

@@ -77,7 +77,7 @@ struct WayBackRecordingJob: MigrationJob {
         guard expired == 0 else {
             throw MigrationFailure(
                 "LeasesExpired",
-                "\(expired) leases of \(migration.spec.destinationRef.name) expired while no controller renewed them",
+                "\(expired.counted("lease")) of \(migration.spec.destinationRef.name) expired while no controller renewed them",
                 .over)
         }
     }

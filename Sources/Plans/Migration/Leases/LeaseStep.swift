@@ -153,7 +153,7 @@ enum LeaseStep {
     }
 
     private static func stragglers(_ count: Int64, _ leases: MigrationLeases) -> String {
-        "clients still renew \(count) leases at \(leases.from), which live at \(leases.to) only while the controller "
+        "clients still renew \(count.counted("lease")) at \(leases.from), which \(count == 1 ? "lives" : "live") at \(leases.to) only while the controller "
             + "carries them; connect these clients to \(leases.to)"
     }
 }
