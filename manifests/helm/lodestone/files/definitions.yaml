@@ -1477,7 +1477,7 @@ spec:
     - name: Phase
       type: string
       jsonPath: .status.columns.phase
-      description: The phase of the backup.
+      description: The phase of the backup, or Withdrawn if its member held wrong data.
       priority: 0
     - name: Revision
       type: integer
