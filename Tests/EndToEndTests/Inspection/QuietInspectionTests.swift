@@ -42,7 +42,8 @@ struct QuietInspectionTests {
                     guard now.runs >= before.runs + 5 else { return false }
                     // One late run is stale too, so the report must be fresh once while the stored record is old.
                     let report = try await fixture.succeed("report", "-o", "json")
-                    guard !report.contains("Stale") else { throw TestSupportError(report) }
+                    let isStale = report.contains("InspectionStale") || report.contains("StatusStale")
+                    guard !isStale else { throw TestSupportError(report) }
                     let version = try await self.inspection(fixture)?.metadata.resourceVersion
                     return version == first?.metadata.resourceVersion
                 }
