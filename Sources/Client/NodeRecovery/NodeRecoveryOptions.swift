@@ -23,7 +23,7 @@ struct NodeRecoveryOptions: Sendable {
             "join", \.join, placeholder: "URL",
             "On a node: client URL of the cluster whose writes count; it accepts the loss of any other history"),
         CommandOption(
-            "keep", \.keeps, "On a node: the data of this member counts; it accepts the loss of any other history"),
+            "keep-data", \.keeps, "On a node: the data of this member counts; it accepts the loss of any other history"),
         CommandOption(
             "replace", \.replaces, "On a node: do not use the data of this member, even if it serves; the data is kept"),
         CommandOption(
@@ -48,7 +48,7 @@ struct NodeRecoveryOptions: Sendable {
         if let join, (try? Endpoint(url: join)) == nil {
             return "\"--join\": \"\(join)\" is not a client URL; write it like https://10.0.0.5:2379"
         }
-        if keeps, replaces || join != nil { return "\"--keep\" cannot be used with \"--replace\" or \"--join\"" }
+        if keeps, replaces || join != nil { return "\"--keep-data\" cannot be used with \"--replace\" or \"--join\"" }
         if let address, !LocalAddress.isNumeric(address) { return "\"--address\": \"\(address)\" is not an IP address" }
         if let member, !FlagEditor.isPlain(member) {
             return "\"--member\": use only letters, digits, dots and dashes"
@@ -67,7 +67,7 @@ struct NodeRecoveryOptions: Sendable {
             ("member", member), ("address", address), ("join", join),
             ("node-files", files == .missing ? nil : files.rawValue),
             ("gone", gone.isEmpty ? nil : gone.joined(separator: ",")),
-        ]) + (replaces ? ["--replace"] : []) + (keeps ? ["--keep"] : [])
+        ]) + (replaces ? ["--replace"] : []) + (keeps ? ["--keep-data"] : [])
     }
 
     static func arguments(_ values: [(String, String?)]) -> [String] {

@@ -33,7 +33,7 @@ struct RecoverCommand: Command {
         its files from the backups, also at a new address. Former data is kept. After an interruption, run it again.
 
         Before a disk is set aside, it is compared write by write with the data that will count. If two histories both have
-        writes of their own, the command shows them side by side, and you choose with --join, --keep or --replace.
+        writes of their own, the command shows them side by side, and you choose with --join, --keep-data or --replace.
         Without one of these options, --yes accepts no measured loss.
 
         A Local cluster whose majority lost its data cannot serve by itself. The command compares what is left: the

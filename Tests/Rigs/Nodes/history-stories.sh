@@ -72,7 +72,7 @@ story_forced_behind_the_log() {
     power_off 1
     power_on 1
     put_keys 1 /chosen/ 3
-    recover 1 prod --here --keep
+    recover 1 prod --here --keep-data
     eventually exports /chosen/3
     equal "keys of the other history in the newest state" "$(grep -cF /given-up/ cp1/srv/newest.db)" 0
     rm cp1/srv/newest.db
