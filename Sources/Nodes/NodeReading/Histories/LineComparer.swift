@@ -100,7 +100,10 @@ package final class LineComparer {
             if let own = facts.ownSighting, own.serves {
                 content = try await snapshot(of: own)
             } else {
-                content = try await BlockingTask.run { [disk = survey.disk] in try Self.read(disk) }
+                let isVerified: Bool = facts.disk.revision != nil
+                content = try await BlockingTask.run { [disk = survey.disk] in
+                    try Self.read(disk, isVerified: isVerified)
+                }
             }
         case .storage:
             guard let storage else { throw NodeFailure("no storage is named") }
@@ -124,11 +127,11 @@ package final class LineComparer {
             try await MemberSnapshot.outline(of: client, named: seen.member.label, scratch: scratch), tail: [])
     }
 
-    private static func read(_ disk: MemberDisk) throws -> Content {
+    private static func read(_ disk: MemberDisk, isVerified: Bool) throws -> Content {
         do throws(DatabaseError) {
             let (file, tail): (DatabaseFile, [RevisionChange]) = try disk.history()
             // This finds damage that the comparison could not distinguish from damage of the other line.
-            _ = try file.summary()
+            if !isVerified { _ = try file.summary() }
             return .database(DatabaseOutline(file), tail: tail)
         } catch {
             try Task.checkCancellation()
