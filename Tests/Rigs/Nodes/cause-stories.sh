@@ -39,7 +39,8 @@ set_flag() { # N NAME VALUE
     if [ "$layout" = kubeadm ]; then
         sed -i "/- --$2=/d; s|^\( *\)- --data-dir=.*|&\n\1- --$2=$3|" "cp$1/etc/kubernetes/manifests/etcd.yaml"
     else
-        sed -i "/^${variable//-/_}=/d; \$a ${variable//-/_}=$3" "cp$1/etc/etcd.env"
+        sed -i "/^${variable//-/_}=/d" "cp$1/etc/etcd.env"
+        echo "${variable//-/_}=$3" >>"cp$1/etc/etcd.env"
     fi
 }
 
