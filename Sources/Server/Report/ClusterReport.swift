@@ -95,7 +95,8 @@ public struct MemberReport: Structure {
         (report.revisionDiffers, report.keysDiffer) = (
             differences.revisionDiffers(at: status), differences.keysDiffer(at: status)
         )
-        report.areKeysStale = status.keyCount?.isStale(at: differences.now)
+        report.status.keyCount = differences.newestCount(of: status)
+        report.areKeysStale = report.status.keyCount?.isStale(at: differences.now)
         return report
     }
 

@@ -3,6 +3,7 @@ public import Model
 /// Decides whether the revision or the key count of a member differs from those of the others; nil is unknown.
 package struct MemberDifferences {
     private let counts: [KeyCount]
+    private let evidence: [MemberEvidence]
     private let agreeing: [MemberEvidence]
     private let withOtherRevision: [MemberEvidence]
     let now: Timestamp
@@ -12,7 +13,8 @@ package struct MemberDifferences {
     /// Only a comparison can judge revisions: those of one probe differ during any write.
     package init(_ members: [MemberStatus], _ findings: [Finding], _ evidence: [MemberEvidence], at now: Timestamp) {
         self.now = now
-        counts = members.compactMap(\.keyCount).filter { !$0.isStale(at: now) }
+        self.evidence = evidence
+        counts = members.compactMap { Self.newestCount(of: $0, evidence) }.filter { !$0.isStale(at: now) }
         let names: [String] = findings.filter {
             $0.severity == .critical && [.revisionsDiffer, .revisionOutOfBracket].contains($0.code)
         }.flatMap(\.members)
@@ -31,7 +33,20 @@ package struct MemberDifferences {
 
     /// The count of a member, unless it is old.
     package func count(of member: MemberStatus) -> KeyCount? {
-        member.keyCount.flatMap { $0.isStale(at: now) ? nil : $0 }
+        newestCount(of: member).flatMap { $0.isStale(at: now) ? nil : $0 }
+    }
+
+    func newestCount(of member: MemberStatus) -> KeyCount? { Self.newestCount(of: member, evidence) }
+
+    /// The count of the probes, or that of a comparison at a later revision.
+    private static func newestCount(of member: MemberStatus, _ evidence: [MemberEvidence]) -> KeyCount? {
+        guard let probed = member.keyCount, let figures = evidence.first(where: { [$0].includes(member) })?.figures,
+            let keys = figures["keys"].flatMap({ Int64($0) }),
+            let revision = figures["comparedRevision"].flatMap({ Int64($0) }),
+            let time = figures["comparedAt"].flatMap({ Timestamp($0) }), time >= probed.time,
+            revision > probed.revision ?? .max
+        else { return member.keyCount }
+        return KeyCount(keys, at: revision, time: time)
     }
 
     package func keysDiffer(at member: MemberStatus) -> Bool? { count(of: member)?.differs(among: counts) }

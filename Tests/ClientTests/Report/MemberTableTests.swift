@@ -8,12 +8,13 @@ struct MemberTableTests {
     private typealias F = ReportFixtures
 
     /// The table of a cluster whose values were compared five minutes before the last run of the inspection.
-    private func table(_ counts: [KeyCount], findings: [Finding] = []) -> String {
+    private func table(_ counts: [KeyCount], findings: [Finding] = [], compared: [String: String] = [:]) -> String {
         let cluster = F.cluster { cluster in
             for index in counts.indices { cluster.status.members[index].keyCount = counts[index] }
         }
         let inspection = F.inspection(.consistency) {
             let figures = ["evidence": "hashes", "comparedRevision": "1", "comparedAt": F.ago(300).description]
+                .merging(compared) { $1 }
             $0.status.findings = findings
             $0.status.evidence = cluster.status.members.map {
                 MemberEvidence(member: $0.name, endpoint: "", verdict: .consistent, figures: figures, message: "")
@@ -37,6 +38,15 @@ struct MemberTableTests {
                 Keys counted 12s ago at revision 10234.
                 Values compared 5m ago at revision 1, by hashes.
                 """)
+    }
+
+    @Test("A comparison that is newer than the count of the probes gives the number of keys", arguments: [2, 40])
+    func newerComparison(age: Int64) {
+        let counts = Array(repeating: KeyCount(0, at: 1, time: F.ago(10)), count: 3)
+        let figures = ["keys": "777", "comparedRevision": "80", "comparedAt": F.ago(age).description]
+        let text = table(counts, compared: figures)
+        #expect(text.contains("777") == (age == 2), "\(text)")
+        #expect(text.contains(age == 2 ? "counted 2s ago at revision 80" : "counted 10s ago at revision 1"), "\(text)")
     }
 
     @Test("Counts at different revisions are no difference, and an old count is shown as old")
