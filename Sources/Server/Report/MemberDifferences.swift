@@ -41,10 +41,9 @@ package struct MemberDifferences {
     /// The count of the probes, or that of a comparison at a later revision.
     private static func newestCount(of member: MemberStatus, _ evidence: [MemberEvidence]) -> KeyCount? {
         guard let probed = member.keyCount, let figures = evidence.first(where: { [$0].includes(member) })?.figures,
+            let revision = figures["comparedRevision"].flatMap({ Int64($0) }), revision > probed.revision ?? .max,
             let keys = figures["keys"].flatMap({ Int64($0) }),
-            let revision = figures["comparedRevision"].flatMap({ Int64($0) }),
-            let time = figures["comparedAt"].flatMap({ Timestamp($0) }), time >= probed.time,
-            revision > probed.revision ?? .max
+            let time = figures["comparedAt"].flatMap({ Timestamp($0) }), time >= probed.time
         else { return member.keyCount }
         return KeyCount(keys, at: revision, time: time)
     }
