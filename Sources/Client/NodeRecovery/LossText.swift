@@ -60,8 +60,6 @@ struct LossText {
         }
     }
 
-    static func writes(_ count: Int) -> String { "\(count) \(count == 1 ? "write" : "writes")" }
-
     // MARK: One line
 
     private func column(_ line: HistoryLine, beside other: HistoryLine) -> [String] {
@@ -73,7 +71,7 @@ struct LossText {
         let time: String = line == .storage ? evidence.storage?.plan.shownTime.map { ", \($0)" } ?? "" : ""
         let last: String = revision.map { "revision \($0)\(time)" } ?? (own?.isNone == true ? "none" : "unknown")
         let only: String =
-            own.map { $0.isNone ? "nothing" : $0.count > 0 ? amount($0) : "up to \(Self.writes($0.unverified))" }
+            own.map { $0.isNone ? "nothing" : $0.count > 0 ? amount($0) : "up to \($0.unverified.counted("write"))" }
             ?? "unknown"
         return [
             facts.lines.cluster(of: line)?.text ?? "unknown",
@@ -84,7 +82,7 @@ struct LossText {
 
     private func amount(_ own: UnsharedWrites) -> String {
         let isLowerBound: Bool = own.unverified > 0 || own.comparedRequests != nil
-        return (isLowerBound ? "at least " : "") + Self.writes(own.count)
+        return (isLowerBound ? "at least " : "") + own.count.counted("write")
             + (own.sharedRevision > 0 ? " after revision \(own.sharedRevision)" : "")
     }
 
@@ -136,11 +134,12 @@ struct LossText {
             let log: String =
                 own.unverified == 0
                 ? "has the last write of its log"
-                : "shows no sign of the last \(Self.writes(own.unverified)) of its log"
+                : "shows no sign of the last \(own.unverified.counted("write")) of its log"
             return "unknown: the database of this disk cannot be read; \(other) \(log)"
         case .compared(let own):
             let reach: String = own.sharedRevision > 0 ? "revision \(own.sharedRevision)" : "no revision"
-            return "unknown: the comparison has reached \(reach); \(Self.writes(own.unverified)) of \(name) after that "
+            return
+                "unknown: the comparison has reached \(reach); \(own.unverified.counted("write")) of \(name) after that "
                 + "may be compacted in \(other), or may never have been there"
         }
     }
@@ -162,7 +161,7 @@ struct LossText {
             controller.cluster == facts.lines.cluster(of: fromDisk ? .disk : .storage),
             let highest = controller.record.history?.highestRevision, highest > reach
         {
-            lines = ["at least \(Self.writes(Int(highest - reach))); the cluster had revision \(highest)"]
+            lines = ["at least \((highest - reach).counted("write")); the cluster had revision \(highest)"]
         }
         if facts.stored == nil { lines.append("unknown: the backups were not asked, and may be newer") }
         let alive: [String] = facts.peers.filter { !$0.serves && $0.cluster == facts.disk.identity?.cluster }.map(

@@ -24,7 +24,7 @@ struct RefusalText {
 
     /// Why `--yes` is not enough.
     func text(ofUnchosen line: GivenUpLine) -> String {
-        let count: String = LossText.writes(line.measured.writes?.count ?? 0)
+        let count: String = (line.measured.writes?.count ?? 0).counted("write")
         return "--yes does not accept the loss of \(count) that only \(loss.name(of: line.pair.line)) has\n"
             + "to accept it, run \(choosing(line.pair.other, over: line.pair.line))"
     }
