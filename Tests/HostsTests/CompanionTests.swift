@@ -14,6 +14,9 @@ struct CompanionTests {
     private func expectInstalled(_ version: RealEtcd.Version) async throws {
         let directory = try #require(version.directory)
         #expect(try await output("\(directory)/etcd", "--version").hasPrefix("etcd Version: \(version.number)\n"))
+        #expect(version.number.hasPrefix("\(version.rawValue.prefix(3))."))
+        // The rigs read the version of a downloaded etcd from the name of its folder.
+        if let named = directory.firstMatch(of: /etcd-(\d+\.\d+\.\d+)$/) { #expect(String(named.1) == version.number) }
     }
 
     @Test(.enabled(if: RealEtcd.isAvailable(.v3_4), fetch))

@@ -44,7 +44,7 @@ struct ExactBenchmark {
             let table = try await contest.shortened(by: options).run(rounds: options.rounds, options).table
             return
                 "A recorded tail of \(Text.grouped(revisions)) revisions (85 % one put of 300 bytes, 10 % one deletion, "
-                + "5 % five puts) over \(Text.grouped(keys)) keys into one etcd \(source.version.rawValue) member on "
+                + "5 % five puts) over \(Text.grouped(keys)) keys into one etcd \(source.version.number) member on "
                 + "disk with `fsync` on, restored from the snapshot; Lodestone's time includes its start. make-mirror "
                 + "is stopped once it is in step, lets \(Text.grouped(mirrored)) revisions go by, and is let go; its "
                 + "processor time is not measured.\n\n"

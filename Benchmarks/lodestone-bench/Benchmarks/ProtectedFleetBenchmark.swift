@@ -99,8 +99,8 @@ struct ProtectedFleetBenchmark {
         let own: Double = (after.processor - before.processor).seconds / minutes
         var rows: [Row] = [("CPU of the controller in a minute", Text.seconds(own))]
         for (version, seconds) in stock {
-            rows.append(("of `etcdctl endpoint health` \(version.rawValue) every 10 s", Text.seconds(seconds)))
-            rows.append(("ratio to etcdctl \(version.rawValue)", Text.ratio(own / seconds)))
+            rows.append(("of `etcdctl endpoint health` \(version.number) every 10 s", Text.seconds(seconds)))
+            rows.append(("ratio to etcdctl \(version.number)", Text.ratio(own / seconds)))
         }
         rows += [
             behind,

@@ -3,7 +3,7 @@ import TestSupport
 import Testing
 
 /// A controller whose clocks skip idle time, at a bucket that counts requests; `Tests/Rigs/Age` has the stories.
-@Suite(.enabled(if: RealEtcd.isAvailable(.v3_5) && geteuid() == 0, "run as root, after scripts/fetch-companions"))
+@Suite(.enabled(if: RealEtcd.isAvailable(.v3_5_30) && geteuid() == 0, "run as root, after scripts/fetch-companions"))
 struct SkippedTimeTests {
     @Test("A day of backups, a steady hour and a restore stay within their budgets")
     func budget() async throws { try await Self.check("budget") }

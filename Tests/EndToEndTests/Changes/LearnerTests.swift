@@ -23,7 +23,7 @@ struct LearnerTests {
                 """
             let size = Soak.isLong ? 3 : 1
             let applied = try await controller.apply(
-                ControllerFixture.manifest("orders", size: size, version: "3.5.30", more: more))
+                ControllerFixture.manifest("orders", size: size, version: EtcdNumber.v3_5_30, more: more))
             try #require(applied.status == 0, "\(applied.errors)")
             let first = try await cluster.settle("has a learner") {
                 $0.status.conditions[.learnersReady]?.status == .true

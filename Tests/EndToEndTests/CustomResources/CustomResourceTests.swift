@@ -7,7 +7,9 @@ import Testing
 @Suite(.enabled(if: ResourceRig.isPossible, PodRig.needs), .timeLimit(.minutes(20)))
 struct CustomResourceTests {
     private static let sample = [
-        "--namespace=shop", "--set=image.repository=registry.example/etcd,etcd.size=1,etcd.gateway=true",
+        "--namespace=shop",
+        "--set=image.repository=registry.example/etcd,etcd.size=1,etcd.gateway=true,"
+            + "image.tag=v\(EtcdNumber.v3_5_30),etcd.version=\(EtcdNumber.v3_5_30)",
     ]
 
     @Test("An application's chart has its own etcd, whose data outlives the chart, the definitions and the namespace")
@@ -40,7 +42,7 @@ struct CustomResourceTests {
             #expect(try await shop.etcdctl("cart-client", "get", "greeting").contains("hello"))
             try await shop.rig.kubectl("apply", "-f", definitions)
             try await shop.rig.kubectl("wait", "--for=condition=Established", "-f", definitions)
-            _ = try await shop.apply(ControllerFixture.manifest("cart", size: 1, version: "3.5.30"))
+            _ = try await shop.apply(ControllerFixture.manifest("cart", size: 1, version: EtcdNumber.v3_5_30))
             try await shop.wait("ec/cart")
 
             try await Self.restoreNamespace(of: shop)
@@ -67,7 +69,7 @@ struct CustomResourceTests {
     func lostGateway() async throws {
         try await ResourceRig.run { shop, _ in
             for name in ["old", "new"] {
-                _ = try await shop.apply(ControllerFixture.manifest(name, size: 1, version: "3.5.30"))
+                _ = try await shop.apply(ControllerFixture.manifest(name, size: 1, version: EtcdNumber.v3_5_30))
             }
             let gateway: Value = [
                 "apiVersion": "lodestone.dev/v1alpha1", "kind": "EtcdGateway",
@@ -179,7 +181,9 @@ struct CustomResourceTests {
     @Test("The manifests of the tutorial work with kubectl, and their clusters outlive the records")
     func tutorial() async throws {
         let page = try #require(readTextFile("\(Project.root)/docs/tutorial.md"))
-        let manifests = page.matches(of: /(?s)<<'?END'?\n(.*?)\nEND/).map { $0.1.replacing("$version", with: "3.5.30") }
+        let manifests = page.matches(of: /(?s)<<'?END'?\n(.*?)\nEND/).map {
+            $0.1.replacing("$version", with: EtcdNumber.v3_5_30)
+        }
         try #require(manifests.count == 4)
         try await ResourceRig.run { shop, process in
             // The inspection comes before its cluster.
@@ -199,7 +203,8 @@ struct CustomResourceTests {
                 "-n", "shop", "create", "secret", "generic", "root", "--from-literal=username=root",
                 "--from-literal=password=one")
             let users = "  auth: {enabled: true, secretRef: {name: root}}"
-            _ = try await shop.apply(ControllerFixture.manifest("shop2", size: 1, version: "3.5.30", more: users))
+            _ = try await shop.apply(
+                ControllerFixture.manifest("shop2", size: 1, version: EtcdNumber.v3_5_30, more: users))
             try await shop.wait("ec/shop2")
             try await shop.rig.kubectl("-n", "shop", "delete", "em/move-shop", "ei/shop-often")
             #expect(try await shop.record("em/move-shop")[path: "status", "freezeTime"] != nil, "the freeze stays")
@@ -252,7 +257,8 @@ struct CustomResourceTests {
     func ownCertificate() async throws {
         try await ResourceRig.run { shop, _ in
             let own = "  tls: {secretRef: {name: own}}"
-            _ = try await shop.apply(ControllerFixture.manifest("orders", size: 1, version: "3.5.30", more: own))
+            _ = try await shop.apply(
+                ControllerFixture.manifest("orders", size: 1, version: EtcdNumber.v3_5_30, more: own))
             #expect(try await shop.message(of: "ec/orders", for: "NotAccepted").hasPrefix("spec.tls.secretRef: Secret"))
             let authority = try CertificateAuthority(commonName: "team", lifetime: .seconds(86400))
             let service = "shop-orders.etcd.svc.cluster.local"
@@ -283,7 +289,8 @@ struct CustomResourceTests {
     func idleFleet() async throws {
         try await ResourceRig.run { shop, _ in
             let backups = "  backup: {interval: 24h, log: {interval: 5s}}"
-            _ = try await shop.apply(ControllerFixture.manifest("orders", size: 1, version: "3.5.30", more: backups))
+            _ = try await shop.apply(
+                ControllerFixture.manifest("orders", size: 1, version: EtcdNumber.v3_5_30, more: backups))
             try await shop.wait("ec/orders")
             let inspections = (1..<1000).map { number -> Value in
                 [

@@ -6,7 +6,9 @@ import Testing
 ///
 /// The controller runs outside Kubernetes, with a token of the chart's service account.
 struct ResourceRig {
-    static let images = "image.repository=registry.example/lodestone,etcd.repository=registry.example/etcd"
+    static let images =
+        "image.repository=registry.example/lodestone,etcd.repository=registry.example/etcd,"
+        + "etcd.versions={\(EtcdNumber.v3_5_30)}"
     static let isPossible = PodRig.isPossible && !Companions.versions(of: "helm").isEmpty
 
     let rig: PodRig

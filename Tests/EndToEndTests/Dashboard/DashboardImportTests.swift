@@ -204,7 +204,7 @@ struct DashboardImportTests {
     private static func checkCreation(_ browser: Browser, _ fixture: ControllerFixture) async throws {
         try await browser.run("location.hash = '#/create'")
         try await enter("orders", into: "#field-name", browser)
-        try await enter("3.4.23", into: "#field-version", browser)
+        try await enter(EtcdNumber.v3_4, into: "#field-version", browser)
         try await enter("1", into: "#field-size", browser)
         try await enter("much", into: "#field-quota", browser)
         try await DashboardTests.press("Create…", browser)

@@ -17,7 +17,7 @@ struct DiagnoseTests {
         metadata: {name: orders, annotations: {example.com/login: S3CRET-annotation}}
         spec:
           size: 1
-          version: 3.4.23
+          version: \(EtcdNumber.v3_4)
           tls: {automatic: true}
           backup: {interval: 1h}
           auth: {enabled: true, secretRef: {name: root}}

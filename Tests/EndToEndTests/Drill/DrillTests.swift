@@ -26,7 +26,7 @@ struct DrillTests {
             #expect(output.contains("\(backup.status.hashKV ?? -1)") && output.contains("Recovery"), "\(output)")
             let drilled = try #require(try await fixture.record(EtcdCluster.self, "orders"))
             let result = try #require(drilled.status.drill?.history.first)
-            #expect(result.verdict == .passed && result.backup == "first" && result.version == "3.4.23")
+            #expect(result.verdict == .passed && result.backup == "first" && result.version == EtcdNumber.v3_4)
             #expect(result.hashKV == backup.status.hashKV && result.keys == backup.status.keys)
             #expect(result.leases == 2 && result.revision == backup.status.revision)
             let recovery = try #require(result.recoveryTime)

@@ -38,7 +38,8 @@ struct ClientAccess: Equatable, Sendable {
         flags.append("--endpoints=\(endpoints.joined(separator: ","))")
         flags += ["--dial-timeout=10s", "--command-timeout=10s"]
         if !password.isEmpty { flags.append("--user=root:\(password)") }
-        return try await ChildProcess.run("\(RealEtcd.Version.v3_5_30.directory ?? "")/etcdctl", flags + arguments)
+        let tools = [RealEtcd.Version.v3_5_30, .v3_5_16, .v3_4].compactMap(\.directory).first ?? "/usr/bin"
+        return try await ChildProcess.run("\(tools)/etcdctl", flags + arguments)
     }
 
     /// Runs etcdctl until it succeeds, and returns what it printed.

@@ -139,7 +139,7 @@ final class KubeadmNode: Sendable {
           \(encryptsSecrets ? "- {name: encryption-provider-config, value: /etc/kubernetes/enc/enc.yaml}" : "")
         etcd:
           local:
-            imageTag: 3.5.30-0
+            imageTag: \(EtcdNumber.v3_5_30)-0
             extraArgs:
             - {name: listen-client-urls, value: "\(clientURL)"}
             - {name: advertise-client-urls, value: "\(clientURL)"}

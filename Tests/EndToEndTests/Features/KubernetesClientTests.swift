@@ -19,7 +19,8 @@ struct KubernetesClientTests {
             let first = try await KubernetesServer(cluster.access)
             try await first.create("before")
 
-            try await controller.succeed("upgrade", "orders", "--to", "3.5.30", "--wait", timeout: .seconds(240))
+            try await controller.succeed(
+                "upgrade", "orders", "--to", EtcdNumber.v3_5_30, "--wait", timeout: .seconds(240))
             try await first.create("upgraded")
             try await first.waitForCache(["before", "upgraded"])
 

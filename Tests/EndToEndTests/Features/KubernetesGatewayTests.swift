@@ -23,7 +23,8 @@ struct KubernetesGatewayTests {
 
             // Each drain replaces all members, and so the leader.
             for command in [
-                "upgrade orders --to 3.5.30 --wait", "host drain local", "host uncordon local", "host drain rack2",
+                "upgrade orders --to \(EtcdNumber.v3_5_30) --wait", "host drain local", "host uncordon local",
+                "host drain rack2",
                 "host uncordon rack2", "migrate orders copy --way-back --automatic", "migrate rollback orders-to-copy",
             ] {
                 try await controller.succeed(

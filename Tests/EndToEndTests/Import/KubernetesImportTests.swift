@@ -136,7 +136,7 @@ struct KubernetesImportTests {
         let pod = """
             {"metadata": {"name": "db-0", "labels": {"app": "db"}}, "spec": {"hostname": "db-0", "subdomain": "members",
               "volumes": [{"name": "tls", "secret": {"secretName": "db-server"}}],
-              "containers": [{"name": "etcd", "image": "registry.example/etcd:v3.4.23",
+              "containers": [{"name": "etcd", "image": "registry.example/etcd:v\(EtcdNumber.v3_4)",
                 "ports": [{"name": "client", "containerPort": \(port)}],
                 "volumeMounts": [{"name": "tls", "mountPath": "/tls"}],
                 "args": ["--listen-client-urls=https://0.0.0.0:\(port)", "--cert-file=/tls/tls.crt",

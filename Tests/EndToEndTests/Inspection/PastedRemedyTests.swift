@@ -165,15 +165,15 @@ struct PastedRemedyTests {
     func migrations() async throws {
         let new = try #require(RealEtcd.Version.v3_5_30.directory)
         try await ControllerFixture.run(extraArguments: ["--etcd-dir", new]) { fixture, _ in
-            try await fixture.apply(ControllerFixture.manifest("orders", size: 1, version: "3.5.30"))
+            try await fixture.apply(ControllerFixture.manifest("orders", size: 1, version: EtcdNumber.v3_5_30))
             try await fixture.waitForCluster("orders")
             try await fixture.succeed("load", "orders", "--keys", "20")
 
-            let refusal = try await fixture.lodestone("upgrade", "orders", "--to", "3.4.23")
+            let refusal = try await fixture.lodestone("upgrade", "orders", "--to", EtcdNumber.v3_4)
             try await Self.run(try #require(Remedy(stored: refusal.errors).commands.first).arguments, fixture)
             let copy = try #require(try await fixture.record(EtcdMigration.self, "orders-to-orders-v3-4"))
             #expect(copy.status.phase == .ready && copy.status.proof?.verdict == .equal)
-            #expect(try await fixture.waitForCluster("orders-v3-4").status.version == "3.4.23")
+            #expect(try await fixture.waitForCluster("orders-v3-4").status.version == EtcdNumber.v3_4)
 
             try await fixture.succeed("migrate", "orders", "next")
             try await fixture.succeed("delete", "em", "orders-to-next")
@@ -220,7 +220,8 @@ struct PastedRemedyTests {
         defer { engine.shutdown() }
         try await ControllerFixture.run(extraArguments: directories.flatMap { ["--etcd-dir", $0] }) { fixture, _ in
             let flag = "  args: {enable-v2: \"true\"}"
-            try await fixture.apply(ControllerFixture.manifest("orders", size: 1, version: "3.5.30", more: flag))
+            try await fixture.apply(
+                ControllerFixture.manifest("orders", size: 1, version: EtcdNumber.v3_5_30, more: flag))
             let member = try await fixture.waitForCluster("orders").status.members[0]
             let store = try EtcdV2Store(engine: engine, url: member.endpoint)
             _ = try await store.put("/old", "1")

@@ -38,7 +38,7 @@ struct SilentClusterTests {
             let traffic = try ClientTraffic.start(at: cluster.status.members.map(\.endpoint), rate: 100)
             let start = ContinuousClock.now
             let steps: [(second: Int, command: [String])] = [
-                (120, ["upgrade", "orders", "--to", "3.5.30", "--wait"]), (240, ["defrag", "orders"]),
+                (120, ["upgrade", "orders", "--to", EtcdNumber.v3_5_30, "--wait"]), (240, ["defrag", "orders"]),
                 (330, ["move-leader", "orders"]), (420, ["restart", "orders"]),
             ]
             var found: [String: Finding] = [:]

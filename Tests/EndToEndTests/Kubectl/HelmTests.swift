@@ -74,7 +74,7 @@ struct HelmTests {
         metadata:
           name: {{ .Values.name }}
         spec:
-          version: "3.4.23"
+          version: "\(EtcdNumber.v3_4)"
           size: 1
           deletionProtection: false
           backup:

@@ -159,7 +159,7 @@ struct KubectlWriteTests {
             #expect(try await kubectl.refused("delete", "ec", "--all").contains(protected))
             #expect(try await kubectl.refused("delete", "-f", try kubectl.file(manifest)).contains(protected))
             // This version is not installed, and --force would delete the cluster and make a new one.
-            let other = try kubectl.file(manifest.replacing("3.4.23", with: "3.4.22"))
+            let other = try kubectl.file(manifest.replacing(EtcdNumber.v3_4, with: "3.4.22"))
             #expect(try await kubectl.refused("apply", "--force", "-f", other).contains(protected))
             #expect(try await kubectl.refused("replace", "--force", "-f", other).contains(protected))
             #expect(try await kubectl.refused("scale", "ec/orders", "--replicas=2").contains("spec.replicas"))

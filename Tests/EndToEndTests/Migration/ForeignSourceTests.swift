@@ -46,7 +46,8 @@ struct ForeignSourceTests {
                 try await fixture.record(EtcdMigration.self, "old-to-small")?.status.phase == .ready
             }
 
-            try await fixture.succeed("migrate", "old", "new", "--etcd-version", "3.4.23", "--size", "1", "--automatic")
+            try await fixture.succeed(
+                "migrate", "old", "new", "--etcd-version", EtcdNumber.v3_4, "--size", "1", "--automatic")
             let copy = try await fixture.waitForCluster("new")
             #expect(copy.spec.args == ["max-request-bytes": "10485760", "max-txn-ops": "2000"])
             try await source.end()

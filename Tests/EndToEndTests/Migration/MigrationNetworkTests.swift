@@ -26,7 +26,8 @@ struct MigrationNetworkTests {
                     """)
                 try await fixture.succeed("wait", "ec/orders", "--for", "condition=Ready", "--timeout", "60s")
                 let writer = try await SteadyWriter.start(at: endpoint)
-                try await fixture.succeed("migrate", "orders", "orders2", "--size", "1", "--etcd-version", "3.4.23")
+                try await fixture.succeed(
+                    "migrate", "orders", "orders2", "--size", "1", "--etcd-version", EtcdNumber.v3_4)
 
                 for fault in [FaultyProxy.Fault.cut(afterBytes: 0), .hang(afterBytes: 0), .cut(afterBytes: 3000)] {
                     proxy.set(fault)

@@ -168,7 +168,7 @@ struct MigrationTroubleTests {
                 """)
             try await fixture.succeed("wait", "ec/orders", "--for", "condition=Ready", "--timeout", "60s")
             try await fixture.succeed(
-                "migrate", "orders", "orders2", "--automatic", "--size", "1", "--etcd-version", "3.4.23")
+                "migrate", "orders", "orders2", "--automatic", "--size", "1", "--etcd-version", EtcdNumber.v3_4)
             #expect(try await Etcdctl.attempt(endpoint, ["put", "a", "b"]).errors.contains("corrupt cluster"))
             try await fixture.succeed("delete", "ec", "orders", "--unprotect")
             #expect(try await Etcdctl.attempt(endpoint, ["put", "a", "b"]).status == 0)

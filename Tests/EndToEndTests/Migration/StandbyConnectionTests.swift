@@ -18,7 +18,7 @@ struct StandbyConnectionTests {
           name: orders
           annotations: {\(hasTLS ? "lodestone.dev/drop-old-clients: \"true\"" : "")}
         spec:
-          version: "3.4.23"
+          version: "\(EtcdNumber.v3_4)"
           size: 1
           args: {bcrypt-cost: "4"}
           auth: {enabled: true, secretRef: {name: root}}

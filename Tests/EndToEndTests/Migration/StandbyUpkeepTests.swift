@@ -17,7 +17,7 @@ struct StandbyUpkeepTests {
     }
 
     private func start(_ fixture: ControllerFixture, size: Int) async throws -> String {
-        try await fixture.apply(ControllerFixture.manifest("orders", size: 1, version: "3.4.23"))
+        try await fixture.apply(ControllerFixture.manifest("orders", size: 1, version: EtcdNumber.v3_4))
         let endpoint = try await fixture.waitForCluster("orders").status.members[0].endpoint
         try await fixture.succeed("migrate", "orders", "standby", "--standby", "--size", "\(size)")
         return endpoint
@@ -57,8 +57,8 @@ struct StandbyUpkeepTests {
         let new = try #require(RealEtcd.Version.v3_5_30.directory)
         try await ControllerFixture.run(extraArguments: ["--etcd-dir", new, "--upgrade-watch", "1s"]) { fixture, _ in
             let source = try await start(fixture, size: 1)
-            try await fixture.succeed("upgrade", "orders", "--to", "3.5.30")
-            let upgraded = try await whole(fixture, "has the version") { $0.version == "3.5.30" }
+            try await fixture.succeed("upgrade", "orders", "--to", EtcdNumber.v3_5_30)
+            let upgraded = try await whole(fixture, "has the version") { $0.version == EtcdNumber.v3_5_30 }
             #expect(upgraded.restore?.seeding == 1)
             try fixture.destroy(upgraded.members[0])
             try await whole(fixture, "is refilled") { $0.restore?.seeding == 2 }

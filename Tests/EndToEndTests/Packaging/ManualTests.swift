@@ -5,7 +5,8 @@ import Testing
 /// The commands of the manual's task pages work as they are written; `Tests/Rigs/Manual/run` describes how they run.
 @Suite(
     .enabled(
-        if: Companions.kubeadm != nil && !Companions.kubectl.isEmpty && RealEtcd.isAvailable(.v3_5_30),
+        if: Companions.kubeadm != nil && !Companions.kubectl.isEmpty && RealEtcd.isAvailable(.v3_5_16)
+            && RealEtcd.isAvailable(.v3_5_30),
         "run scripts/fetch-companions"))
 struct ManualTests {
     private static let script = "\(Project.root)/Tests/Rigs/Manual/run"

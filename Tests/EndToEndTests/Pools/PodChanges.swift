@@ -22,7 +22,8 @@ struct PodChanges {
 
     func useFromOtherNamespace() async throws {
         try await story.cluster.apply(["apiVersion": "v1", "kind": "Namespace", "metadata": ["name": "other"]])
-        let manifest = ControllerFixture.manifest("x", version: "3.5.16", more: "  placement: {pool: kubernetes}")
+        let manifest = ControllerFixture.manifest(
+            "x", version: EtcdNumber.v3_5_16, more: "  placement: {pool: kubernetes}")
         let result = try await controller.apply(manifest.replacing("name: x", with: "name: x\n  namespace: other"))
         #expect(result.status == 1 && result.errors.contains("spec.placement.pool"), "\(result)")
         #expect(try await !rig.pods.keys.contains { $0.hasPrefix("other-") })
@@ -31,7 +32,8 @@ struct PodChanges {
     /// A cluster whose Pod fits no node shows the scheduler's words, and starts when its spec is corrected.
     func askForTooMuch() async throws {
         let more = "  placement: {pool: kubernetes}\n  resources: {memory: 500Gi}"
-        try await controller.apply(ControllerFixture.manifest("large", size: 1, version: "3.5.16", more: more))
+        try await controller.apply(
+            ControllerFixture.manifest("large", size: 1, version: EtcdNumber.v3_5_16, more: more))
         try await controller.wait(for: EtcdCluster.self, "large", until: "has the reason of the scheduler") {
             $0.status.conditions.contains { $0.message.contains("3 Insufficient memory") }
         }
@@ -97,27 +99,29 @@ struct PodChanges {
     func upgrade(fromImage: Bool) async throws {
         let (pods, ids) = (try await rig.pods.mapValues(\.uid), try await story.ids)
         if fromImage {
-            let images: Value = ["3.5.30": "registry.example/etcd:v3.5.30"]
+            var images: Value = [:]
+            images[EtcdNumber.v3_5_30] = .string("registry.example/etcd:v\(EtcdNumber.v3_5_30)")
             try await story.patch(EtcdHostPool.self, "kubernetes", spec: ["etcdImages": images])
             for name in pods.keys {
-                try await controller.wait(for: EtcdHost.self, name, until: "has etcd 3.5.30") {
-                    $0.status.etcdVersions.contains("3.5.30")
+                try await controller.wait(for: EtcdHost.self, name, until: "has etcd \(EtcdNumber.v3_5_30)") {
+                    $0.status.etcdVersions.contains(EtcdNumber.v3_5_30)
                 }
             }
         } else {
             try await addRelease()
         }
         try await story.keepingQuorum {
-            try await controller.succeed("upgrade", "orders", "--to", "3.5.30", "--wait", timeout: .seconds(300))
+            try await controller.succeed(
+                "upgrade", "orders", "--to", EtcdNumber.v3_5_30, "--wait", timeout: .seconds(300))
         }
-        try await story.settle("is upgraded") { $0.status.members.allSatisfy { $0.version == "3.5.30" } }
+        try await story.settle("is upgraded") { $0.status.members.allSatisfy { $0.version == EtcdNumber.v3_5_30 } }
         #expect(try await rig.pods.mapValues(\.uid) == pods)
         #expect(try await story.ids == ids)
     }
 
     private func addRelease() async throws {
         let host = try await controller.record(EtcdHost.self, try await story.member(leading: true).host)
-        let folder = "etcd-v3.5.30-linux-\(try #require(host).status.architecture)"
+        let folder = "etcd-v\(EtcdNumber.v3_5_30)-linux-\(try #require(host).status.architecture)"
         let (path, programs) = (controller.file("\(folder).tar.gz"), try #require(RealEtcd.Version.v3_5_30.directory))
         let packed = try await ChildProcess.run(
             "/usr/bin/tar",

@@ -6,7 +6,8 @@ import Testing
 struct PodNeighbours {
     private static let name = "default-orders-0"
     private static let manifest = ControllerFixture.manifest(
-        "orders", size: 1, version: "3.5.16", more: "  placement: {pool: kubernetes}\n  resources: {memory: 1Gi}")
+        "orders", size: 1, version: EtcdNumber.v3_5_16,
+        more: "  placement: {pool: kubernetes}\n  resources: {memory: 1Gi}")
 
     let rig: PodRig
     let controller: ControllerFixture

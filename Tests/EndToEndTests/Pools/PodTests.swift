@@ -61,7 +61,7 @@ struct PodTests {
             let versions = ["--etcd-dir", try #require(RealEtcd.Version.v3_5_16.directory)]
             try await ControllerFixture.run(extraArguments: versions) { controller, _ in
                 try await rig.addPool(to: controller, versions: [.v3_5_16])
-                try await controller.apply(ControllerFixture.manifest("orders", size: 1, version: "3.5.16"))
+                try await controller.apply(ControllerFixture.manifest("orders", size: 1, version: EtcdNumber.v3_5_16))
                 let source = try await controller.waitForCluster("orders").status.members[0].endpoint
                 #expect(source.contains("//127.0.0.1:"))
                 _ = try await Etcdctl.run(source, ["put", "colour", "green"])

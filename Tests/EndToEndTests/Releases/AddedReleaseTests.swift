@@ -25,12 +25,15 @@ struct AddedReleaseTests {
             try await fixture.waitForCluster("far")
             #expect(directoryEntries(fixture.file("host/members/.releases")).isEmpty, "no member needs it yet")
             let versions = try Value(json: try await fixture.succeed("versions", "-o", "json"))
-            #expect(versions["best"] == "3.4.23" && versions["available"] == ["3.4.23", "3.5.30"], "\(versions.json)")
-            #expect(try await fixture.succeed("versions").contains(/3\.4\.23 +1 +1 .* default\/far/))
+            #expect(versions["best"] == .string(EtcdNumber.v3_4), "\(versions.json)")
+            let available: Value = [.string(EtcdNumber.v3_4), .string(EtcdNumber.v3_5_30)]
+            #expect(versions["available"] == available, "\(versions.json)")
+            #expect(
+                try await fixture.succeed("versions").contains(try Regex("\(EtcdNumber.v3_4) +1 +1 .* default/far")))
             #expect(try await !fixture.succeed("versions", "-n", "other").contains("far"))
 
             try await fixture.succeed(
-                "upgrade", "far", "--to", "3.5.30", "--rehearse", "--wait", timeout: .seconds(300))
+                "upgrade", "far", "--to", EtcdNumber.v3_5_30, "--rehearse", "--wait", timeout: .seconds(300))
             try await eventually("the agent has rehearsed") {
                 try await fixture.succeed("events").contains("Rehearsed")
             }
@@ -38,16 +41,16 @@ struct AddedReleaseTests {
             try await fixture.wait(for: EtcdHost.self, "rack2", until: "is cordoned") {
                 $0.status.observedGeneration == $0.metadata.generation
             }
-            try await fixture.apply(ControllerFixture.manifest("near", size: 1, version: "3.5.30"))
+            try await fixture.apply(ControllerFixture.manifest("near", size: 1, version: EtcdNumber.v3_5_30))
             try await fixture.waitForCluster("near", timeout: .seconds(180))
             try await eventually("both machines have it", timeout: .seconds(60)) {
-                try await fixture.succeed("etcd", "list").contains(/3\.5\.30 .* Stored +2 +2/)
+                try await fixture.succeed("etcd", "list").contains(try Regex("\(EtcdNumber.v3_5_30) .* Stored +2 +2"))
             }
-            let refused = try await fixture.lodestone("etcd", "remove", "3.5.30")
+            let refused = try await fixture.lodestone("etcd", "remove", EtcdNumber.v3_5_30)
             #expect(refused.status == 1 && refused.errors.contains("in use by EtcdCluster default/far and 1 more"))
 
             try await fixture.succeed("delete", "ec", "far", "near", "--unprotect")
-            try await fixture.succeed("etcd", "remove", "3.5.30")
+            try await fixture.succeed("etcd", "remove", EtcdNumber.v3_5_30)
             let places = [
                 "\(fixture.data)/releases", "\(fixture.data)/members/.releases", fixture.file("host/members/.releases"),
             ]
@@ -77,10 +80,10 @@ struct AddedReleaseTests {
         #expect(directoryEntries("\(fixture.data)/releases").isEmpty)
     }
 
-    /// Packs the local etcd 3.5.30 like an official release, and adds it from a server that redirects.
+    /// Packs the local etcd 3.5 like an official release, and adds it from a server that redirects.
     private static func add(for architecture: String, with fixture: ControllerFixture) async throws {
         let (folder, programs) = (
-            "etcd-v3.5.30-linux-\(architecture)", try #require(RealEtcd.Version.v3_5_30.directory)
+            "etcd-v\(EtcdNumber.v3_5_30)-linux-\(architecture)", try #require(RealEtcd.Version.v3_5_30.directory)
         )
         let packed = try await ChildProcess.run(
             "/usr/bin/tar",
@@ -91,9 +94,9 @@ struct AddedReleaseTests {
             fixture.file("SHA256SUMS"), "\u{FEFF}\(Hex.encode(SHA256.hash(archive))) *\(folder).tar.gz\r\n")
         let server = try HTTPServer(options: HTTPServerOptions()) { request in
             switch request.path {
-            case ["v3.5.30", "\(folder).tar.gz"]:
+            case ["v\(EtcdNumber.v3_5_30)", "\(folder).tar.gz"]:
                 HTTPServerResponse(status: 302, headers: [HTTPServerField("Location", "blob?key=1")], body: .bytes([]))
-            case ["v3.5.30", "blob"]: HTTPServerResponse(status: 200, headers: [], body: .bytes(archive))
+            case ["v\(EtcdNumber.v3_5_30)", "blob"]: HTTPServerResponse(status: 200, headers: [], body: .bytes(archive))
             default: .text("no such file", status: 404)
             }
         }
@@ -103,8 +106,9 @@ struct AddedReleaseTests {
             let (mirror, sums) = ("http://127.0.0.1:\(server.port)", ["--sums", fixture.file("SHA256SUMS")])
             let missing = try await fixture.call(["etcd", "add", "\(mirror)/x?token=secret"] + sums)
             #expect(missing.errors.contains("\(mirror)/x: the server answers with status 404"), "\(missing)")
-            let added = try await fixture.succeed(all: ["etcd", "add", "\(mirror)/v3.5.30/\(folder).tar.gz"] + sums)
-            #expect(added.contains("etcd 3.5.30 for \(architecture) added"))
+            let added = try await fixture.succeed(
+                all: ["etcd", "add", "\(mirror)/v\(EtcdNumber.v3_5_30)/\(folder).tar.gz"] + sums)
+            #expect(added.contains("etcd \(EtcdNumber.v3_5_30) for \(architecture) added"))
         }
     }
 
@@ -126,16 +130,17 @@ struct AddedReleaseTests {
             #expect(try await fixture.call(["upgrade", "orders", "--retry"]).errors.contains("has no stopped change"))
             let pid = try #require(try await fixture.record(EtcdCluster.self, "orders")?.status.members.first?.pid)
             let rehearsed = try await fixture.call(
-                ["upgrade", "orders", "--to", "3.5.30", "--rehearse", "--wait"], .seconds(300))
+                ["upgrade", "orders", "--to", EtcdNumber.v3_5_30, "--rehearse", "--wait"], .seconds(300))
             #expect(rehearsed.status == 1 && rehearsed.errors.contains("RehearsalFailed"), "\(rehearsed)")
             #expect(try await fixture.record(EtcdCluster.self, "orders")?.status.members.first?.pid == pid)
             try await fixture.succeed("patch", "ec", "orders", "-p", #"{"spec":{"rehearseUpgrades":null}}"#)
-            let stopped = try await fixture.call(["upgrade", "orders", "--to", "3.5.30", "--wait"], .seconds(300))
+            let stopped = try await fixture.call(
+                ["upgrade", "orders", "--to", EtcdNumber.v3_5_30, "--wait"], .seconds(300))
             #expect(stopped.status == 1 && stopped.errors.contains("`lodestone upgrade orders --retry`"), "\(stopped)")
             try writeTextFile(binaries.file("repaired"), "")
             try await fixture.succeed("upgrade", "orders", "--retry", "--wait", timeout: .seconds(300))
             let cluster = try #require(try await fixture.record(EtcdCluster.self, "orders"))
-            #expect(cluster.status.members.map(\.version) == ["3.5.30"] && cluster.metadata.generation == 3)
+            #expect(cluster.status.members.map(\.version) == [EtcdNumber.v3_5_30] && cluster.metadata.generation == 3)
         }
     }
 }

@@ -6,7 +6,7 @@ import Testing
 @Suite(
     .serialized,
     .enabled(
-        if: KubeadmNode.isAvailable && !Companions.kubectl.isEmpty && geteuid() == 0,
+        if: KubeadmNode.isAvailable && RealEtcd.isAvailable(.v3_5_16) && !Companions.kubectl.isEmpty && geteuid() == 0,
         "run as root, after scripts/fetch-companions"))
 struct NodeNightTests {
     /// The stories of one night follow each other on the same nodes.
@@ -32,20 +32,25 @@ struct NodeNightTests {
     /// etcd 3.5.1 to 3.5.19 keeps a member that kubeadm has promoted as a learner in its database.
     static let oldNights: [String] = ["broken_member erased_node two_nodes_lost all_lost kubeadm_goes_on"]
 
-    static let longNights: [(String, String, String)] =
+    static let longNights: [(String, String, RealEtcd.Version)] =
         ["kubeadm", "kubespray"].flatMap { layout in
-            allNights.map { ($0, layout, $0 == "all_lost_a_year_later" ? "3.5.16" : "3.5.30") }
-        } + kubeadmNights.map { ($0, "kubeadm", "3.5.30") } + oldNights.map { ($0, "kubeadm", "3.5.16") }
-    static let nights: [(String, String, String)] = Soak.isLong ? longNights : [("broken_member", "kubeadm", "3.5.16")]
+            allNights.map {
+                ($0, layout, $0 == "all_lost_a_year_later" ? RealEtcd.Version.v3_5_16 : RealEtcd.Version.v3_5_30)
+            }
+        } + kubeadmNights.map { ($0, "kubeadm", RealEtcd.Version.v3_5_30) }
+        + oldNights.map { ($0, "kubeadm", RealEtcd.Version.v3_5_16) }
+    static let nights: [(String, String, RealEtcd.Version)] =
+        Soak.isLong ? longNights : [("broken_member", "kubeadm", RealEtcd.Version.v3_5_16)]
 
     @Test("One command on each affected node repairs the cluster, and no write is lost", arguments: nights)
-    func night(stories: String, layout: String, first: String) async throws {
-        let companions = "\(Project.root)/.build-companions"
+    func night(stories: String, layout: String, first: RealEtcd.Version) async throws {
+        let etcd = try #require(first.directory)
+        let next = try #require(RealEtcd.Version.v3_5_30.directory)
         let environment: [String: String] = [
             // cp1 needs an API server for the joins anyway, so the short night starts no second one.
             "NODES_API_SERVERS": Soak.isLong ? "2" : "1",
             "PATH": "/usr/bin:/bin", "NODES_LAYOUT": layout, "NODES_SEED": "\(TestSeed.of(layout) % 32768)",
-            "NODES_ETCD": "\(companions)/etcd-\(first)", "NODES_NEXT_ETCD": "\(companions)/etcd-3.5.30",
+            "NODES_ETCD": etcd, "NODES_NEXT_ETCD": next,
         ]
         let names: [String] = stories.split(separator: " ").map { String($0) }
         try await withTemporaryDirectory { directory in

@@ -125,7 +125,8 @@ struct RestoreTests {
             try await fixture.succeed("delete", "ec", "orders", "--unprotect")
             try await fixture.succeed("delete", "eb", "older", "newer")
             let source = [
-                "--source-cluster", "orders", "--latest", "--etcd-version", "3.4.23", "--size", "1", "--revision-bump",
+                "--source-cluster", "orders", "--latest", "--etcd-version", EtcdNumber.v3_4, "--size", "1",
+                "--revision-bump",
                 "0",
             ]
             let draft = try await fixture.succeed(all: ["restore", "copy", "--dry-run"] + source)

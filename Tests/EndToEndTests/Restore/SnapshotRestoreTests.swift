@@ -14,7 +14,7 @@ struct SnapshotRestoreTests {
             let output = try await fixture.succeed("restore", "copy", "--from-file", "\(path).gz", "--size", "1")
             #expect(output.contains(hash) && output.contains("snapshot.db.gz"), "\(output)")
             let copy = try await fixture.waitForCluster("copy")
-            #expect(copy.spec.version == "3.4.23" && copy.status.restore?.keys == 301)
+            #expect(copy.spec.version == EtcdNumber.v3_4 && copy.status.restore?.keys == 301)
             #expect(directoryEntries(fixture.data + "/members/.restore").isEmpty)
 
             // The command for etcdctl names the members, and the data is there.

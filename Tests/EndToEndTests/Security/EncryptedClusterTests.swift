@@ -15,7 +15,7 @@ struct EncryptedClusterTests {
           name: orders
         \(metadata)
         spec:
-          version: "3.4.23"
+          version: "\(EtcdNumber.v3_4)"
           size: 3
           args: {bcrypt-cost: "4"}
         \(spec)

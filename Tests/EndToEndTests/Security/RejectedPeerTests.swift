@@ -14,7 +14,8 @@ struct RejectedPeerTests {
                 try #require(nat.status == 0, "\(nat.errors)")
                 try await rig.addPool(to: controller, versions: [.v3_5_30])
                 try await controller.apply(
-                    ControllerFixture.manifest("orders", version: "3.5.30", more: "  placement: {pool: kubernetes}"))
+                    ControllerFixture.manifest(
+                        "orders", version: EtcdNumber.v3_5_30, more: "  placement: {pool: kubernetes}"))
                 try await controller.wait(
                     for: EtcdCluster.self, "orders", until: "names the cause", timeout: .seconds(180)
                 ) {

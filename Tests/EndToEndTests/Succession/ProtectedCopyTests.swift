@@ -60,7 +60,8 @@ struct ProtectedCopyTests {
             try await fixture.succeed("delete", "em", "orders-to-standby")
             try await fixture.succeed("delete", "ec", "orders", "--unprotect")
             try await fixture.succeed(
-                "restore", "lost", "--source-cluster", "orders", "--latest", "--etcd-version", "3.4.23", "--size", "1",
+                "restore", "lost", "--source-cluster", "orders", "--latest", "--etcd-version", EtcdNumber.v3_4,
+                "--size", "1",
                 "--revision-bump", "0")
             let lost = try await fixture.waitForCluster("lost")
             #expect(lost.spec.tls == source.spec.tls && lost.spec.auth == source.spec.auth)

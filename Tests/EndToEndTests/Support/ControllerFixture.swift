@@ -251,7 +251,7 @@ final class ControllerFixture: Sendable {
 
     /// A manifest of a Local cluster.
     static func manifest(
-        _ name: String, size: Int = 3, version: String = "3.4.23", more: String = ""
+        _ name: String, size: Int = 3, version: String = EtcdNumber.v3_4, more: String = ""
     ) -> String {
         """
         apiVersion: lodestone.dev/v1alpha1

@@ -25,15 +25,18 @@ struct UpgradeTests {
                 at: before.status.members.map(\.endpoint), rate: Soak.rounds(60, long: ClientTraffic.usualRate))
 
             let missing = try await fixture.lodestone("upgrade", "orders", "--to", "3.5.99")
-            #expect(missing.status == 1 && missing.errors.contains("installed versions: 3.4.23, 3.5.30"), "\(missing)")
+            #expect(
+                missing.status == 1
+                    && missing.errors.contains("installed versions: \(EtcdNumber.v3_4), \(EtcdNumber.v3_5_30)"),
+                "\(missing)")
             let flag = try await fixture.apply(
                 ControllerFixture.manifest("orders", more: "  args: {no-such-flag: \"1\"}"))
             #expect(flag.status == 1 && flag.errors.contains("remove it from spec.args"), "\(flag)")
-            let plan = try await fixture.succeed("upgrade", "orders", "--to", "3.5.30", "--dry-run")
+            let plan = try await fixture.succeed("upgrade", "orders", "--to", EtcdNumber.v3_5_30, "--dry-run")
             #expect(plan.contains("\(before.status.leader) (leader)") && plan.contains("now: 3 of 3"), "\(plan)")
-            #expect(try await fixture.record(EtcdCluster.self, "orders")?.spec.version == "3.4.23")
+            #expect(try await fixture.record(EtcdCluster.self, "orders")?.spec.version == EtcdNumber.v3_4)
 
-            try await fixture.succeed("upgrade", "orders", "--to", "3.5.30", "--wait", timeout: .seconds(240))
+            try await fixture.succeed("upgrade", "orders", "--to", EtcdNumber.v3_5_30, "--wait", timeout: .seconds(240))
             let after = try #require(try await fixture.record(EtcdCluster.self, "orders"))
             let report = try await traffic.end()
             print("clients during the upgrade: \(report)")
@@ -44,14 +47,17 @@ struct UpgradeTests {
                 )
             }
 
-            #expect(after.status.members.allSatisfy { $0.settings?.version == "3.5.30" && $0.formerSettings == nil })
+            #expect(
+                after.status.members.allSatisfy {
+                    $0.settings?.version == EtcdNumber.v3_5_30 && $0.formerSettings == nil
+                })
             let last = after.status.members.max { $0.startTime ?? .distantPast < $1.startTime ?? .distantPast }
             #expect(last?.name == before.status.leader, "the leader is restarted last")
             let rollout = try #require(after.status.rollout)
-            #expect(rollout.from == "3.4.23" && rollout.stopReason.isEmpty && rollout.readMicroseconds ?? 0 > 0)
+            #expect(rollout.from == EtcdNumber.v3_4 && rollout.stopReason.isEmpty && rollout.readMicroseconds ?? 0 > 0)
             let backup = try #require(try await fixture.record(EtcdBackup.self, rollout.backup))
-            #expect(backup.status.phase == .succeeded && backup.status.etcdVersion == "3.4.23")
-            let back = try await fixture.lodestone("upgrade", "orders", "--to", "3.4.23")
+            #expect(backup.status.phase == .succeeded && backup.status.etcdVersion == EtcdNumber.v3_4)
+            let back = try await fixture.lodestone("upgrade", "orders", "--to", EtcdNumber.v3_4)
             #expect(back.status == 1 && back.errors.contains("cannot read the data"), "\(back)")
         }
     }
@@ -67,7 +73,7 @@ struct UpgradeTests {
             let before = try await fixture.waitForCluster("orders")
             let traffic = try ClientTraffic.start(at: before.status.members.map(\.endpoint))
             let plan = try await fixture.succeed("upgrade", "orders", "--to", newest, "--dry-run")
-            #expect(plan.contains("3.5.30") && plan.contains(newest), "\(plan)")
+            #expect(plan.contains(EtcdNumber.v3_5_30) && plan.contains(newest), "\(plan)")
             try await fixture.succeed("upgrade", "orders", "--to", newest, "--wait", timeout: .seconds(400))
             let report = try await traffic.end()
             print("clients during both upgrades: \(report)")
@@ -103,7 +109,7 @@ struct UpgradeTests {
     func idleThroughTwoReleases() async throws {
         let newest = RealEtcd.Version.v3_7.number
         try await ControllerFixture.run(extraArguments: FeatureCluster.etcdDirectories) { fixture, _ in
-            try await fixture.apply(ControllerFixture.manifest("orders", size: 1, version: "3.5.30"))
+            try await fixture.apply(ControllerFixture.manifest("orders", size: 1, version: EtcdNumber.v3_5_30))
             let endpoint = try await fixture.waitForCluster("orders").status.members[0].endpoint
             let engine = HTTPEngine(name: "idle")
             defer { engine.shutdown() }
@@ -163,7 +169,7 @@ struct UpgradeTests {
                 let plain = try await fixture.waitForCluster(name).status.members.map(\.endpoint)
                 let traffic = try ClientTraffic.start(at: plain)
                 for tls in ["", "  tls: {automatic: true}"] {
-                    try await fixture.apply(ControllerFixture.manifest(name, version: "3.5.30", more: tls))
+                    try await fixture.apply(ControllerFixture.manifest(name, version: EtcdNumber.v3_5_30, more: tls))
                     for _ in 0..<10 {
                         try await Task.sleep(for: .milliseconds(Int.random(in: 0...2500, using: &random)))
                         try await fixture.killAndStart(&controller)
@@ -176,7 +182,7 @@ struct UpgradeTests {
                         return cluster.status.readyMembers == 3 && cluster.status.action == nil
                             && cluster.status.conditions[.progressing]?.reason == "UpToDate"
                             && cluster.status.members.allSatisfy {
-                                $0.version == "3.5.30" && ($0.settings?.tls == .required) == !tls.isEmpty
+                                $0.version == EtcdNumber.v3_5_30 && ($0.settings?.tls == .required) == !tls.isEmpty
                             }
                     }
                     // Plain connections would delay the change to TLS.

@@ -40,13 +40,15 @@ struct FleetRolloutTests {
             }
             let missing = try await fixture.call(["rollout", "start", "up", "--to", "3.5.99", "--dry-run"])
             #expect(missing.status == 3 && missing.output.contains("3.5.99 is not installed"), "\(missing)")
-            let plan = try await fixture.call(["rollout", "start", "up", "--to", "3.5.30", "--dry-run"]).output
-            #expect(plan.contains("3.4.23 -> 3.5.30") && plan.contains("no way back"), "\(plan)")
+            let plan = try await fixture.call(["rollout", "start", "up", "--to", EtcdNumber.v3_5_30, "--dry-run"])
+                .output
+            #expect(
+                plan.contains("\(EtcdNumber.v3_4) -> \(EtcdNumber.v3_5_30)") && plan.contains("no way back"), "\(plan)")
             #expect(try await fixture.records(EtcdRollout.self).isEmpty)
 
             let waves =
                 "[{percent: 10, soak: 1s}, {percent: 50, atOnce: 2, soak: 1s}, {atOnce: 3, soak: 1s, approval: true}]"
-            try await fixture.apply(Self.rollout("up", "  change: {version: 3.5.30}\n  waves: \(waves)"))
+            try await fixture.apply(Self.rollout("up", "  change: {version: \(EtcdNumber.v3_5_30)}\n  waves: \(waves)"))
             for wave in Soak.isLong ? [0, 1] : [1] {
                 try await fixture.wait(for: EtcdRollout.self, "up", until: "begins a wave", timeout: .seconds(600)) {
                     $0.status.waves.dropFirst(wave).first?.startTime != nil
@@ -57,13 +59,13 @@ struct FleetRolloutTests {
                 for: EtcdRollout.self, "up", until: "needs an approval", timeout: .seconds(600)
             ) { $0.status.reason == "ApprovalNeeded" || $0.status.phase == .stopped }
             try #require(held.status.phase == .waiting, "\(held.status.message)")
-            let old = try await fixture.records(EtcdCluster.self).filter { $0.spec.version == "3.4.23" }
+            let old = try await fixture.records(EtcdCluster.self).filter { $0.spec.version == EtcdNumber.v3_4 }
             #expect(Set(old.map(\.displayName)) == Set(held.status.waves[2].clusters.map(\.name)) && !old.isEmpty)
             #expect(try await fixture.call(["report", "-o", "json"]).output.contains("FleetRolloutNeedsApproval"))
             try await fixture.succeed("rollout", "approve", "up")
             if Soak.isLong {
                 try await fixture.wait(for: EtcdCluster.self, "c11", until: "is under way", timeout: .seconds(600)) {
-                    $0.status.members.contains { $0.version == "3.5.30" }
+                    $0.status.members.contains { $0.version == EtcdNumber.v3_5_30 }
                 }
                 try await fixture.killAndStart(&controller)
             }
@@ -71,7 +73,8 @@ struct FleetRolloutTests {
 
             for cluster in try await fixture.records(EtcdCluster.self) {
                 #expect(
-                    cluster.status.members.allSatisfy { $0.settings?.version == "3.5.30" }, "\(cluster.displayName)")
+                    cluster.status.members.allSatisfy { $0.settings?.version == EtcdNumber.v3_5_30 },
+                    "\(cluster.displayName)")
                 #expect(cluster.metadata.generation == 2, "\(cluster.displayName) is written once")
             }
             for verifier in verifiers {

@@ -171,7 +171,9 @@ struct HarmlessComparisonTests {
         }
     }
 
-    @Test("Kept hashes renew the evidence, also while a member is away; a cluster in trouble does no other work")
+    @Test(
+        "Kept hashes renew the evidence, also while a member is away; a cluster in trouble does no other work",
+        .enabled(if: RealEtcd.isAvailable(.v3_5_30), "an etcd is missing"))
     func keptHashes() async throws {
         try await withRealEtcd(members: 3, version: .v3_5_30) { etcd in
             var comparer = try Comparer(etcd)
@@ -195,7 +197,9 @@ struct HarmlessComparisonTests {
         }
     }
 
-    @Test("A byte that changes on the disk of a running member is found by the next compaction, and then confirmed")
+    @Test(
+        "A byte that changes on the disk of a running member is found by the next compaction, and then confirmed",
+        .enabled(if: RealEtcd.isAvailable(.v3_5_16), "an etcd is missing"))
     func flippedByte() async throws {
         try await withRealEtcd(members: 3, version: .v3_5_16) { etcd in
             var comparer = try Comparer(etcd)

@@ -3,6 +3,11 @@
 
 export KUBECONFIG=$WORK/kubernetes/admin.conf HOME=$WORK
 PATH=$PWD/.build-companions/helm-4.3:$PWD/.build-companions/kubectl-1.33:$LODESTONE_GUEST/programs/bin:$PATH
+# The two versions of etcd that have images.
+older=$(scripts/find-etcd 3.5.16)
+older=${older##*-}
+newer=$(scripts/find-etcd 3.5.30)
+newer=${newer##*-}
 # The addresses of the virtual machine and of kube-apiserver in QEMU's network.
 node=10.0.2.15
 api=10.0.2.100
@@ -55,7 +60,7 @@ copy_scripts() {
 
 # Builds a disk with all layers of images that do not contain the executable. Later runs use it again.
 prepare_images() {
-    local disk=$LODESTONE_GUEST/images versions=(etcd-3.5.16 etcd-3.5.30) recipe emulator
+    local disk=$LODESTONE_GUEST/images versions=("etcd-$older" "etcd-$newer") recipe emulator
     # A debug build needs the libraries of Swift.
     mkdir -p "$WORK/lib"
     ldd "$BUILT" | awk '$3 ~ "/swift/" { print $3 }' | xargs -r install -s -t "$WORK/lib"

@@ -1,4 +1,4 @@
-# shellcheck shell=bash
+# shellcheck shell=bash disable=SC2154
 # The steps of Tests/Rigs/Kubelet/story, in their order. Source this file after guest.sh.
 # The deadlines are long, because an emulated processor runs all Pods.
 
@@ -66,8 +66,8 @@ install_with_two_commands() {
     kubectl config set-context --current --namespace fleet
 
     helm install "${chart[@]}" --set image.repository=localhost/lodestone,image.tag=1 \
-        --set 'etcd.repository=localhost/etcd,etcd.versions={3.5.16},customResources.namespaces={shop}'
-    sed s/3.5.30/3.5.16/ manifests/samples/cluster-pods.yaml | kubectl exec -i lodestone-0 -- lodestone apply -f -
+        --set "etcd.repository=localhost/etcd,etcd.versions={$older},customResources.namespaces={shop}"
+    sed "s/3.5.30/$older/" manifests/samples/cluster-pods.yaml | kubectl exec -i lodestone-0 -- lodestone apply -f -
 }
 
 serve_a_client() {
@@ -87,7 +87,7 @@ serve_a_client() {
 
 install_an_application_with_its_cluster() {
     helm install cart manifests/helm/sample-app --namespace shop --wait --timeout "${patience}s" \
-        --set image.repository=localhost/etcd,image.tag=v3.5.16,etcd.version=3.5.16,etcd.size=1,etcd.pool=kubernetes
+        --set "image.repository=localhost/etcd,image.tag=v$older,etcd.version=$older,etcd.size=1,etcd.pool=kubernetes"
     is hello greeting
     kubectl wait etcdcluster/cart --namespace shop --for condition=Ready --timeout "${patience}s"
 }
@@ -132,11 +132,11 @@ kill_a_container() {
 upgrade_etcd_in_running_pods() {
     local before
     before=$(pods .metadata.uid)
-    helm upgrade "${chart[@]}" --reuse-values --set 'etcd.versions={3.5.16,3.5.30},extraArgs={--upgrade-watch=5s}'
+    helm upgrade "${chart[@]}" --reuse-values --set "etcd.versions={$older,$newer},extraArgs={--upgrade-watch=5s}"
     eventually 600 forward
     eventually "$patience" is '0 0 0' pods '.status.ephemeralContainerStatuses[0].state.terminated.exitCode'
-    eventually 600 change '{version: "3.5.30"}'
-    eventually "$patience" is '3.5.30 3.5.30 3.5.30' members version
+    eventually 600 change "{version: \"$newer\"}"
+    eventually "$patience" is "$newer $newer $newer" members version
     serves
     is "$before" pods .metadata.uid
 }

@@ -17,7 +17,7 @@ END
     systemctl start lodestone
     ETCD_NAME=db1 ETCD_DATA_DIR=/var/lib/etcd ETCD_LISTEN_CLIENT_URLS=$url ETCD_ADVERTISE_CLIENT_URLS=$url \
         ETCD_CERT_FILE=$tls/server.crt ETCD_KEY_FILE=$tls/server.key ETCD_TRUSTED_CA_FILE=$tls/ca.crt \
-        ETCD_CLIENT_CERT_AUTH=true "$scratch/etcd/3.5.30/etcd" >>"$scratch/etcd.log" 2>&1 &
+        ETCD_CLIENT_CERT_AUTH=true "$newer/etcd" >>"$scratch/etcd.log" 2>&1 &
     eventually prod put /service/main/config '{"ttl":30}'
     touch "$scratch/time"
     lodestone wait --for ready --timeout 2m

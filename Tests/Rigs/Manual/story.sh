@@ -6,7 +6,7 @@
 start_etcd() {
     local flags
     mapfile -t flags < <(sed -n 's/^    - --/--/p' /etc/kubernetes/manifests/etcd.yaml)
-    "$scratch/etcd/3.5.30/etcd" "${flags[@]}" >>"$scratch/etcd.log" 2>&1 &
+    "$newer/etcd" "${flags[@]}" >>"$scratch/etcd.log" 2>&1 &
     echo "$!" >"$scratch/etcd.pid"
     eventually prod get health
 }
@@ -58,7 +58,7 @@ shows() { # TEXT COMMAND...
 }
 
 start_machine() {
-    cat >"$scratch/kubeadm.yaml" <<'END'
+    cat >"$scratch/kubeadm.yaml" <<END
 apiVersion: kubeadm.k8s.io/v1beta4
 kind: InitConfiguration
 localAPIEndpoint: {advertiseAddress: 10.0.0.4}
@@ -67,7 +67,7 @@ nodeRegistration: {name: cp1, criSocket: "unix:///none"}
 apiVersion: kubeadm.k8s.io/v1beta4
 kind: ClusterConfiguration
 kubernetesVersion: v1.34.0
-etcd: {local: {imageTag: 3.5.30-0}}
+etcd: {local: {imageTag: ${newer##*-}-0}}
 END
     "$companions/kubernetes/kubeadm" init phase certs all --config "$scratch/kubeadm.yaml"
     "$companions/kubernetes/kubeadm" init phase etcd local --config "$scratch/kubeadm.yaml"
@@ -148,7 +148,7 @@ after_clusters_create_and_change_a_cluster() { eventually shows 100 lodestone va
 
 after_clusters_change_the_size_or_the_settings() { eventually shows orders-2 etcdctl member list; }
 
-after_clusters_upgrade_etcd() { eventually shows '"version":"3.5.30"' etcdctl endpoint status -w json; }
+after_clusters_upgrade_etcd() { eventually shows "\"version\":\"${newer##*-}\"" etcdctl endpoint status -w json; }
 
 after_clusters_delete_a_cluster() {
     eval "$(lodestone endpoints orders --env --certificates orders-tls)"

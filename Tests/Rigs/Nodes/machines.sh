@@ -55,7 +55,7 @@ start_site() { # EXECUTABLE EMPTY-DIRECTORY
     ip link add name site address 02:00:00:00:00:01 type bridge
     ip address add 10.0.0.1/24 dev site
     ip link set site up
-    use_etcd "${NODES_ETCD:-$companions/etcd-3.5.30}"
+    use_etcd "${NODES_ETCD:-$("$project/scripts/find-etcd" 3.5.30)}"
     cd "$scratch" || exit
 }
 

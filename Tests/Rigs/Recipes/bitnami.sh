@@ -14,7 +14,7 @@ states() { # old|new
     done
 }
 
-kubectl -n shop apply -f "$here/bitnami.yaml"
+sed "s/:v3.5.30$/:v$version/" "$here/bitnami.yaml" | kubectl -n shop apply -f -
 kubectl -n shop rollout status statefulset/etcd --timeout 3m
 eventually old endpoint health
 old put /routes/a one

@@ -19,7 +19,8 @@ uses_gateway() {
 }
 
 helm install cart "$project/manifests/helm/sample-app" -n shop --kube-as-user team --wait \
-    --set image.repository=registry.example/etcd,shellImage=registry.example/lodestone:1,etcd.size=1
+    --set image.repository=registry.example/etcd,shellImage=registry.example/lodestone:1,etcd.size=1 \
+    --set "image.tag=v$version,etcd.version=$version"
 lodestone wait ec/cart -n shop --for condition=Logged --timeout 3m
 follow
 eventually uses_gateway

@@ -2,15 +2,17 @@ import Glibc
 
 extension RealEtcd {
     /// The etcd releases that tests run against.
+    ///
+    /// When Debian has moved on, `scripts/find-etcd` takes a later patch release. Use `number` for the version.
     public enum Version: String, Sendable, CaseIterable, CustomStringConvertible {
         /// 3.4.23: that of Debian 12 in `/usr/bin`, elsewhere fetched by `scripts/fetch-companions`.
         case v3_4 = "3.4"
         /// 3.5.1, fetched by `scripts/fetch-companions`; `LODESTONE_ETCD_35` names another binary.
         case v3_5 = "3.5"
-        /// 3.5.16 of Debian 13, fetched by `scripts/fetch-companions`.
+        /// 3.5.16 of Debian 13 or one with its defects, fetched by `scripts/fetch-companions`.
         case v3_5_16 = "3.5.16"
-        /// 3.5.30, fetched by `scripts/fetch-companions`: a Status needs the role root, and a watch of a future revision
-        /// answers no progress request.
+        /// 3.5.30 or later, fetched by `scripts/fetch-companions`: a Status needs the role root, and a watch of a
+        /// future revision answers no progress request.
         case v3_5_30 = "3.5.30"
         /// A release of 3.6, which no package repository has: `etcd`, `etcdctl` and `etcdutl` of any release page, in
         /// `.build-companions/etcd-3.6`, or in the directory that `LODESTONE_ETCD_36` names.
@@ -19,14 +21,15 @@ extension RealEtcd {
         case v3_7 = "3.7"
 
         /// The release as a person says it.
-        public var description: String { "etcd \(rawValue)" }
+        public var description: String { "etcd \(self == .v3_5_16 || self == .v3_5_30 ? number : rawValue)" }
 
-        /// The full version that the release prints.
+        /// The full version that the release prints; the raw value if it is not here.
         public var number: String {
             switch self {
-            case .v3_4: "3.4.23"
-            case .v3_5: "3.5.1"
-            case .v3_5_16, .v3_5_30: rawValue
+            case .v3_4: Self.number34
+            case .v3_5: Self.number35
+            case .v3_5_16: Self.number3516
+            case .v3_5_30: Self.number3530
             case .v3_6: Self.number36
             case .v3_7: Self.number37
             }
@@ -44,10 +47,16 @@ extension RealEtcd {
             }
         }
 
-        private static let companions: String = Companions.directory
-        private static let directory34 = ["/usr/bin", "\(companions)/etcd-3.4.23"].first {
-            system("'\($0)/etcd' --version 2>/dev/null | grep -q '^etcd Version: 3[.]4[.]'") == 0
+        func requiredDirectory() throws -> String {
+            guard let directory else {
+                throw TestSupportError("\(self) is not installed: run scripts/setup and scripts/fetch-companions.")
+            }
+            return directory
         }
+
+        private static let companions: String = Companions.directory
+        private static let directory34: String? =
+            printedVersion(in: "/usr/bin")?.hasPrefix("3.4.") == true ? "/usr/bin" : find("3.4.23")
         private static let directory35: String? = {
             var candidates: [String] = []
             if let given = getenv("LODESTONE_ETCD_35") { candidates.append(String(cString: given)) }
@@ -55,20 +64,32 @@ extension RealEtcd {
             guard let binary = candidates.first(where: { access($0, X_OK) == 0 }) else { return nil }
             return String(binary.dropLast("/etcd".count))
         }()
-        private static let directory3516 = companion("3.5.16")
-        private static let directory3530 = companion("3.5.30")
+        private static let directory3516 = find("3.5.16")
+        private static let directory3530 = find("3.5.30")
         private static let directory36 = getenv("LODESTONE_ETCD_36").map { String(cString: $0) } ?? companion("3.6")
         private static let directory37 = getenv("LODESTONE_ETCD_37").map { String(cString: $0) } ?? companion("3.7")
+        private static let number34: String = printedVersion(in: directory34) ?? "3.4"
+        private static let number35: String = printedVersion(in: directory35) ?? "3.5"
+        private static let number3516: String = printedVersion(in: directory3516) ?? "3.5.16"
+        private static let number3530: String = printedVersion(in: directory3530) ?? "3.5.30"
         private static let number36: String = printedVersion(in: directory36) ?? "3.6"
         private static let number37: String = printedVersion(in: directory37) ?? "3.7"
 
         private static func printedVersion(in directory: String?) -> String? {
-            guard let directory, let pipe = popen("'\(directory)/etcd' --version", "r") else { return nil }
+            guard let directory, let line = firstLine(of: "'\(directory)/etcd' --version") else { return nil }
+            return line.split(separator: " ").last.map { String($0) }
+        }
+
+        private static func find(_ version: String) -> String? {
+            firstLine(of: "'\(Project.root)/scripts/find-etcd' \(version)")
+        }
+
+        private static func firstLine(of command: String) -> String? {
+            guard let pipe = popen("\(command) 2>/dev/null", "r") else { return nil }
             defer { pclose(pipe) }
-            var line = [UInt8](repeating: 0, count: 80)
-            let length = fread(&line, 1, line.count, pipe)
-            let first = String(decoding: line.prefix(length), as: UTF8.self).split(separator: "\n").first ?? ""
-            return first.split(separator: " ").last.map { String($0) }
+            var bytes = [UInt8](repeating: 0, count: 4096)
+            let length = fread(&bytes, 1, bytes.count, pipe)
+            return String(decoding: bytes.prefix(length), as: UTF8.self).split(separator: "\n").first.map { String($0) }
         }
 
         private static func companion(_ version: String) -> String? {

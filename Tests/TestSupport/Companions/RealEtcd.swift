@@ -21,9 +21,7 @@ public final class RealEtcd: Sendable {
     private init(
         count: Int, version: Version, tls: TLS?, extraArguments: [String], environment: [String: String]
     ) throws {
-        guard let binaries = version.directory else {
-            throw TestSupportError("\(version) is not installed: run scripts/setup and scripts/fetch-companions.")
-        }
+        let binaries = try version.requiredDirectory()
         let directory = try TemporaryDirectory("etcd")
         let scheme = tls == nil ? "http" : "https"
         let members = try (0..<count).map { index in
@@ -94,7 +92,7 @@ public final class RealEtcd: Sendable {
         guard member.process?.isRunning != true else {
             throw TestSupportError("Member \(member.name) runs already.")
         }
-        let binaries = version?.directory ?? member.binaryDirectory
+        let binaries = try version?.requiredDirectory() ?? member.binaryDirectory
         let process = try await ChildProcess.start(
             "\(binaries)/etcd", arguments(of: member), environment: environment, output: member.logFile)
         state.withLock {
