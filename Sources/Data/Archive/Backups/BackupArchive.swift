@@ -155,12 +155,12 @@ public struct BackupArchive: Sendable {
     /// What `confirm` and `protection` find, but for the mark of a withdrawal; an intact backup in a bucket needs no listing.
     package func presence(of id: BackupID) async throws -> (manifest: BackupManifest, protection: ObjectProtection) {
         try await forgettingFailed(id) {
-            guard let bucket = storage as? S3Storage else {
+            guard storage.isBucket else {
                 return (try await confirm(id), try await protection(of: id))
             }
             let manifest: BackupManifest = try await manifest(of: id)
             // After any surprise, the listing names the cause.
-            guard let data = try? await bucket.details(of: try id.key(of: manifest.stored.name)),
+            guard let data = try? await storage.details(of: try id.key(of: manifest.stored.name)),
                 data.byteCount == Int(manifest.stored.size), !data.protection.isHidden,
                 manifest.stored.encryption.map({ keys?.contains($0.keyID) ?? false }) ?? true
             else { return (try await confirm(id), try await protection(of: id)) }

@@ -92,7 +92,7 @@ struct BackupManifestReader: Sendable {
         }
         do {
             return try await read(BackupID.manifestName)
-        } catch let error as ArchiveError where error.code == .notFound && !(storage is S3Storage) {
+        } catch let error as ArchiveError where error.code == .notFound && !storage.isBucket {
             // A sealing through rclone was interrupted. Its files can be read as a directory too.
             return try await read(BackupID.nextManifestName)
         }

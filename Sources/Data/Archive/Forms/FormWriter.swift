@@ -78,7 +78,7 @@ final class FormWriter {
         -> Int
     {
         // A bucket needs fewer requests for an object in memory.
-        if bytes.count <= smallSize || storage is S3Storage {
+        if bytes.count <= smallSize || storage.isBucket {
             var content: [UInt8] = []
             if bytes.count <= smallSize {
                 content = try stored(bytes, as: key, form: form)

@@ -50,8 +50,9 @@ struct FormerKeySearch {
     }
 
     private func read(_ item: Item) async throws -> ByteStream {
-        guard let bucket = objects.storage as? S3Storage else { return try await objects.storage.read(item.object.key) }
-        if let version = item.version { return try await bucket.beginning(of: version) }
-        return try await bucket.read(item.object.key, limit: ObjectSealer.headerLimit(of: item.object))
+        if let version = item.version, let versioned = objects.storage as? any VersionedStorage {
+            return try await versioned.beginning(of: version)
+        }
+        return try await objects.storage.read(item.object.key, limit: ObjectSealer.headerLimit(of: item.object))
     }
 }

@@ -48,11 +48,12 @@ package struct ControllerSignals: Sendable {
     }
 
     /// Whether the storage finds one name more cheaply than it lists; Amazon charges 12.5 times as much for a listing.
-    package var hasBell: Bool { storage is S3Storage }
+    package var hasBell: Bool { storage.isBucket }
 
     /// Whether the signals may have news for the controller of a generation.
     package func isRinging(for generation: Int64) async throws -> Bool {
-        try await (storage as? S3Storage)?.exists(try key(.bell, generation + 1)) ?? true
+        guard hasBell else { return true }
+        return try await storage.exists(try key(.bell, generation + 1))
     }
 
     /// Removes a bell if the storage allows it; one that stays only costs listings.

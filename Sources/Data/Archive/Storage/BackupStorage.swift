@@ -12,6 +12,9 @@ public protocol BackupStorage: Sendable {
     /// The storage as messages name it: `directory /var/backups/etcd`.
     var location: String { get }
 
+    /// Whether it is a bucket, which charges for each request, and stores or replaces a whole object with one.
+    var isBucket: Bool { get }
+
     /// The address of an object as a person would search for it: a path or a URL.
     func address(of key: ObjectKey) -> String
 
@@ -33,6 +36,15 @@ public protocol BackupStorage: Sendable {
     ///
     /// - Throws: `ArchiveError` with the code `notFound`, here or when the first piece is read.
     func read(_ key: ObjectKey) async throws -> ByteStream
+
+    /// At least the first `limit` bytes of an object that is not empty; nil reads all.
+    func read(_ key: ObjectKey, limit: Int?) async throws -> ByteStream
+
+    /// Whether an object exists.
+    func exists(_ key: ObjectKey) async throws -> Bool
+
+    /// The size and the protection of an object, from one request; nil if only a listing shows the size.
+    func details(of key: ObjectKey) async throws -> (byteCount: Int, protection: ObjectProtection)?
 
     /// All objects below a prefix, at any depth, in the order of their keys. An empty prefix lists everything.
     func list(below prefix: ObjectKey) async throws -> [StoredObject]
@@ -81,6 +93,20 @@ public protocol BackupStorage: Sendable {
 }
 
 extension BackupStorage {
+    /// False, because most storages have files.
+    public var isBucket: Bool { false }
+
+    /// Reads the whole object, of which the caller takes the beginning.
+    public func read(_ key: ObjectKey, limit: Int?) async throws -> ByteStream { try await read(key) }
+
+    /// Looks for the object in a listing of its directory.
+    public func exists(_ key: ObjectKey) async throws -> Bool {
+        try await list(below: try ObjectKey(Array(key.directory))).contains { $0.key == key }
+    }
+
+    /// Nil, because a listing of files costs no more.
+    public func details(of key: ObjectKey) async throws -> (byteCount: Int, protection: ObjectProtection)? { nil }
+
     /// Publishes the bytes from a staging file.
     public func store(_ bytes: [UInt8], as key: ObjectKey) async throws { try await storeStaged(bytes, as: key) }
 

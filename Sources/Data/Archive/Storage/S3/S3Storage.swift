@@ -54,6 +54,9 @@ public struct S3Storage: BackupStorage {
     /// The location as messages name it.
     public var location: String { place.location }
 
+    /// True.
+    public var isBucket: Bool { true }
+
     /// The object's `s3://` address.
     public func address(of key: ObjectKey) -> String { place.address(of: key.description) }
 
@@ -77,7 +80,7 @@ public struct S3Storage: BackupStorage {
     public func read(_ key: ObjectKey) async throws -> ByteStream { try await read(key, limit: nil) }
 
     /// The first bytes of an object that is not empty; a download that is abandoned would still be charged.
-    func read(_ key: ObjectKey, limit: Int?) async throws -> ByteStream {
+    public func read(_ key: ObjectKey, limit: Int?) async throws -> ByteStream {
         let name: String = place.name(of: key)
         let download: S3Download = try await translatingFailures(of: subject(key)) {
             try await versions.withVersion(of: name) { version in
@@ -138,7 +141,7 @@ public struct S3Storage: BackupStorage {
         }
         try await translatingFailures(of: subject(key)) {
             // S3 reports no error for a missing object, nor for a locked object in a bucket with versions.
-            if let lock = try await lock(of: key).lock, lock.holds(at: .now) {
+            if let lock = try await facts(of: key).lock, lock.holds(at: .now) {
                 throw ArchiveError(.locked, subject(key), lock.description)
             }
             guard try await remove(key) else {
@@ -181,25 +184,19 @@ public struct S3Storage: BackupStorage {
     /// The end of the object's lock; tomorrow for a legal hold, which ends only when a user removes it.
     ///
     /// - Throws: `ArchiveError`.
-    public func keptUntil(_ key: ObjectKey) async throws -> Timestamp? { try await lock(of: key).lock?.end(at: .now) }
+    public func keptUntil(_ key: ObjectKey) async throws -> Timestamp? { try await facts(of: key).lock?.end(at: .now) }
 
     /// The lock of the version that is read.
     ///
     /// A legal hold promises no time.
     ///
     /// - Throws: `ArchiveError`.
-    public func protection(of key: ObjectKey) async throws -> ObjectProtection {
-        try await details(of: key).protection
-    }
+    public func protection(of key: ObjectKey) async throws -> ObjectProtection { try await facts(of: key).protection }
 
-    /// The size and the lock of the version that is read, from one request.
-    func details(of key: ObjectKey) async throws -> (byteCount: Int?, protection: ObjectProtection) {
-        let (found, isHidden, size): (ObjectLock?, Bool, Int?) = try await lock(of: key)
-        return (
-            size,
-            ObjectProtection(
-                lockedUntil: found?.until.flatMap { $0 > .now ? $0.wholeSeconds : nil }, isHidden: isHidden)
-        )
+    /// The size and the lock of the version that is read.
+    public func details(of key: ObjectKey) async throws -> (byteCount: Int, protection: ObjectProtection)? {
+        let found: ObjectFacts = try await facts(of: key)
+        return found.byteCount.map { ($0, found.protection) }
     }
 
     /// Names the option or the permissions with which deleted versions are read.
@@ -207,7 +204,18 @@ public struct S3Storage: BackupStorage {
         await versions.remedy(below: place.prefix.isEmpty ? "" : place.prefix + "/")
     }
 
-    private func lock(of key: ObjectKey) async throws -> (lock: ObjectLock?, isHidden: Bool, byteCount: Int?) {
+    /// What the header fields show of the version that is read.
+    private struct ObjectFacts {
+        let lock: ObjectLock?
+        let isHidden: Bool
+        let byteCount: Int?
+
+        var protection: ObjectProtection {
+            ObjectProtection(lockedUntil: lock?.until.flatMap { $0 > .now ? $0.wholeSeconds : nil }, isHidden: isHidden)
+        }
+    }
+
+    private func facts(of key: ObjectKey) async throws -> ObjectFacts {
         let name: String = place.name(of: key)
         return try await translatingFailures(of: subject(key)) {
             try await versions.withVersion(of: name) { version in
@@ -217,9 +225,9 @@ public struct S3Storage: BackupStorage {
                 else {
                     throw ArchiveError(.notFound, subject(key), "the object does not exist")
                 }
+                let size: Int? = head.header("content-length").flatMap { Int($0) }
                 return (
-                    (ObjectLock(head), version != nil, head.header("content-length").flatMap { Int($0) }),
-                    head.header("etag")
+                    ObjectFacts(lock: ObjectLock(head), isHidden: version != nil, byteCount: size), head.header("etag")
                 )
             }
         }
@@ -234,7 +242,7 @@ public struct S3Storage: BackupStorage {
     func subject(_ key: ObjectKey) -> String { "\(address(of: key)) at \(place.endpoint.url)" }
 
     /// Whether a plain request finds an object.
-    func exists(_ key: ObjectKey) async throws -> Bool {
+    public func exists(_ key: ObjectKey) async throws -> Bool {
         try await translatingFailures(of: subject(key)) {
             let name: String = place.name(of: key)
             do {
