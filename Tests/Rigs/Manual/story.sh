@@ -155,7 +155,9 @@ after_clusters_delete_a_cluster() {
     eventually shows 100 etcdctl get /app/limits
 }
 
-after_migration_move_a_cluster() { eventually shows 100 lodestone value orders2 /app/limits; }
+after_migration_the_cut_over() { eventually shows 100 lodestone value orders2 /app/limits; }
+
+after_migration_cancel_or_roll_back() { shows RolledBack lodestone get em orders-to-orders2; }
 
 before_monitoring_send_messages() {
     python3 -u -c '
