@@ -18,11 +18,14 @@ package struct FileAttributes: Sendable, Equatable {
 
     /// Reads the attributes of a file, or of the target of a link; nil if it does not exist.
     package init?(of path: String) throws(SystemError) {
-        var status: stat = stat()
-        guard stat(path, &status) == 0 else {
+        let descriptor: Int32 = LinkGuard.open(path, PathWalk.pathOnly | O_CLOEXEC)
+        guard descriptor >= 0 else {
             if errno == ENOENT { return nil }
             throw .failed("stat", path)
         }
+        defer { close(descriptor) }
+        var status: stat = stat()
+        guard fstat(descriptor, &status) == 0 else { throw .failed("stat", path) }
         user = status.st_uid
         group = status.st_gid
         mode = status.st_mode & 0o7777

@@ -6,11 +6,12 @@ package typealias File = Files<SystemError>
 
 /// File operations; those that say so sync their changes to disk, so that they survive a crash.
 ///
-/// New files have mode 0600 unless another is given, and child processes inherit no descriptor.
+/// New files have mode 0600 unless another is given, and child processes inherit no descriptor. ``LinkGuard``
+/// opens and changes the files; only the functions that read a path or a directory follow every link.
 package enum Files<Failure: SystemFailure> {
     /// Opens a file; the caller closes it.
     package static func open(_ path: String, _ flags: Int32, mode: UInt32 = 0o600) throws(Failure) -> Int32 {
-        let descriptor = Glibc.open(path, flags | O_CLOEXEC, mode)
+        let descriptor = LinkGuard.open(path, flags | O_CLOEXEC, mode)
         guard descriptor >= 0 else { throw .failed("open", path) }
         return descriptor
     }
@@ -77,9 +78,9 @@ package enum Files<Failure: SystemFailure> {
         guard code == 0 else { throw .system(call: "write", path: path, code: code) }
     }
 
-    /// Appends bytes to a file, which is created if it does not exist.
+    /// Appends bytes to a file, which is created if it does not exist; a link in its place is an error.
     package static func append(_ bytes: [UInt8], to path: String) throws(Failure) {
-        let descriptor = try open(path, O_WRONLY | O_CREAT | O_APPEND)
+        let descriptor = try open(path, O_WRONLY | O_CREAT | O_APPEND | O_NOFOLLOW)
         defer { close(descriptor) }
         try write(bytes, to: descriptor, path)
     }
@@ -128,7 +129,7 @@ package enum Files<Failure: SystemFailure> {
                 try move(draft, to: path)
             } catch {
                 if isOpen { close(descriptor) }
-                unlink(draft)
+                LinkGuard.unlink(draft)
                 throw error
             }
         }
@@ -136,8 +137,11 @@ package enum Files<Failure: SystemFailure> {
 
     /// Renames a file within its file system, and syncs nothing.
     package static func move(_ old: String, to new: String) throws(Failure) {
-        guard Glibc.rename(old, new) == 0 else {
+        guard LinkGuard.rename(old, new) == 0 else {
             let code = errno
+            if code == ELOOP, LinkGuard.refusal(at: parent(new)) != nil {
+                throw .system(call: "rename", path: new, code: code)
+            }
             throw .system(call: "rename to \(new)", path: old, code: code)
         }
     }
@@ -172,11 +176,11 @@ package enum Files<Failure: SystemFailure> {
     ///
     /// An existing directory stays unchanged.
     package static func makeDirectory(_ path: String) throws(Failure) {
-        if mkdir(path, 0o700) == 0 { return try sync(parent(path)) }
+        if LinkGuard.mkdir(path, 0o700) == 0 { return try sync(parent(path)) }
         if errno == EEXIST && isDirectory(path) { return }
         guard errno == ENOENT && parent(path) != path else { throw .failed("mkdir", path) }
         try makeDirectory(parent(path))
-        guard mkdir(path, 0o700) == 0 || errno == EEXIST else { throw .failed("mkdir", path) }
+        guard LinkGuard.mkdir(path, 0o700) == 0 || errno == EEXIST else { throw .failed("mkdir", path) }
         try sync(parent(path))
     }
 
@@ -211,10 +215,10 @@ package enum Files<Failure: SystemFailure> {
     ///
     /// Symbolic links are removed, their targets are not.
     package static func removeTree(_ path: String) throws(Failure) {
-        if unlink(path) == 0 || errno == ENOENT { return }
+        if LinkGuard.unlink(path) == 0 || errno == ENOENT { return }
         guard errno == EISDIR || errno == EPERM else { throw .failed("unlink", path) }
         for name in try names(in: path) ?? [] { try removeTree("\(path)/\(name)") }
-        guard rmdir(path) == 0 || errno == ENOENT else { throw .failed("rmdir", path) }
+        guard LinkGuard.rmdir(path) == 0 || errno == ENOENT else { throw .failed("rmdir", path) }
     }
 
     /// The size of a regular file in bytes; nil if it does not exist.

@@ -13,7 +13,8 @@ public struct FileError: Error, Sendable, Equatable, CustomStringConvertible {
     }
 
     package init(_ path: String, errno code: CInt) {
-        self.init(path, SystemError.text(code).lowercased())
+        let refusal: String? = code == ELOOP ? LinkGuard.refusal(at: path) : nil
+        self.init(path, refusal ?? SystemError.text(code).lowercased())
     }
 
     public var description: String { "\(path): \(reason)" }
@@ -25,11 +26,19 @@ extension FileError: SystemFailure {
 
 /// Reads whole files.
 package enum InputFile {
-    /// Reads the bytes of a file.
+    /// Reads the bytes of a file that the user has named, through any link.
     ///
     /// - Throws: `FileError` if the file cannot be read or has more than `limit` bytes.
     package static func read(_ path: String, limit: Int) throws(FileError) -> [UInt8] {
-        let descriptor = try Files<FileError>.open(path, O_RDONLY)
+        let descriptor: Int32 = open(path, O_RDONLY | O_CLOEXEC)
+        guard descriptor >= 0 else { throw FileError(path, errno: errno) }
+        defer { close(descriptor) }
+        return try read(descriptor: descriptor, named: path, limit: limit)
+    }
+
+    /// Reads the bytes of a file that the program has found by itself, by the rule of ``LinkGuard``.
+    package static func readFound(_ path: String, limit: Int) throws(FileError) -> [UInt8] {
+        let descriptor: Int32 = try Files<FileError>.open(path, O_RDONLY)
         defer { close(descriptor) }
         return try read(descriptor: descriptor, named: path, limit: limit)
     }

@@ -8,10 +8,7 @@ package enum OutputFile {
     /// The file keeps its owner, group, mode and extended attributes.
     package static func replace(_ path: String, with bytes: [UInt8]) throws(FileError) {
         // If the path is a symbolic link, its target is replaced and the link stays.
-        let resolved = realpath(path, nil)
-        defer { free(resolved) }
-        let target = resolved.map { String(cString: $0) } ?? path
-        try write(bytes, to: target, keepsAttributes: true)
+        try write(bytes, to: try LinkGuard.destination(of: path), keepsAttributes: true)
     }
 
     /// Writes a file that only its owner can read.

@@ -20,7 +20,12 @@ package struct SystemError: SystemFailure, Equatable {
         SystemError(call: call, path: path, code: code)
     }
 
-    package var reason: String { Self.text(code) }
+    package var reason: String { Self.text(code, at: path) }
 
     package static func text(_ code: Int32) -> String { String(cString: strerror(code)) }
+
+    /// The same for a call on a path; if ``LinkGuard`` has refused it, the text names the link and the remedy.
+    package static func text(_ code: Int32, at path: String) -> String {
+        (code == ELOOP ? LinkGuard.refusal(at: path) : nil) ?? text(code)
+    }
 }

@@ -1,5 +1,6 @@
 import Glibc
 import Synchronization
+import System
 
 /// The destination of log lines: standard error, a file, or a closure.
 ///
@@ -38,9 +39,9 @@ public final class LogSink: Sendable {
     ///
     /// - Throws: ``LogFileError`` if the file cannot be opened.
     public static func file(_ path: String, format: LogFormat) throws(LogFileError) -> LogSink {
-        let descriptor = open(path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0o640)
+        let descriptor = LinkGuard.open(path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0o640)
         guard descriptor >= 0 else {
-            throw LogFileError(path: path, reason: String(cString: strerror(errno)))
+            throw LogFileError(path: path, reason: SystemError.text(errno, at: path))
         }
         return LogSink(.descriptor(descriptor, owned: true), format: format)
     }

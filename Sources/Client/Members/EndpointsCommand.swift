@@ -110,7 +110,7 @@ struct EndpointsCommand: Command {
 
     /// Writes the files, and returns their paths.
     private func write(_ files: [ClientFiles.File], to directory: String) throws -> [String] {
-        if mkdir(directory, 0o700) != 0, errno != EEXIST { throw FileError(directory, errno: errno) }
+        if LinkGuard.mkdir(directory, 0o700) != 0, errno != EEXIST { throw FileError(directory, errno: errno) }
         return try files.map { name, text in
             try OutputFile.writePrivate("\(directory)/\(name)", Array(text.utf8))
             return "\(directory)/\(name)"

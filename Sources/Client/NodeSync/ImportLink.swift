@@ -4,6 +4,7 @@ import Glibc
 import Model
 import NodeReading
 import Observers
+import System
 import Transport
 
 /// The part of `import` that links this node, and invites the others.
@@ -110,7 +111,7 @@ struct ImportLink {
     /// Removes the link and its token if a failed import has left no record.
     func withdraw(unless query: RecordQuery) async throws {
         guard try await client.find(query) == nil else { return }
-        unlink(link.path)
+        LinkGuard.unlink(link.path)
         _ = try await client.delete(Self.query(token(in: ObjectMeta(name: link.cluster, namespace: link.namespace))))
     }
 

@@ -58,10 +58,10 @@ struct BackupKeyFile: Sendable {
 
     /// Writes a new file that only its owner can read, and that survives a power failure.
     func create(with secret: Secret) throws {
-        let descriptor: Int32 = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
+        let descriptor: Int32 = LinkGuard.open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
         guard descriptor >= 0 else {
             let cause: String =
-                errno == EEXIST ? "it exists, and a key file is never replaced" : SystemError.text(errno)
+                errno == EEXIST ? "it exists, and a key file is never replaced" : SystemError.text(errno, at: path)
             throw CommandFailure("cannot write \(path): \(cause); name another file with --key-file")
         }
         defer { close(descriptor) }
@@ -70,7 +70,7 @@ struct BackupKeyFile: Sendable {
             try File.sync(descriptor, path)
             try File.sync(File.parent(path))
         } catch {
-            unlink(path)
+            LinkGuard.unlink(path)
             throw error
         }
     }

@@ -223,6 +223,7 @@ struct RestoreMemberCommand: Command {
             member = try MemberChoice.own(member, among: known, host: NodeFiles.hostName)
         }
         try DataDirectory.requireRightLevel(session.path(dataDirectory ?? ""))
+        try LinkGuard.require(session.path(dataDirectory ?? ""))
         guard !isDryRun else { return try await preview(feed, listed, as: member, session) }
         let directory = try DataDirectory(session.path(dataDirectory ?? ""), owner: owner, server: server(in: session))
         let (plan, summary, backup) = try await fetch(feed, to: "\(directory.draft)/snap/db", session)

@@ -64,6 +64,8 @@ package struct RestoredDirectory {
         if lstat(file, &own) == 0, own.st_mode & S_IFMT == S_IFDIR {
             for name in try File.entries(of: file) { try handOver("\(file)/\(name)") }
         }
-        guard lchown(file, status.st_uid, status.st_gid) == 0 else { throw SystemError.failed("chown", file) }
+        guard LinkGuard.chown(file, status.st_uid, status.st_gid, followsLast: false) == 0 else {
+            throw SystemError.failed("chown", file)
+        }
     }
 }

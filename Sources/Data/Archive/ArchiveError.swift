@@ -1,6 +1,7 @@
 import Etcd
 import Glibc
 public import Model
+import System
 
 /// An error while a backup is made, found, verified or deleted.
 public struct ArchiveError: RetryAdvice, Sendable, Equatable, CustomStringConvertible {
@@ -140,7 +141,7 @@ public struct ArchiveError: RetryAdvice, Sendable, Equatable, CustomStringConver
 
     /// Converts the error of a system call on a path.
     static func system(_ what: String, _ path: String, errno code: Int32) -> ArchiveError {
-        let reason = String(cString: strerror(code))
+        let reason = SystemError.text(code, at: path)
         return switch code {
         case ENOSPC, EDQUOT: ArchiveError(.storageFull, path, "\(what) failed: \(reason)")
         case ENOENT: ArchiveError(.notFound, path, "\(what) failed: \(reason)")

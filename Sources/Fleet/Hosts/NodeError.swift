@@ -104,7 +104,7 @@ extension NodeError: CustomStringConvertible {
             "\(quarantine) has no entry \(entry). It may have been deleted after its time was up."
         case .storageUnusable(let member, let problem): "Member \(member) cannot be started: \(problem)"
         case .system(let call, let path, let code):
-            "\(call) of \(path) failed: \(SystemError.text(code))."
+            "\(call) of \(path) failed: \(SystemError.text(code, at: path))."
         }
     }
 

@@ -3,6 +3,7 @@ import Crypto
 import Glibc
 import Model
 import Hosts
+import System
 import Transport
 
 /// `lodestone host join`: lets this machine join a controller.
@@ -132,8 +133,8 @@ struct HostJoinCommand: Command {
     private func give(_ path: String, toOwnerOf directory: String) throws {
         var status = stat()
         guard geteuid() == 0, stat(directory, &status) == 0, status.st_uid != 0 else { return }
-        guard chown(path, status.st_uid, status.st_gid) == 0 else {
-            throw CommandFailure("cannot change the owner of \(path) (\(String(cString: strerror(errno))))")
+        guard LinkGuard.chown(path, status.st_uid, status.st_gid, followsLast: false) == 0 else {
+            throw CommandFailure("cannot change the owner of \(path) (\(SystemError.text(errno, at: path)))")
         }
     }
 }

@@ -2,6 +2,7 @@ import Crypto
 import Etcd
 import Glibc
 import Model
+import System
 import Threads
 
 /// Verifies that the stored bytes of a backup match its manifest.
@@ -51,10 +52,10 @@ struct BackupProof {
             try copy.append(bytes)
             progress(copy.byteCount, size)
         }
-        guard link(copy.path, path) != 0 else { return summary }
+        guard LinkGuard.link(copy.path, path) != 0 else { return summary }
         guard errno != EEXIST else { throw ArchiveError(.exists, path, "this path already exists") }
         // Some file systems have no hard links.
-        guard access(path, F_OK) != 0, rename(copy.path, path) == 0 else {
+        guard access(path, F_OK) != 0, LinkGuard.rename(copy.path, path) == 0 else {
             throw ArchiveError.system("renaming the fetched file", path, errno: errno)
         }
         return summary

@@ -1,5 +1,6 @@
 public import Etcd
 import Glibc
+import System
 import Threads
 
 /// The data of a stopped member that may be the last of its cluster.
@@ -48,7 +49,7 @@ public struct SurvivingDatabase: Sendable {
             let summary = try DatabaseFile(path: path).summary(tombstones: rule)
             guard revision > 0, summary.revision > revision else { return summary }
             let earlier = "\(path).earlier"
-            defer { unlink(earlier) }
+            defer { LinkGuard.unlink(earlier) }
             try write(to: earlier)
             return try DatabaseFile(path: earlier).summary(tombstones: rule)
         }
@@ -73,7 +74,7 @@ public struct SurvivingDatabase: Sendable {
     }
 
     private func write(to target: String) throws(DatabaseError) {
-        unlink(target)
+        LinkGuard.unlink(target)
         let database = try DatabaseFile(path: path)
         let last = revision > 0 ? revision : try database.summary().revision
         _ = try DatabaseReplay(of: database, at: last, to: target).finish()

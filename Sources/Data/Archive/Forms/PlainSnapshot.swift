@@ -36,7 +36,7 @@ public struct PlainSnapshot: Sendable {
             }
             try FileTree.makeDirectories(scratch)
             let place = "\(scratch)/\(StagingFile.prefix)plain-\(String(UInt64.random(in: 0 ... .max), radix: 36))"
-            defer { unlink(place) }
+            defer { LinkGuard.unlink(place) }
             let digest = try DatabaseReplay(of: database, at: try database.summary().revision, to: place).finish()
             let copy = try FileReader(path: place, subject: database.path)
             return (copy, try copy.byteCount(), Hex.encode(digest), true)
@@ -61,8 +61,8 @@ public struct PlainSnapshot: Sendable {
         let reader = reader
         try await BlockingTask.run {
             let draft = "\(path).\(getpid()).part"
-            defer { unlink(draft) }
-            let descriptor = open(draft, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0o600)
+            defer { LinkGuard.unlink(draft) }
+            let descriptor = LinkGuard.open(draft, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0o600)
             guard descriptor >= 0 else { throw ArchiveError.system("creating a file", path, errno: errno) }
             defer { close(descriptor) }
             var position = 0

@@ -31,9 +31,9 @@ extension ChangeLog {
         try await BlockingTask.run {
             let new = path + ".replayed"
             // A killed process may have left a partial file.
-            unlink(new)
+            LinkGuard.unlink(new)
             var isDone = false
-            defer { if !isDone { unlink(new) } }
+            defer { if !isDone { LinkGuard.unlink(new) } }
             do {
                 let snapshot = try DatabaseFile(path: path)
                 let former = try snapshot.summary()

@@ -62,7 +62,7 @@ package struct StateFile: Sendable {
     package static func export(_ feed: @escaping StatePart.Feed, to path: String) async throws -> StateFile {
         let draft = "\(path).\(getpid()).part"
         let state = try await write(feed, to: draft, isSnapshot: true)
-        defer { unlink(draft) }
+        defer { LinkGuard.unlink(draft) }
         try await BlockingTask.run {
             try FileTree.perform("writing", path, try File.sync(draft))
             try FileTree.publish(draft, as: path)
@@ -167,7 +167,7 @@ package struct StateFile: Sendable {
         }
 
         func discard() {
-            if base != nil { unlink(path) }
+            if base != nil { LinkGuard.unlink(path) }
             draft.discard()
         }
 

@@ -51,7 +51,7 @@ public struct DirectoryStorage: BackupStorage {
     public func publish(_ file: StagingFile, as key: ObjectKey) async throws -> StoredObject {
         let target = self.file(of: key)
         try file.synchronize()
-        if link(file.path, target) != 0 {
+        if LinkGuard.link(file.path, target) != 0 {
             let code = errno
             guard code != EEXIST else { throw alreadyThere(key) }
             // Some file systems have no hard links. Another writer could publish between the check and the rename, but
@@ -67,7 +67,7 @@ public struct DirectoryStorage: BackupStorage {
             try FileTree.synchronize(File.parent(target))
         } catch {
             // The new name may be lost in a power failure, so the call fails and the file is deleted.
-            unlink(target)
+            LinkGuard.unlink(target)
             throw error
         }
         if key.directory.last == ChangeLog.place { hasLog.set() }
@@ -115,7 +115,7 @@ public struct DirectoryStorage: BackupStorage {
     /// - Throws: `ArchiveError`.
     public func delete(_ key: ObjectKey) async throws {
         let target = file(of: key)
-        guard unlink(target) == 0 else {
+        guard LinkGuard.unlink(target) == 0 else {
             throw errno == ENOENT || errno == ENOTDIR
                 ? ArchiveError(.notFound, "\(location), \(key)", "the object does not exist")
                 : ArchiveError.system("removing", target, errno: errno)
@@ -146,7 +146,7 @@ public struct DirectoryStorage: BackupStorage {
             guard isOwn || file.modifiedNanoseconds < oldest.nanosecondsSinceEpoch else { continue }
             let leftover = ([root] + file.components).joined(separator: "/")
             guard let lock = try? FileLock(leftover, flags: O_RDWR | O_NOFOLLOW) else { continue }
-            guard withExtendedLifetime(lock, { unlink(leftover) }) == 0 else { continue }
+            guard withExtendedLifetime(lock, { LinkGuard.unlink(leftover) }) == 0 else { continue }
             removed += 1
             FileTree.removeEmptyDirectories(from: File.parent(leftover), upTo: path)
         }

@@ -19,7 +19,8 @@ enum FileTree {
         for name in path.split(separator: "/") {
             let parent = built.isEmpty ? "/" : built
             built += "/\(name)"
-            if mkdir(built, 0o700) == 0 {
+            guard !File.isDirectory(built) else { continue }
+            if LinkGuard.mkdir(built, 0o700) == 0 {
                 try synchronize(parent)
             } else if errno != EEXIST {
                 throw .system("creating a directory", built, errno: errno)
@@ -45,7 +46,7 @@ enum FileTree {
 
     /// Gives a complete file its final name, unless another file has that name.
     static func publish(_ draft: String, as path: String) throws(ArchiveError) {
-        if link(draft, path) != 0 {
+        if LinkGuard.link(draft, path) != 0 {
             guard errno != EEXIST else { throw .system("creating a file", path, errno: EEXIST) }
             // Some file systems have no hard links, which never replace a file.
             guard access(path, F_OK) != 0 else { throw .system("creating a file", path, errno: EEXIST) }
@@ -60,7 +61,7 @@ enum FileTree {
     /// The root itself is kept.
     static func removeEmptyDirectories(from directory: String, upTo root: String) {
         var path = directory
-        while path.hasPrefix("\(root)/"), rmdir(path) == 0 {
+        while path.hasPrefix("\(root)/"), LinkGuard.rmdir(path) == 0 {
             guard let slash = path.lastIndex(of: "/") else { return }
             path = String(path[..<slash])
         }

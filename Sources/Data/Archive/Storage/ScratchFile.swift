@@ -23,9 +23,9 @@ final class ScratchFile: Sendable {
     init(in directory: String) throws(ArchiveError) {
         try FileTree.makeDirectories(directory)
         let name = "\(directory)/\(StagingFile.prefix)scratch-\(String(UInt64.random(in: 0 ... .max), radix: 36))"
-        descriptor = open(name, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0o600)
+        descriptor = LinkGuard.open(name, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0o600)
         guard descriptor >= 0 else { throw .system("creating a file", name, errno: errno) }
-        unlink(name)
+        LinkGuard.unlink(name)
         path = "/proc/self/fd/\(descriptor)"
         self.directory = directory
     }
@@ -38,7 +38,7 @@ final class ScratchFile: Sendable {
     static func removeLeftovers(in directory: String) throws(ArchiveError) {
         for file in try FileTree.files(below: directory, hidden: true) {
             guard let name = file.components.last, name.hasPrefix(StagingFile.prefix) else { continue }
-            unlink("\(directory)/\(name)")
+            LinkGuard.unlink("\(directory)/\(name)")
         }
     }
 

@@ -29,7 +29,7 @@ public final class StagingFile: Sendable {
     /// - Throws: `ArchiveError`.
     public init(in directory: String, owner: String, root: String? = nil) throws(ArchiveError) {
         let path = "\(directory)/\(Self.prefix)\(owner)-\(String(UInt64.random(in: 0 ... .max), radix: 36))"
-        let descriptor = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0o600)
+        let descriptor = LinkGuard.open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0o600)
         guard descriptor >= 0 else { throw .system("creating a file", directory, errno: errno) }
         guard Self.lock(descriptor, at: path) else {
             close(descriptor)
@@ -131,7 +131,7 @@ public final class StagingFile: Sendable {
     public func discard(isLinked: Bool = false) {
         state.withLock { state in
             guard state.descriptor >= 0 else { return }
-            unlink(path)
+            LinkGuard.unlink(path)
             close(state.descriptor)
             state.descriptor = -1
             if let root, !isLinked { FileTree.removeEmptyDirectories(from: File.parent(path), upTo: root) }

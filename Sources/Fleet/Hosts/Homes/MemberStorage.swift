@@ -135,9 +135,9 @@ struct MemberStorage {
     private func link(_ part: Part, below base: String, for member: String) throws(NodeError) -> String {
         let place = "\(base)/\(Self.prefix)\(member)-\(String(UInt64.random(in: 0 ... .max), radix: 36))"
         let target = "\(place)/\(part.rawValue)"
-        guard symlink(target, draft(of: part)) == 0 else { throw .failed("symlink", draft(of: part)) }
+        guard LinkGuard.symlink(target, draft(of: part)) == 0 else { throw .failed("symlink", draft(of: part)) }
         try LocalFiles.sync(home.path)
-        guard mkdir(place, 0o700) == 0 else { throw .failed("mkdir", place) }
+        guard LinkGuard.mkdir(place, 0o700) == 0 else { throw .failed("mkdir", place) }
         try LocalFiles.sync(base)
         var note = KeyValueText()
         note["version"] = "1"

@@ -1,3 +1,4 @@
+import Glibc
 package import Model
 import Synchronization
 import System
@@ -29,6 +30,8 @@ package final class ArchiveFiles: Sendable {
     package func append(_ bytes: [UInt8], at offset: Int64, to sha256: String) throws -> Int64 {
         let path = try draft(sha256).path
         return try appending.withLock { _ in
+            // No draft is a link, whoever has made it.
+            if LocalFiles.target(ofLink: path) != nil { try LocalFiles.removeTree(path) }
             let present = Int64(LocalFiles.size(path) ?? 0)
             guard offset == present, !bytes.isEmpty else { return present }
             guard present + Int64(bytes.count) <= EtcdRelease.sizeLimit.bytes else {
@@ -61,7 +64,8 @@ package final class ArchiveFiles: Sendable {
     /// A piece of an archive that is kept: empty at its end, and nil if there is no such archive.
     package func piece(of sha256: String, from offset: Int64) throws -> [UInt8]? {
         guard let archive = kept(sha256), let size = LocalFiles.size(archive.path) else { return nil }
-        return offset < size ? try LocalFiles.read(archive.path, from: Int(offset), upTo: Self.pieceSize) : []
+        guard offset < size else { return [] }
+        return try LocalFiles.read(archive.path, flags: O_NOFOLLOW, from: Int(offset), upTo: Self.pieceSize)
     }
 
     package func checksums() throws -> [String] {

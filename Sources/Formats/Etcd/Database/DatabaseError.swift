@@ -1,4 +1,5 @@
 import Glibc
+import System
 
 /// A database file that cannot be read or that is damaged.
 public struct DatabaseError: Error, Sendable, Equatable, CustomStringConvertible {
@@ -70,6 +71,6 @@ public struct DatabaseError: Error, Sendable, Equatable, CustomStringConvertible
     }
 
     static func unreadable(path: String, doing what: String, errno code: Int32) -> DatabaseError {
-        DatabaseError(.unreadable(code), path: path, "\(what) failed: \(String(cString: strerror(code)))")
+        DatabaseError(.unreadable(code), path: path, "\(what) failed: \(SystemError.text(code, at: path))")
     }
 }

@@ -36,9 +36,16 @@ package struct FileOwner: Sendable, Equatable {
 
     /// Gives a directory and its content to this owner.
     ///
-    /// The directory comes last, so that its new owner cannot replace the content meanwhile.
-    package func give(_ path: String) throws(FileError) {
-        for name in try Files<FileError>.names(in: path) ?? [] { try give("\(path)/\(name)") }
-        guard lchown(path, user, group) == 0 else { throw FileError(path, errno: errno) }
+    /// The directory comes last, so that its new owner cannot replace the content meanwhile. Links in it stay as
+    /// they are.
+    package func give(_ path: String) throws(FileError) { try give(path, followsLink: true) }
+
+    private func give(_ path: String, followsLink: Bool) throws(FileError) {
+        for name in try Files<FileError>.names(in: path) ?? [] where File.target(ofLink: "\(path)/\(name)") == nil {
+            try give("\(path)/\(name)", followsLink: false)
+        }
+        guard LinkGuard.chown(path, user, group, followsLast: followsLink) == 0 else {
+            throw FileError(path, errno: errno)
+        }
     }
 }

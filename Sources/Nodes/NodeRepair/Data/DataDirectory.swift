@@ -31,6 +31,7 @@ package final class DataDirectory: Sendable {
     ///
     /// - Throws: `NodeFailure` if etcd or another restore uses the directory; `FileError`.
     package init(_ path: String, owner wanted: FileOwner?, server: RancherServer? = nil) throws {
+        try LinkGuard.require("\(path)/member/snap/db")
         let found = wanted ?? FileOwner(of: "\(path)/member") ?? FileOwner(of: path)
         guard geteuid() == 0 || found?.user ?? geteuid() == geteuid() else {
             throw NodeFailure("the files in \(path) belong to another user; run the command as that user or as root")

@@ -63,7 +63,8 @@ package struct FlagEditor {
     package func rehearse(_ flags: [String: String]) throws {
         for (path, bytes) in try edited(flags) where FormerFile.exists(path) {
             let copy: String = "\(FormerFile.hidden(path)).trial"
-            defer { unlink(copy) }
+            defer { LinkGuard.unlink(copy) }
+            try LinkGuard.require(path)
             // This fails for an immutable file.
             if access(path, W_OK) != 0, [EPERM, EROFS].contains(errno) { throw FileError(path, errno: errno) }
             try Self.keep(bytes, of: path, as: copy)
@@ -89,7 +90,8 @@ package struct FlagEditor {
     private static func keep(_ bytes: [UInt8], of path: String, as kept: String) throws(FileError) {
         do throws(SystemError) {
             let attributes: FileAttributes? = try FileAttributes(of: path)
-            try File.write(bytes, through: "\(kept).new", to: kept) { (descriptor) throws(SystemError) in
+            LinkGuard.unlink("\(kept).new")
+            try File.write(bytes, through: "\(kept).new", to: kept, flags: O_EXCL) { (descriptor) throws(SystemError) in
                 try attributes?.give(to: descriptor, kept)
             }
         } catch {
@@ -102,9 +104,9 @@ package struct FlagEditor {
         let directory: String = File.parent(path)
         if !File.isDirectory(directory) {
             try Files<FileError>.makeDirectory(directory)
-            guard chmod(directory, 0o755) == 0 else { throw FileError(directory, errno: errno) }
+            guard LinkGuard.chmod(directory, 0o755) == 0 else { throw FileError(directory, errno: errno) }
         }
         try OutputFile.replace(path, with: bytes)
-        guard chmod(path, 0o644) == 0 else { throw FileError(path, errno: errno) }
+        guard LinkGuard.chmod(path, 0o644) == 0 else { throw FileError(path, errno: errno) }
     }
 }

@@ -13,13 +13,16 @@ package struct NodeFileWriter: Sendable {
     /// Whether the files are those of this node; of another node, only the shared ones are written.
     package let isOwn: Bool
     package let plan: NodeFilePlan
+    /// The paths of the files that are written, and the targets of the links that are made for them.
+    let places: [String]
     private let layout: NodeLayout
     /// The missing directories and links above the files.
     private let folders: [NodeFileSet.Entry]
 
     /// Plans the files, and changes nothing; those of `replacing` are written also if they differ.
     ///
-    /// - Throws: `NodeFailure` if a file cannot be read, or would be written to a place that is not allowed.
+    /// - Throws: `NodeFailure` if a file cannot be read, or would be written to a place that is not allowed; `FileError`
+    ///   for a link that another user controls.
     package init(
         _ set: NodeFileSet, isOwn: Bool, _ layout: NodeLayout, _ options: NodeFileWish, startsPods: Bool,
         replacing: Set<String> = []
@@ -41,13 +44,17 @@ package struct NodeFileWriter: Sendable {
             paths.contains { $0.hasPrefix(folder.path + "/") } && !FormerFile.exists(layout.files.path(folder.path))
         }
         let targets: [String] = folders.filter { !$0.content.isEmpty }.map { String(decoding: $0.bytes, as: UTF8.self) }
-        let unusual: [String] = layout.unusual(among: paths + targets, allowed: options.allowed)
+        places = paths + targets
+        let unusual: [String] = layout.unusual(among: places, allowed: options.allowed)
         guard unusual.isEmpty else {
             throw NodeFailure(
                 "the backup has node files outside the directories of \(layout.distribution); nothing was restored; "
                     + "if you expect them there, add \(NodeFileWish.allowing(unusual))")
         }
-        for entry in plan.writes { try Self.requireInRoot(NodeFiles.directory(of: entry.path), of: layout) }
+        for entry in plan.writes {
+            try Self.requireInRoot(NodeFiles.directory(of: entry.path), of: layout)
+            try LinkGuard.require(File.parent(layout.place(of: entry.path)))
+        }
     }
 
     /// An absolute link on a mounted node leads to this machine's own files.
@@ -86,15 +93,21 @@ package struct NodeFileWriter: Sendable {
             folder.content.isEmpty || !layout.files.root.isEmpty ? place : String(decoding: folder.bytes, as: UTF8.self)
         if !File.isDirectory(target) {
             try Files<FileError>.makeDirectory(target)
-            try Self.giveAttributes(of: folder, to: target)
+            let descriptor: Int32 = try Files<FileError>.open(target, O_RDONLY | O_DIRECTORY | O_NOFOLLOW)
+            defer { close(descriptor) }
+            try Self.giveAttributes(of: folder, to: descriptor, target)
         }
-        guard target == place || symlink(target, place) == 0 else { throw FileError(place, errno: errno) }
+        guard target == place || LinkGuard.symlink(target, place) == 0 else { throw FileError(place, errno: errno) }
     }
 
     /// A file whose owner this machine does not have stays with the user of the command.
-    private static func giveAttributes(of entry: NodeFileSet.Entry, to path: String) throws(FileError) {
-        if geteuid() == 0 { try entry.owner.flatMap(FileOwner.init(argument:))?.give(path) }
-        guard chmod(path, mode_t(entry.mode & 0o777)) == 0 else { throw FileError(path, errno: errno) }
+    private static func giveAttributes(of entry: NodeFileSet.Entry, to descriptor: Int32, _ path: String)
+        throws(FileError)
+    {
+        if geteuid() == 0, let owner = entry.owner.flatMap(FileOwner.init(argument:)) {
+            guard fchown(descriptor, owner.user, owner.group) == 0 else { throw FileError(path, errno: errno) }
+        }
+        guard fchmod(descriptor, mode_t(entry.mode & 0o777)) == 0 else { throw FileError(path, errno: errno) }
     }
 
     private func write(_ entry: NodeFileSet.Entry, at now: Timestamp) throws(FileError) -> String? {
@@ -103,8 +116,8 @@ package struct NodeFileWriter: Sendable {
         guard (try? layout.files.bytes(place)) != entry.bytes else { return nil }
         let draft: String = FormerFile.hidden(place) + ".restoring"
         try Files<FileError>.makeDirectory(File.parent(place))
-        unlink(draft)
-        defer { unlink(draft) }
+        LinkGuard.unlink(draft)
+        defer { LinkGuard.unlink(draft) }
         let descriptor: Int32 = try Files<FileError>.open(draft, O_WRONLY | O_CREAT | O_EXCL)
         defer { close(descriptor) }
         try Files<FileError>.write(entry.bytes, to: descriptor, draft)
@@ -116,7 +129,7 @@ package struct NodeFileWriter: Sendable {
         } catch {
             throw FileError(place, errno: error.code)
         }
-        try Self.giveAttributes(of: entry, to: draft)
+        try Self.giveAttributes(of: entry, to: descriptor, draft)
         guard futimens(descriptor, [time, time]) == 0 else {
             throw FileError(draft, errno: errno)
         }

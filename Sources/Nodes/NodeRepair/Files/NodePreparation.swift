@@ -106,7 +106,7 @@ package struct NodePreparation: Sendable {
         if writer.plan.writes.contains(where: { $0.path == file }) {
             try Files<FileError>.makeDirectory(File.parent(link))
             _ = try FormerFile.setAside(link, at: now)
-            guard symlink(file, link) == 0 else { throw FileError(link, errno: errno) }
+            guard LinkGuard.symlink(file, link) == 0 else { throw FileError(link, errno: errno) }
         }
         _ = try writer.write(at: now)
     }
@@ -243,7 +243,7 @@ package struct NodePreparation: Sendable {
                 + (moves.isEmpty ? "." : ", with new certificates and \(moves.listed).")
         ]
         let unusual: [String] = layout.unusual(
-            among: writer.plan.writes.map(\.path), allowed: [NodeRelocation.kubeletCertificate.file])
+            among: writer.places, allowed: [NodeRelocation.kubeletCertificate.file])
         if !unusual.isEmpty { notes.append("Some are in unusual places: \(unusual.listed).") }
         if !writer.plan.left.isEmpty {
             notes.append(

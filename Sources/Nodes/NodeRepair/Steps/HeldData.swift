@@ -22,11 +22,13 @@ package struct HeldData: Sendable {
             let missing: [String] = sequence(first: File.parent(place), next: File.parent).prefix {
                 !File.isDirectory($0)
             }
-            for path in missing.reversed() where mkdir(path, 0o755) != 0 { throw FileError(path, errno: errno) }
+            for path in missing.reversed() where LinkGuard.mkdir(path, 0o755) != 0 {
+                throw FileError(path, errno: errno)
+            }
         }
         // A new disk has a directory that belongs to root.
         if let owner = starter.owner, FileOwner(of: starter.data)?.user == 0,
-            chown(starter.data, owner.user, owner.group) != 0
+            LinkGuard.chown(starter.data, owner.user, owner.group) != 0
         {
             throw FileError(starter.data, errno: errno)
         }
@@ -73,7 +75,7 @@ package struct HeldData: Sendable {
             // Without its raft snapshot, a half-deleted copy is still not taken for the member's data.
             try Files<FileError>.removeTree("\(part)/snap")
             try Files<FileError>.removeTree(part)
-            if rmdir(part + MemberDisk.heldMark) != 0 {
+            if LinkGuard.rmdir(part + MemberDisk.heldMark) != 0 {
                 try Files<FileError>.rename(part + MemberDisk.heldMark, to: part)
             }
         }
@@ -81,7 +83,7 @@ package struct HeldData: Sendable {
 
     /// Gives the former data its lasting names, and returns them.
     package func release() throws -> [String] {
-        try parts.reversed().filter { rmdir($0 + MemberDisk.heldMark) != 0 }.compactMap {
+        try parts.reversed().filter { LinkGuard.rmdir($0 + MemberDisk.heldMark) != 0 }.compactMap {
             try FormerFile.setAside($0 + MemberDisk.heldMark, at: time, as: $0)
         }
     }
@@ -89,7 +91,7 @@ package struct HeldData: Sendable {
     static func copy(_ source: String, to target: String) throws(FileError) {
         let input: Int32 = try Files<FileError>.open(source, O_RDONLY)
         defer { close(input) }
-        let output: Int32 = try Files<FileError>.open(target, O_WRONLY | O_CREAT | O_TRUNC)
+        let output: Int32 = try Files<FileError>.open(target, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW)
         defer { close(output) }
         while case let count = sendfile(output, input, nil, 64 << 20), count != 0 {
             guard count > 0 || errno == EINTR else { throw FileError(target, errno: errno) }

@@ -12,7 +12,7 @@ struct CredentialFile {
     ///
     /// With `closing`, a file that other users can access is first changed to mode 0600.
     func read(closing: Bool = true) throws(CredentialsError) -> String? {
-        let descriptor = open(path, O_RDONLY | O_CLOEXEC)
+        let descriptor = LinkGuard.open(path, O_RDONLY | O_CLOEXEC)
         guard descriptor >= 0 else {
             guard errno == ENOENT else { throw failure() }
             return nil
@@ -35,7 +35,7 @@ struct CredentialFile {
     func write(_ text: String) throws(CredentialsError) {
         let draft = path + ".new"
         // An existing draft was left by a crash.
-        unlink(draft)
+        LinkGuard.unlink(draft)
         try Self.access(path, try File.write(Array(text.utf8), through: draft, to: path, flags: O_EXCL | O_NOFOLLOW))
         try Self.access(File.parent(path), try File.sync(File.parent(path)))
     }
@@ -48,8 +48,8 @@ struct CredentialFile {
 
     /// Creates a directory for secrets if it does not exist.
     static func makeDirectory(_ path: String) throws(CredentialsError) {
-        guard mkdir(path, 0o700) != 0, errno != EEXIST else { return }
-        throw .inaccessible(path: path, reason: String(cString: strerror(errno)))
+        guard LinkGuard.mkdir(path, 0o700) != 0, errno != EEXIST else { return }
+        throw .inaccessible(path: path, reason: SystemError.text(errno, at: path))
     }
 
     private static func access<Result>(
@@ -59,6 +59,6 @@ struct CredentialFile {
     }
 
     private func failure() -> CredentialsError {
-        .inaccessible(path: path, reason: String(cString: strerror(errno)))
+        .inaccessible(path: path, reason: SystemError.text(errno, at: path))
     }
 }

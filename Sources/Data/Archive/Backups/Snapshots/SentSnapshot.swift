@@ -30,7 +30,7 @@ public struct SentSnapshot: Sendable {
     /// - Throws: `ArchiveError` with the code `storageFull` if there is no space.
     public func write(_ bytes: [UInt8], at offset: Int64) async throws -> Int64 {
         try await BlockingTask.run {
-            let descriptor = open(path, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0o600)
+            let descriptor = LinkGuard.open(path, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0o600)
             guard descriptor >= 0 else { throw ArchiveError.system("creating a file", path, errno: errno) }
             defer { close(descriptor) }
             let code = bytes.withUnsafeBytes { PacedWriting.write($0, to: descriptor, at: Int(offset)) }
@@ -79,14 +79,14 @@ public struct SentSnapshot: Sendable {
                 var figures = Figures(
                     original: SnapshotFigures(summary), bumped: nil,
                     clusterVersion: summary.clusterVersion)
-                unlink(target)
+                LinkGuard.unlink(target)
                 if bump > 0, defersRaise {
                     figures.bumped = try summary.raised(by: bump, in: database).map(SnapshotFigures.init)
                 }
                 if bump > 0, figures.bumped == nil {
                     _ = try DatabaseReplay(of: database, at: summary.revision, to: target, bumpedBy: bump).finish()
                     figures.bumped = try SnapshotFigures(of: target, etcdVersion: etcdVersion)
-                } else if link(path, target) != 0 {
+                } else if LinkGuard.link(path, target) != 0 {
                     throw ArchiveError.system("linking the snapshot", target, errno: errno)
                 }
                 return figures

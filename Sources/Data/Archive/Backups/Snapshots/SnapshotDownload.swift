@@ -39,8 +39,10 @@ public struct SnapshotDownload: Sendable {
     ) async throws -> SnapshotFigures where Pieces.Element: SnapshotPiece {
         try await BlockingTask.run {
             let draft = isBackup ? "\(path).\(getpid()).part" : "\(path).part"
-            defer { unlink(draft) }
-            let descriptor = open(draft, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0o600)
+            defer { LinkGuard.unlink(draft) }
+            // Another user may have created the draft, and could read it.
+            LinkGuard.unlink(draft)
+            let descriptor = LinkGuard.open(draft, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0o600)
             guard descriptor >= 0 else { throw ArchiveError.system("creating a file", draft, errno: errno) }
             defer { close(descriptor) }
             try await SnapshotDigest.receive(pieces, from: subject, patience: patience) { bytes, received, expected in

@@ -1,5 +1,6 @@
 import Glibc
 public import Model
+import System
 
 /// The end of the write-ahead log of a stopped member.
 ///
@@ -96,7 +97,7 @@ public struct WriteAheadLog: Sendable, Equatable {
         var sum = CRC32C(continuing: checksum)
         var frame = entry.map { LogRecord.frame(LogRecord.entry, $0, &sum) } ?? []
         frame += LogRecord.frame(LogRecord.state, state.bytes, &sum)
-        let descriptor = open(path, O_WRONLY | O_CLOEXEC)
+        let descriptor = LinkGuard.open(path, O_WRONLY | O_CLOEXEC)
         guard descriptor >= 0 else { throw .unreadable(path: path, doing: "opening the file", errno: errno) }
         defer { close(descriptor) }
         guard pwrite(descriptor, frame, frame.count, off_t(end)) == frame.count else {

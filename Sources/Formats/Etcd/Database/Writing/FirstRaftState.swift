@@ -46,8 +46,10 @@ package struct FirstRaftState {
         do throws(SystemError) {
             try File.makeDirectory("\(directory)/wal")
             let log: [UInt8] = log
-            try File.append(log, to: logFile)
-            guard truncate(logFile, max(Self.logSize, off_t(log.count))) == 0 else {
+            let descriptor: Int32 = try File.open(logFile, O_WRONLY | O_CREAT | O_APPEND | O_NOFOLLOW)
+            defer { close(descriptor) }
+            try File.write(log, to: descriptor, logFile)
+            guard ftruncate(descriptor, max(Self.logSize, off_t(log.count))) == 0 else {
                 throw .failed("truncate", logFile)
             }
             try File.append(snapshot, to: "\(directory)/snap/\(name(1, index)).snap")

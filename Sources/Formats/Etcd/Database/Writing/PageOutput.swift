@@ -22,7 +22,7 @@ final class PageOutput {
 
     /// Creates the file, which must not exist.
     init(path: String, pageSize: Int = 4096) throws(DatabaseError) {
-        descriptor = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
+        descriptor = LinkGuard.open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
         self.path = path
         self.pageSize = pageSize
         offset = 2 * pageSize
@@ -34,7 +34,7 @@ final class PageOutput {
     ///
     /// Pages that the new root does not reach become free. No process may use the file, because a crash damages it.
     init(appendingTo base: DatabaseFile, at path: String) throws(DatabaseError) {
-        descriptor = open(path, O_RDWR | O_CLOEXEC | O_NOFOLLOW)
+        descriptor = LinkGuard.open(path, O_RDWR | O_CLOEXEC | O_NOFOLLOW)
         self.path = path
         pageSize = base.pageSize
         next = base.meta.pageCount
@@ -132,7 +132,7 @@ final class PageOutput {
         guard fstat(descriptor, &own) == 0, stat(path, &named) == 0, own.st_ino == named.st_ino,
             own.st_dev == named.st_dev
         else { return }
-        unlink(path)
+        LinkGuard.unlink(path)
     }
 
     private func flush() throws(DatabaseError) {
