@@ -52,7 +52,7 @@ struct ReplacedDataTests {
             #expect(later.replaced?.backups == end - 1 && later.replaced?.log == end)
             // The highest revision stays known without its backup.
             try await source.archive.delete(BackupID(cluster: orders, name: "b"))
-            #expect(try await source.archive.newestRevisions(of: orders).backups == end - 1)
+            #expect(try await source.archive.precedents(of: orders).revisions.backups == end - 1)
             // Members that differ can have different revisions.
             #expect(try await backUp(source, "d", doubt: "the members differ").replaced == nil)
         }
@@ -82,7 +82,7 @@ struct ReplacedDataTests {
         var origin = BackupPipeline.Origin(
             clusterID: source.clusterID, memberName: "m", memberID: 1, endpoint: source.etcd.endpoints[0],
             etcdVersion: "3.4.23", doubt: doubt)
-        origin.stored = try await source.archive.newestRevisions(of: orders)
+        origin.stored = try await source.archive.precedents(of: orders).revisions
         return try await BackupPipeline(storage: source.storage, writer: "test").run(
             BackupID(cluster: orders, name: name), from: origin, try await source.client.snapshot())
     }

@@ -1,9 +1,11 @@
+import Archive
 import Model
 
 /// `lodestone backup seal`: encrypts what a cluster has stored without encryption.
 struct BackupSealCommand: Command {
     var cluster: String = ""
     var includesFormerKeys: Bool = false
+    var allowsUnencrypted: Bool = false
     var isDryRun: Bool = false
     var timeout: Duration = .seconds(3600)
     var output: OutputFormat = .table
@@ -16,6 +18,10 @@ struct BackupSealCommand: Command {
         The controller encrypts backups, change log and undo records with the current key of spec.backup.encryption, in
         the first storage, the copies and former storages. It deletes an object only after it has read the encrypted one
         back, and continues after a restart. It first waits for running restores of the cluster.
+
+        It also authenticates the manifests that earlier releases have written, after it has compared each with its
+        database. For that, it stores the data of these backups again. It leaves an unencrypted object that is later
+        than encrypted ones, because anyone who may write to the storage can have added it.
 
         In a bucket with versions, the controller also removes the unencrypted versions of deleted objects permanently,
         including those of backups that retention has deleted.
@@ -32,6 +38,9 @@ struct BackupSealCommand: Command {
                 "former-keys", \.includesFormerKeys,
                 "Also give the current key to objects that have an older key or that of a former Secret, node files included"
             ),
+            CommandOption(
+                StorageTrust.option, \.allowsUnencrypted,
+                "Also encrypt objects that are later than encrypted ones, because encryption was turned off for a time"),
             CommandOption("wait", \.waits, "Wait until the storages are sealed; --wait=false returns at once"),
             CommandOption("timeout", \.timeout, "Maximum time to wait"),
             CommandOption("dry-run", \.isDryRun, "Show what the controller has last found, and change nothing"),
@@ -46,7 +55,8 @@ struct BackupSealCommand: Command {
     func run(in session: Session) async throws -> ExitCode {
         let connection: Connection = try await connection.connect(in: session)
         let query: RecordQuery = RecordQuery(EtcdCluster.kind, namespace: connection.namespace, name: cluster)
-        let request: SealingRequest = SealingRequest(at: session.now(), includesFormerKeys: includesFormerKeys)
+        let request: SealingRequest = SealingRequest(
+            at: session.now(), includesFormerKeys: includesFormerKeys, allowsUnencrypted: allowsUnencrypted)
         let record: Value = try await connection.client.change(query, dryRun: isDryRun) { (record: inout EtcdCluster) in
             if let obstacle = SealingRequest.obstacle(in: record) {
                 throw CommandFailure("EtcdCluster \"\(cluster)\" cannot be sealed: \(obstacle)")

@@ -8,6 +8,7 @@ import Transport
 struct StateOptions: Sendable {
     var past: PastOptions = PastOptions()
     var isLatest: Bool = false
+    var allowsUnencrypted: Bool = false
     /// Whether a feed has the node files of its backup.
     var wantsNodeFiles: Bool = false
     var reading: SnapshotOptions = SnapshotOptions()
@@ -16,7 +17,11 @@ struct StateOptions: Sendable {
 
     private static let own: [CommandOption<StateOptions>] =
         [
-            CommandOption("latest", \.isLatest, "The newest state: the newest backup and the changes recorded after it")
+            CommandOption(
+                "latest", \.isLatest, "The newest state: the newest backup and the changes recorded after it"),
+            CommandOption(
+                StorageTrust.option, \.allowsUnencrypted,
+                "With --key-file, also use unencrypted objects that are later than encrypted ones"),
         ] + LocationOptions.options.map { $0.within(\StateOptions.access) }
     static let options: [CommandOption<StateOptions>] =
         PastOptions.options.map { $0.within(\StateOptions.past) } + own
@@ -72,6 +77,7 @@ struct StateOptions: Sendable {
         var states: StoredStates = StoredStates(
             of: location.cluster, namespace: location.namespace, in: location.storage, keys: keys)
         (states.sendsNodeFiles, states.continuesBackup, states.readsTime) = (wantsNodeFiles, isLatest, true)
+        states.trust.allowsUnencrypted = allowsUnencrypted
         let feed: StatePart.Feed = StatePart.verifyingRepeats { [states, point] verifies in
             var states: StoredStates = states
             states.verifiesFirst = verifies && !isPlanOnly
@@ -89,7 +95,8 @@ struct StateOptions: Sendable {
 
     /// The options of this command line that another machine needs to read the same location.
     var accessArguments: [String] {
-        (reading.keyFile.map { ["--key-file", $0] } ?? []) + access.arguments
+        (reading.keyFile.map { ["--key-file", $0] } ?? []) + (allowsUnencrypted ? ["--\(StorageTrust.option)"] : [])
+            + access.arguments
     }
 
     func location(

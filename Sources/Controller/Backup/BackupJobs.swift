@@ -60,12 +60,13 @@ struct BackupTransfer: Job {
             _ = try? await origins.withdraw(id.cluster, of: to.cluster, in: to.archive.storage)
         }
         // Later revisions that are stored before the snapshot is taken belong to data that was replaced.
-        let stored = try await to.archive.newestRevisions(of: id.cluster, hint: to.cluster.status.backup?.revision ?? 0)
+        let stored = try await to.archive.precedents(of: id.cluster, hint: to.cluster.status.backup?.revision ?? 0)
         let origin = try await origins.find(
             for: to.cluster, incarnation: to.cluster.status.incarnation, forSnapshot: true, wanted: member)
         try origins.requireHistory(of: id.cluster.incarnation, at: origin, to.cluster)
         var description = origin.description
-        description.stored = stored
+        description.stored = stored.revisions
+        description.marks = stored.marks
         description.witness = origins.comparer(of: to.cluster, origin.description)
         description.settings = try await settings(to.cluster, origin.client, description.endpoint)
         if let policy = to.cluster.spec.backup, let name = policy.nodeFiles?.secretRef.name {
@@ -106,6 +107,7 @@ struct BackupLookup: Job {
         let (manifest, protection): (BackupManifest, ObjectProtection) = try await archive.presence(of: id)
         try await archive.nodeFiles(of: manifest).verify()
         var found: BackupPresence.Found = BackupPresence.Found(sha256: manifest.file.sha256, request: request)
+        if turns != nil { found.caveats = try await archive.caveats(about: manifest) }
         (found.lockedUntil, found.isHidden) = (protection.lockedUntil, protection.isHidden)
         return found
     }

@@ -13,6 +13,13 @@ struct ClusterKeyring {
     func all(of cluster: String, in namespace: String, and preferred: BackupEncryption? = nil) async throws
         -> BackupKeyring?
     {
+        try await trust(of: cluster, in: namespace, and: preferred).keys
+    }
+
+    /// The same keys, with what the records say about unencrypted objects.
+    func trust(of cluster: String, in namespace: String, and preferred: BackupEncryption? = nil) async throws
+        -> StorageTrust
+    {
         let backups: [EtcdBackup] = try await store.list(
             EtcdBackup.self, in: namespace, labels: [EtcdCluster.label: cluster]
         ).filter { $0.spec.clusterRef.name == cluster }.sorted { $0.storedName < $1.storedName }
@@ -30,6 +37,10 @@ struct ClusterKeyring {
             guard let secret = try await store.find(Secret.self, named: name, in: namespace) else { continue }
             entries.merge((try? BackupKeyring(secret))?.entries ?? [:]) { $1 }
         }
-        return try names.last.map { try BackupKeyring(entries: entries, source: "Secret \"\($0)\"") }
+        var trust: StorageTrust = StorageTrust(
+            keys: try names.last.map { try BackupKeyring(entries: entries, source: "Secret \"\($0)\"") })
+        trust.allowsUnencrypted = owner.map { $0.spec.backup?.encryption == nil } ?? false
+        trust.unencryptedUntil = backups.filter(\.status.keyID.isEmpty).compactMap(\.status.completionTime).max()
+        return trust
     }
 }

@@ -31,13 +31,21 @@ struct CopyEnds: Sendable {
     }
 
     func backups() async throws -> BackupCopier {
-        try await BackupCopier(of: id, from: open(route.source), to: open(route.target), writer: archives.writer)
+        var copier: BackupCopier = try await BackupCopier(
+            of: id, from: open(route.source), to: open(route.target), writer: archives.writer)
+        copier.keys = await keys()
+        return copier
     }
 
     func log() async throws -> LogCopier {
-        try await LogCopier(
+        var copier: LogCopier = try await LogCopier(
             of: id, from: open(route.source), to: open(route.target), keys: keys(),
             isEncrypted: cluster.spec.backup?.encryption != nil)
+        guard cluster.spec.backup?.encryption != nil else { return copier }
+        let store: RecordStore = store
+        let id: ClusterIncarnation = id
+        copier.trust = { try await ClusterKeyring(store: store).trust(of: id.name, in: id.namespace) }
+        return copier
     }
 }
 
@@ -73,7 +81,7 @@ struct BackupCopying: Job {
         func id(_ name: String) -> BackupID { BackupID(cluster: ends.id, name: name) }
         switch action {
         case .list:
-            let inventory: CopyInventory = try await CopyInventory(of: ends.id, in: target)
+            let inventory: CopyInventory = try await CopyInventory(of: ends.id, in: target, keys: ends.keys())
             return .listed(inventory.manifests.map(\.figures), damaged: inventory.damaged)
         case .compare(let names):
             let copier: BackupCopier = try await ends.backups()

@@ -13,10 +13,12 @@ struct StorageChecking: Job {
     /// The storage that is checked, with its last listing.
     private struct Place {
         let storage: any BackupStorage
-        let keys: BackupKeyring?
+        let trust: StorageTrust
         let log: ChangeLog
         var manifests: [BackupManifest] = []
         var segments: SegmentIndex = SegmentIndex()
+
+        var keys: BackupKeyring? { trust.keys }
     }
 
     let order: CheckOrder
@@ -55,8 +57,8 @@ struct StorageChecking: Job {
             try await keeper.access.reach.require(cluster)
         }
         let storage: any BackupStorage = try await storage(order.former.storage)
-        let keys: BackupKeyring? = try await ClusterKeyring(store: keeper.store).all(of: id.name, in: id.namespace)
-        return Place(storage: storage, keys: keys, log: ChangeLog(of: id, in: storage, keys: keys))
+        let trust: StorageTrust = try await ClusterKeyring(store: keeper.store).trust(of: id.name, in: id.namespace)
+        return Place(storage: storage, trust: trust, log: ChangeLog(of: id, in: storage, keys: trust.keys))
     }
 
     private func storage(_ spec: BackupStorageSpec) async throws -> any BackupStorage {
@@ -66,7 +68,8 @@ struct StorageChecking: Job {
     private func perform(_ action: StorageCheck.Action, of check: StorageCheck, in place: inout Place) async throws
         -> StorageCheck.Answer
     {
-        let archive: BackupArchive = keeper.archives.archive(in: place.storage)
+        var archive: BackupArchive = keeper.archives.archive(in: place.storage)
+        archive.trust = place.trust
         switch action {
         case .fill(let hole, let index):
             try await archive.requireOwnership(of: id, by: cluster.status.clusterID)
@@ -103,6 +106,8 @@ struct StorageChecking: Job {
                 + listing.log(of: id).withdrawn.map {
                     RestoreGap(.notRecorded, "", after: $0.name.after, through: $0.name.through)
                 }
+            found.unproven = listing.proof.unproven.map(\.problem)
+            found.unauthenticated = listing.proof.unauthenticated.count { $0.stored.encryption != nil }
             // The members of an Imported cluster are restored with their own etcd.
             if cluster.spec.provider == .local {
                 found.contents.installed = await keeper.installed.versionsOfFleet().compactMap { EtcdVersion($0) }

@@ -132,15 +132,21 @@ struct SealingJob: Job {
             var sealer: StorageSealer = StorageSealer(
                 objects, keys: keys, former: try await formerKeys(of: cluster, backups))
             sealer.includesFormerKeys = request.includesFormerKeys
+            sealer.scratch = keeper.archives.scratchDirectory
+            sealer.trust = try await ClusterKeyring(store: store).trust(
+                of: cluster.metadata.name, in: cluster.metadata.namespace)
+            sealer.trust.allowsUnencrypted = request.allowsUnencrypted
             let earlier: [EtcdBackup] = backups.filter {
                 !$0.status.keyID.isEmpty && $0.status.encryption != policy.encryption
             }
             sealer.ofFormerSecrets = Set(earlier.map(\.storedName))
             // A restore finds the keys through the record, which therefore names them first.
-            sealer.willSeal = { id in
-                try await change(backups.first { $0.storedID == id }) {
-                    if $0.keyID.isEmpty { $0.encryption = policy.encryption }
+            sealer.willSeal = { manifest, getsKey in
+                let record: EtcdBackup? = backups.first { $0.storedID == manifest.id }
+                if let known = record?.status.sha256, !known.isEmpty, known != manifest.file.sha256 {
+                    throw ArchiveError(.contradiction, manifest.id.description, "its record has another SHA-256")
                 }
+                try await change(record) { if getsKey, $0.keyID.isEmpty { $0.encryption = policy.encryption } }
             }
             sealer.didSeal = { manifest in
                 let record: EtcdBackup? = backups.first {

@@ -111,6 +111,19 @@ extension EtcdBackup {
     public static let lockedReason: String = "Locked"
     /// The reason of the condition Stored if another client has deleted or overwritten files, and only locks keep them.
     public static let hiddenReason: String = "Hidden"
+
+    /// The message of the condition Stored for an intact backup, with what a restore would say about it.
+    package static func storedMessage(_ caveats: [String]) -> String {
+        "the backup is in its storage" + (caveats.isEmpty ? "" : ", but \(caveats.joined(separator: "; "))")
+    }
+
+    /// What the last verification has found to be unproven; nil if nothing.
+    package var caveats: String? {
+        let start: String = Self.storedMessage([""])
+        return status.conditions[.stored].flatMap {
+            $0.message.hasPrefix(start) ? String($0.message.dropFirst(start.count)) : nil
+        }
+    }
 }
 
 public enum BackupPhase: String, Choice {

@@ -18,6 +18,8 @@ public struct RestoreMapStatus: Structure {
     public var spans: [RestoreSpan] = []
     public var gaps: [RestoreGap] = []
     public var faults: [RestoreGap] = []
+    public var unproven: [String] = []
+    public var unauthenticatedBackups: Int = 0
     public var checkedTime: Timestamp?
     public var nextTime: Timestamp?
     public var failures: Int = 0
@@ -34,6 +36,10 @@ public struct RestoreMapStatus: Structure {
         Field("spans", \.spans, "What the storage restores, oldest first; at most the newest 32 spans."),
         Field("gaps", \.gaps, "What the storage does not restore, oldest first."),
         Field("faults", \.faults, "The objects that cannot be used, and the changes whose times are unknown."),
+        Field("unproven", \.unproven, "What restores leave out, because the keys do not authenticate it."),
+        Field(
+            "unauthenticatedBackups", \.unauthenticatedBackups,
+            "How many encrypted backups have a manifest that is not authenticated."),
         Field("checkedTime", \.checkedTime, "When the last successful check began."),
         Field("nextTime", \.nextTime, "When the next check is due, unless the backups change before."),
         Field("failures", \.failures, "How many checks have failed in a row."),

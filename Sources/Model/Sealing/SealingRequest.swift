@@ -4,12 +4,15 @@
 package struct SealingRequest: Sendable, Equatable {
     package static let key: String = "lodestone.dev/seal"
     private static let formerKeysWord: String = "former-keys"
+    private static let unencryptedWord: String = "allow-unencrypted"
 
     /// The value of the annotation; each new one is one request.
     package let text: String
 
-    package init(at time: Timestamp, includesFormerKeys: Bool) {
-        text = time.text(fractionDigits: 9) + (includesFormerKeys ? " \(Self.formerKeysWord)" : "")
+    package init(at time: Timestamp, includesFormerKeys: Bool, allowsUnencrypted: Bool = false) {
+        text =
+            time.text(fractionDigits: 9) + (allowsUnencrypted ? " \(Self.unencryptedWord)" : "")
+            + (includesFormerKeys ? " \(Self.formerKeysWord)" : "")
     }
 
     /// The open request of a cluster; nil if there is none.
@@ -20,6 +23,9 @@ package struct SealingRequest: Sendable, Equatable {
 
     /// Whether objects with a former key get the current one too.
     package var includesFormerKeys: Bool { text.hasSuffix(Self.formerKeysWord) }
+
+    /// Whether the person vouches for unencrypted objects that are later than encrypted ones.
+    package var allowsUnencrypted: Bool { text.split(separator: " ").contains { $0 == Self.unencryptedWord } }
 
     /// The reason of the condition `Encrypted` if nothing is left to do.
     package static let completeReason: String = "Encrypted"

@@ -17,6 +17,8 @@ package enum BackupPresence {
         package var lockedUntil: Timestamp?
         /// Whether another client has deleted or overwritten it, so that only the lock keeps it.
         package var isHidden: Bool = false
+        /// What a restore would say about it, as clauses; only a complete verification looks for that.
+        package var caveats: [String] = []
 
         package init(sha256: String, request: String? = nil) { (self.sha256, self.request) = (sha256, request) }
     }
@@ -184,7 +186,7 @@ package enum BackupPresence {
     private static func noteLock(_ found: Found?, _ step: inout Step<EtcdBackup, BackupEffect>, at now: Timestamp) {
         step.record.status.lockedUntil = found?.lockedUntil
         guard found?.isHidden ?? false else {
-            return set(.stored, .true, "Found", "the backup is in its storage", &step.record, now)
+            return set(.stored, .true, "Found", EtcdBackup.storedMessage(found?.caveats ?? []), &step.record, now)
         }
         let message: String = "another client has deleted or overwritten the backup; only object lock keeps it"
         if step.record.status.conditions[.stored]?.reason != EtcdBackup.hiddenReason {

@@ -166,6 +166,10 @@ struct MapPlan {
         if let retention = cluster.spec.backup?.log?.retention { parts.append(retention.goText) }
         // After a crash, the log can have more than the map shows, and without a quorum no recorder starts and says so.
         if log != nil, [.quorumLost, .unknown].contains(cluster.status.phase) { parts.append("stopped") }
+        if map.unauthenticatedBackups > 0 || !map.unproven.isEmpty {
+            // A sealing changes this message.
+            parts.append(cluster.status.conditions[.encrypted]?.message ?? "")
+        }
         parts += donors.map(\.location) + [failedDrill?.completionTime?.description ?? ""]
         return String(UInt64(StableHash.share(of: parts.joined(separator: "\n")) * 0x1p53), radix: 36)
     }
@@ -226,6 +230,8 @@ struct MapPlan {
             // A lock may have kept the earlier segments, and their faults are forgotten.
             map.checks.readAfter = map.checks.readAfter.map { max($0, start) }
         }
+        map.unproven = Array(check.listing.unproven.prefix(StorageCheck.mostFaults))
+        map.unauthenticatedBackups = check.listing.unauthenticated
         if let isPiling = check.listing.isPiling {
             map.checks.pileTime = isPiling ? former.checks.pileTime ?? order.time : nil
         }

@@ -50,6 +50,10 @@ package struct StorageCheck: Sendable {
         package var receipts: [Segment: Reading] = [:]
         /// For the segments that repeat others, the revision up to which restores read those others.
         package var repetitions: [Segment: Int64] = [:]
+        /// What `contents` does not have for lack of a proof, as clauses.
+        package var unproven: [String] = []
+        /// The number of encrypted backups whose manifests are not authenticated.
+        package var unauthenticated: Int = 0
         /// Whether deleted versions pile up; nil if that was not examined.
         package var isPiling: Bool?
 

@@ -27,28 +27,38 @@ public struct SealedHeader: Sendable, Equatable {
     /// The first 8 bytes of every encrypted stream.
     public static let magic = Array("LODESEA1".utf8)
     static let saltByteCount = 32
+    /// How the salt of a stream begins that announces a manifest; the other 24 bytes are random.
+    private static let announcement: [UInt8] = Array("MANIFEST".utf8)
     /// The bytes before the two texts.
     static let fixedByteCount = 8 + 4 + saltByteCount + SHA256.byteCount
     /// The maximum length of a text in the header in bytes.
     static let longestText = 1024
+    /// The maximum length of a header in bytes.
+    package static let longest: Int = fixedByteCount + 2 * (2 + longestText)
     /// The maximum segment size in bytes.
     ///
     /// The limit prevents a damaged header from causing a large memory allocation.
     static let largestSegment = 16 << 20
 
-    init(key: SealingKey, identity: String, segmentSize: Int) {
+    /// Whether the stream says that an authenticated manifest describes it.
+    ///
+    /// The salt has this statement, because earlier releases accept any salt, and each tag covers it.
+    package var announcesManifest: Bool { salt.starts(with: Self.announcement) }
+
+    init(key: SealingKey, identity: String, segmentSize: Int, announcesManifest: Bool = false) {
         precondition(identity.utf8.count <= Self.longestText && (1...Self.largestSegment).contains(segmentSize))
         keyID = key.id
         self.identity = identity
         self.segmentSize = segmentSize
-        salt = RandomBytes.make(count: Self.saltByteCount)
+        let start: [UInt8] = announcesManifest ? Self.announcement : []
+        salt = start + RandomBytes.make(count: Self.saltByteCount - start.count)
         commitment = Self.derive(key, salt).commitment
     }
 
     /// Reads the header from the first bytes of a stream; nil if more bytes are needed.
     ///
     /// - Throws: `SealingError` if the bytes are not the header of an encrypted stream.
-    init?(_ bytes: [UInt8]) throws(SealingError) {
+    package init?(_ bytes: [UInt8]) throws(SealingError) {
         guard Self.magic.starts(with: bytes.prefix(Self.magic.count)) else { throw .notSealed }
         guard bytes.count >= Self.fixedByteCount else { return nil }
         segmentSize = Self.number(bytes[8..<12])
@@ -73,6 +83,9 @@ public struct SealedHeader: Sendable, Equatable {
         keyID = texts[0]
         identity = texts[1]
     }
+
+    /// Whether the stream was encrypted with a key.
+    package func isOpened(by key: SealingKey) -> Bool { (try? cipher(under: key)) != nil }
 
     /// Returns the cipher for this stream.
     ///

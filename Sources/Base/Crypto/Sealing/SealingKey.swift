@@ -32,6 +32,13 @@ public struct SealingKey: Sendable, Equatable, CustomStringConvertible, CustomDe
             }
     }
 
+    /// The HMAC-SHA256 of a message in hexadecimal, under a key that is derived for one purpose.
+    package func code(of message: [UInt8], for purpose: String) -> String {
+        let derived: [UInt8] = HKDF.derive(
+            secret: bytes, salt: [], purpose: Array("lodestone \(purpose)".utf8), count: SHA256.byteCount)
+        return Hex.encode(HMACSHA256.code(of: message, key: derived))
+    }
+
     /// The name of the key, without its bytes.
     public var description: String { "key \"\(id)\"" }
     /// The name of the key, without its bytes.

@@ -25,12 +25,14 @@ public final class StreamSealer {
     ///   - key: The secret key.
     ///   - identity: The identity of the content, at most 1024 bytes. It is stored unencrypted.
     ///   - segmentSize: The length of the message in a segment in bytes.
+    ///   - announcesManifest: Whether the stream says that an authenticated manifest describes it.
     ///   - output: Receives the encrypted stream in pieces.
     public init(
-        key: SealingKey, identity: String, segmentSize: Int = StreamSealer.segmentSize,
+        key: SealingKey, identity: String, segmentSize: Int = StreamSealer.segmentSize, announcesManifest: Bool = false,
         output: @escaping (UnsafeRawBufferPointer) throws -> Void
     ) {
-        header = SealedHeader(key: key, identity: identity, segmentSize: segmentSize)
+        header = SealedHeader(
+            key: key, identity: identity, segmentSize: segmentSize, announcesManifest: announcesManifest)
         clear = header.bytes
         do throws(SealingError) {
             cipher = try header.cipher(under: key)

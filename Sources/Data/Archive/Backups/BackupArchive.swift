@@ -1,3 +1,4 @@
+import Crypto
 package import Etcd
 public import Model
 import Threads
@@ -9,12 +10,21 @@ import Threads
 public struct BackupArchive: Sendable {
     package let storage: any BackupStorage
     private let scratch: String
-    private let keys: BackupKeyring?
+    private var keys: BackupKeyring? { trust.keys }
 
+    /// What the objects must prove.
+    package var trust: StorageTrust
     /// Spares reads of what has not changed; nil reads everything.
     package var memory: StorageMemory?
 
-    private var manifests: BackupManifestReader { BackupManifestReader(storage: storage, memory: memory) }
+    private var manifests: BackupManifestReader { BackupManifestReader(storage: storage, trust: trust, memory: memory) }
+
+    /// Opens the archive for a reader that knows more than its keys.
+    package init(storage: any BackupStorage, scratch: String = "/var/tmp", trust: StorageTrust) {
+        self.storage = storage
+        self.scratch = scratch
+        self.trust = trust
+    }
 
     /// The age after which data without a manifest is a leftover of an interrupted backup or deletion.
     ///
@@ -29,7 +39,7 @@ public struct BackupArchive: Sendable {
     public init(storage: any BackupStorage, scratch: String = "/var/tmp", keys: BackupKeyring? = nil) {
         self.storage = storage
         self.scratch = scratch
-        self.keys = keys
+        trust = StorageTrust(keys: keys)
     }
 
     /// The storage as messages name it.
@@ -67,6 +77,19 @@ public struct BackupArchive: Sendable {
         try await list(below: try cluster.key(), .withoutSegments)
     }
 
+    /// The segments of one incarnation that count; the manifests are read only if the log has something to judge.
+    package func segments(of cluster: ClusterIncarnation) async throws -> SegmentIndex {
+        let log: LogListing = try await ChangeLog(of: cluster, in: storage).listing()
+        let hasUnencrypted: Bool = trust.expectsEncryption && !log.segments.unencrypted { _ in true }.isEmpty
+        guard hasUnencrypted || keys != nil && !log.marks.isEmpty else { return log.segments }
+        return try await BlockingTask.run {
+            var listing: BackupListing = try await BackupListing(
+                below: try cluster.key(), .withoutSegments, in: storage)
+            listing.logs[cluster] = log
+            return try await manifests.completing(listing).log(of: cluster).segments
+        }
+    }
+
     /// The listed backups whose stored bytes were read within a day, by name.
     ///
     /// Only those count that can take the place of the newest one: they have its key, and no doubt.
@@ -82,23 +105,24 @@ public struct BackupArchive: Sendable {
         return Set(found.map(\.name))
     }
 
-    /// The newest revisions that the storage has of one incarnation of a cluster.
+    /// The newest revisions that the storage has of one incarnation of a cluster, and the marks that count there.
     ///
     /// Read them before a snapshot is taken. If its revision is lower, the data was replaced by an older state.
     /// The log is listed from the revision `hint` on, and whole only if it ends before.
     ///
     /// - Throws: `ArchiveError` if the storage cannot be listed.
-    public func newestRevisions(of cluster: ClusterIncarnation, hint: Int64 = 0) async throws -> BackupManifest.Replaced
-    {
+    package func precedents(of cluster: ClusterIncarnation, hint: Int64 = 0) async throws -> (
+        revisions: BackupManifest.Replaced, marks: [String]
+    ) {
         try await BlockingTask.run {
             var newest = BackupManifest.Replaced()
             // One listing has the backups and the log, which can be long.
             let listing: BackupListing = try await list(
                 below: try cluster.key(), ListingScope(starts: hint..<Int64.max))
             newest.log = listing.log(of: cluster).segments.end
-            if newest.log == nil, hint > 0 { newest.log = try await ChangeLog(of: cluster, in: storage).index().end }
+            if newest.log == nil, hint > 0 { newest.log = try await segments(of: cluster).end }
             newest.backups = listing.manifests.map(\.reached).max()
-            return newest
+            return (newest, listing.proof.marks[cluster] ?? [])
         }
     }
 
@@ -118,13 +142,14 @@ public struct BackupArchive: Sendable {
     ///   missing or has another size, `keyMissing` if its key is not available, `storageUnavailable` if the storage
     ///   does not answer.
     public func confirm(_ id: BackupID) async throws -> BackupManifest {
-        let (storage, keys) = (storage, keys)
-        return try await BlockingTask.run {
-            var manifest = try await manifests.read(id)
+        try await BlockingTask.run {
+            var manifest: BackupManifest = try await manifests.read(id)
             let objects = try await storage.list(below: try id.key())
             let sizes: [ObjectKey: Int] = Dictionary(objects.map { ($0.key, $0.byteCount) }) { first, _ in first }
             try Self.requireData(of: manifest, id, sizes)
-            try manifest.noteWithdrawal(among: sizes)
+            if sizes[try id.key(of: WithdrawalMarks.ofBackup)] != nil {
+                manifest = try await backupsAlone(of: id.cluster).withdrawn.first { $0.id == id } ?? manifest
+            }
             if let needed = manifest.stored.encryption?.keyID {
                 _ = try BackupKeyring.key(needed, in: keys, of: id.description)
             }
@@ -141,6 +166,16 @@ public struct BackupArchive: Sendable {
     @discardableResult
     public func verify(_ id: BackupID) async throws -> BackupManifest {
         try await forgettingFailed(id) { try await withProof(of: id) { try await $0.run() }.manifest }
+    }
+
+    /// What a restore would say about a backup that it can read, as clauses.
+    package func caveats(about backup: BackupManifest) async throws -> [String] {
+        guard keys != nil else { return [] }
+        let listing: BackupListing = try await backupsAlone(of: backup.id.cluster)
+        let mark: ObjectKey = try backup.id.key(of: WithdrawalMarks.ofBackup)
+        return listing.proof.unauthenticated.filter { $0.id == backup.id }.map(ListingProof.caveat)
+            + listing.proof.unproven.filter { $0.includes(mark) }.map(\.warning)
+            + listing.withdrawn.filter { $0.id == backup.id }.map { "the backup is withdrawn: it was \($0.doubt)" }
     }
 
     private func forgettingFailed<Answer>(_ id: BackupID, _ read: () async throws -> Answer) async throws -> Answer {
@@ -183,8 +218,14 @@ public struct BackupArchive: Sendable {
             let manifest: BackupManifest = try await manifest(of: id)
             let stored: BackupManifest.Stored = manifest.stored
             if withNodeFiles { try await NodeFileObject(of: manifest, in: storage).verify() }
-            _ = try await BlockingTask.run {
-                try await ObjectCopier.digest(of: try id.key(of: stored.name), in: storage, expecting: stored.sha256)
+            try await BlockingTask.run {
+                var head: [UInt8] = []
+                try await ObjectCopier.digest(of: try id.key(of: stored.name), in: storage, expecting: stored.sha256) {
+                    head += $0.prefix(SealedHeader.longest - head.count)
+                }
+                guard let header = try? SealedHeader(head) else { return }
+                try ManifestAuthentication.require(
+                    of: manifest, announcedBy: header, key: keys?.key(of: manifest), subject: id.description)
             }
         }
         if withNodeFiles { memory?.noteProof(of: try id.key(), begun: begun, in: storage) }
@@ -202,7 +243,7 @@ public struct BackupArchive: Sendable {
     package func lastRevision(of id: BackupID, besides faults: [RestoreGap] = []) async throws -> Int64 {
         let manifest: BackupManifest = try await manifest(of: id)
         var contents: StorageContents = StorageContents(
-            [manifest], segments: try await ChangeLog(of: id.cluster, in: storage).segments())
+            [manifest], segments: try await segments(of: id.cluster).names)
         // The listing shows what is missing now, and an unreadable segment may be delivered at the next attempt.
         contents.faults = faults.filter { [.damaged, .archived, .keyMissing].contains($0.cause) }
         return RestoreMap(contents).reach(behind: id.name) ?? manifest.content.revision

@@ -20,6 +20,8 @@ public struct BackupListing: Sendable, Equatable {
     /// All objects below the location, except those of change logs.
     package var objects: [StoredObject] = []
     var logs: [ClusterIncarnation: LogListing] = [:]
+    /// What the keys of the reader have proven, and what is left out for lack of a proof.
+    package var proof: ListingProof = ListingProof()
 
     public init() {}
 
@@ -30,6 +32,14 @@ public struct BackupListing: Sendable, Equatable {
     package var manifests: [BackupManifest] { backups + unusable.compactMap(\.manifest) }
 
     package func log(of cluster: ClusterIncarnation) -> LogListing { logs[cluster] ?? LogListing() }
+
+    /// What is not authenticated about the state of a backup and some segments, and all that is left out, as clauses.
+    package func warnings(about backup: BackupManifest, followedBy segments: [LogSegmentName]) -> [String] {
+        let index: SegmentIndex = log(of: backup.id.cluster).segments
+        return proof.warnings(
+            about: backup,
+            unencrypted: segments.filter { index.object(of: $0).map { !ObjectSealer.isSealed($0.key) } ?? false })
+    }
 
     /// Lists a storage without reading its manifests.
     init(below prefix: ObjectKey, _ scope: ListingScope, in storage: any BackupStorage) async throws {
@@ -51,7 +61,7 @@ public struct BackupListing: Sendable, Equatable {
             if withdrawn.contains(where: { $0.cluster == backup.cluster && $0.content.revision == replaced.backups }) {
                 replaced.backups = nil
             }
-            if log(of: backup.id.cluster).marks.contains(where: { $0.name.through == replaced.log }) {
+            if log(of: backup.id.cluster).countingMarks.contains(where: { $0.through == replaced.log }) {
                 replaced.log = nil
             }
             backups[index].replaced = replaced == BackupManifest.Replaced() ? nil : replaced

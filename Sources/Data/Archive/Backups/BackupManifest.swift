@@ -170,10 +170,10 @@ extension BackupManifest: Retainable {
 }
 
 extension BackupManifest {
-    /// Takes the mark of a backup from a listing of its objects.
-    mutating func noteWithdrawal(among sizes: [ObjectKey: Int]) throws(ArchiveError) {
-        isWithdrawn = sizes[try id.key(of: Withdrawal.backupMark)] != nil
-        if isWithdrawn, doubt.isEmpty {
+    /// Notes that a mark takes the backup out of the history.
+    mutating func noteWithdrawal() {
+        isWithdrawn = true
+        if doubt.isEmpty {
             doubt = "taken from \(member.name), which was then found to hold different data"
         }
     }

@@ -1,8 +1,12 @@
 import Model
 
-/// Reads the manifests of backups.
+/// Reads the manifests of backups, and authenticates those whose keys the reader has.
 struct BackupManifestReader: Sendable {
+    /// A manifest, and whether a key has proven it.
+    typealias Reading = (manifest: BackupManifest, isAuthenticated: Bool)
+
     let storage: any BackupStorage
+    var trust: StorageTrust = StorageTrust(keys: nil)
     var memory: StorageMemory?
 
     /// The size limit of a manifest in bytes.
@@ -14,26 +18,31 @@ struct BackupManifestReader: Sendable {
         var listing: BackupListing = objects
         let sizes: [ObjectKey: Int] = Dictionary(objects.objects.map { ($0.key, $0.byteCount) }) { first, _ in first }
         let listed: [StoredObject] = wanted ?? BackupID.manifests(among: objects.objects)
-        let results: [ObjectKey: Result<BackupManifest, ArchiveError>] = await read(listed)
+        let results: [ObjectKey: Result<Reading, ArchiveError>] = await read(listed)
         try Task.checkCancellation()
+        let readings: [Reading] = listed.compactMap { try? results[$0.key]?.get() }
+        var manifests: [BackupManifest] = readings.map(\.manifest)
+        listing.proof = ListingProof(
+            judging: &manifests, &listing.logs,
+            authenticated: Set(readings.filter(\.isAuthenticated).map(\.manifest.id)),
+            objects: objects.objects.map(\.key), by: trust)
+        let counting: [BackupID: BackupManifest] = Dictionary(manifests.map { ($0.id, $0) }) { first, _ in first }
         for object in listed {
             guard let id = BackupID(objectKey: object.key), let result = results[object.key] else { continue }
-            var found: BackupManifest?
             do throws(ArchiveError) {
-                var manifest: BackupManifest = try result.get()
-                try manifest.noteWithdrawal(among: sizes)
+                _ = try result.get()
+                guard let manifest = counting[id] else { continue }
                 guard !manifest.isWithdrawn else {
                     listing.withdrawn.append(manifest)
                     continue
                 }
-                found = manifest
                 try BackupArchive.requireData(of: manifest, id, sizes)
                 listing.backups.append(manifest)
             } catch {
                 // The backup was deleted after the listing started. All other errors are reported.
                 guard error.code != .notFound else { continue }
                 listing.unusable.append(
-                    BackupListing.Unusable(id: id, error: error, manifest: found, modified: object.modified))
+                    BackupListing.Unusable(id: id, error: error, manifest: counting[id], modified: object.modified))
             }
         }
         listing.clearFalseReplacements()
@@ -41,9 +50,9 @@ struct BackupManifestReader: Sendable {
         return listing
     }
 
-    private func read(_ listed: [StoredObject]) async -> [ObjectKey: Result<BackupManifest, ArchiveError>] {
-        await withTaskGroup(of: (ObjectKey, Result<BackupManifest, ArchiveError>).self) { group in
-            var results: [ObjectKey: Result<BackupManifest, ArchiveError>] = [:]
+    private func read(_ listed: [StoredObject]) async -> [ObjectKey: Result<Reading, ArchiveError>] {
+        await withTaskGroup(of: (ObjectKey, Result<Reading, ArchiveError>).self) { group in
+            var results: [ObjectKey: Result<Reading, ArchiveError>] = [:]
             for (index, object) in listed.enumerated() {
                 guard let id = BackupID(objectKey: object.key) else { continue }
                 if index >= Self.atOnce, let (key, result) = await group.next() { results[key] = result }
@@ -56,19 +65,20 @@ struct BackupManifestReader: Sendable {
         }
     }
 
-    private func result(of id: BackupID, listedAs object: StoredObject?) async -> Result<BackupManifest, ArchiveError> {
+    private func result(of id: BackupID, listedAs object: StoredObject?) async -> Result<Reading, ArchiveError> {
         do {
-            return .success(try await read(id, listedAs: object))
+            return .success(try await reading(of: id, listedAs: object))
         } catch {
             return .failure(error)
         }
     }
 
-    /// The manifest of a backup; only one that is `listedAs` an object can come from the memory.
-    func read(_ id: BackupID, listedAs object: StoredObject? = nil) async throws(ArchiveError) -> BackupManifest {
-        if let object, let known = memory?.manifest(object, in: storage) {
-            return try BackupManifest(bytes: known, subject: id.description)
-        }
+    /// The manifest of a backup.
+    func read(_ id: BackupID) async throws(ArchiveError) -> BackupManifest { try await reading(of: id).manifest }
+
+    /// The same with its proof; only a manifest that is `listedAs` an object can come from the memory.
+    func reading(of id: BackupID, listedAs object: StoredObject? = nil) async throws(ArchiveError) -> Reading {
+        if let object, let known = memory?.manifest(object, in: storage) { return try reading(known, of: id) }
         let bytes: [UInt8]
         do {
             bytes = try await self.bytes(of: id)
@@ -78,12 +88,19 @@ struct BackupManifestReader: Sendable {
         } catch {
             throw ArchiveError(.storageUnavailable, id.description, "the manifest cannot be read: \(error)")
         }
+        let found: Reading = try reading(bytes, of: id)
+        if let object { memory?.noteManifest(bytes, of: object, in: storage) }
+        return found
+    }
+
+    private func reading(_ bytes: [UInt8], of id: BackupID) throws(ArchiveError) -> Reading {
         let manifest: BackupManifest = try BackupManifest(bytes: bytes, subject: id.description)
         guard manifest.id == id else {
             throw ArchiveError(.invalidManifest, id.description, "the manifest belongs to \(manifest.id)")
         }
-        if let object { memory?.noteManifest(bytes, of: object, in: storage) }
-        return manifest
+        let isProven: Bool = try ManifestAuthentication.proves(
+            manifest, storedAs: bytes, keys: trust.keys, subject: id.description)
+        return (manifest, isProven)
     }
 
     private func bytes(of id: BackupID) async throws -> [UInt8] {

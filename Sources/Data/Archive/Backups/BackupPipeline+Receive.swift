@@ -81,7 +81,8 @@ extension BackupPipeline {
         _ batches: BoundedChannel<[Piece]>, as object: ObjectKey, expect: (Int) throws -> Void,
         append: @escaping (UnsafeRawBufferPointer) throws -> Void
     ) async throws -> [UInt8]? {
-        let writer: FormWriter? = form.isPlain ? nil : FormWriter(form, identity: object.description, append: append)
+        let writer: FormWriter? =
+            form.isPlain ? nil : FormWriter(form, identity: object.description, announcesManifest: true, append: append)
         var isFirst: Bool = true
         while let batch = try await batches.next() {
             for piece in batch {

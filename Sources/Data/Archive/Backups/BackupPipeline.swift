@@ -26,8 +26,10 @@ public struct BackupPipeline: Sendable {
         package var isWithdrawn: Bool = false
         /// The newest revisions that the storage had before the snapshot was taken.
         ///
-        /// See `BackupArchive.newestRevisions(of:)`. Without them, a backup does not show that the data was replaced.
+        /// See `BackupArchive.precedents(of:)`. Without them, a backup does not show that the data was replaced.
         public var stored = BackupManifest.Replaced()
+        /// The marks of withdrawn objects that the storage had then, which an authenticated manifest lists.
+        package var marks: [String] = []
         /// What the cluster passes on to a restore.
         public var settings: Value?
         /// The files of the control-plane nodes; nil if the cluster does not ask for them.
@@ -155,7 +157,7 @@ public struct BackupPipeline: Sendable {
 
         progress(BackupProgress(phase: .publishing, received: size, expected: size))
         try await origin.nodeFiles?.store(for: &manifest, database: outline, in: storage, key: form.key)
-        try await publish(staged, &manifest, id)
+        try await publish(staged, &manifest, id, marks: origin.marks)
         return manifest
     }
 
@@ -217,15 +219,23 @@ public struct BackupPipeline: Sendable {
     /// Publishes the snapshot, then the manifest.
     ///
     /// Deletes the snapshot again if the manifest cannot be written, but never while a manifest may name it.
-    private func publish(_ staged: StagingFile, _ manifest: inout BackupManifest, _ id: BackupID) async throws {
+    private func publish(_ staged: StagingFile, _ manifest: inout BackupManifest, _ id: BackupID, marks: [String])
+        async throws
+    {
         let snapshot = try id.key(of: manifest.stored.name)
         try await BackupClaim.take(manifest.cluster.id, of: id.cluster, in: storage, writer: writer)
         if manifest.isWithdrawn {
-            try await Withdrawal.mark(try id.key(of: Withdrawal.backupMark), in: storage, manifest.doubt)
+            try await Withdrawal.mark(
+                try id.key(of: WithdrawalMarks.ofBackup), in: storage, manifest.doubt, key: form.key)
         }
         _ = try await storage.publish(staged, as: snapshot)
         do {
             manifest.finished = .nowAsStored
+            if let key = form.key {
+                var authentication: ManifestAuthentication = ManifestAuthentication()
+                authentication.marks = marks
+                try authentication.sign(&manifest, with: key)
+            }
             let key = try id.key(of: BackupID.manifestName)
             let file = try await storage.stage(key)
             defer { file.discard() }

@@ -33,7 +33,7 @@ package struct OpenBackup: Sendable {
             let copy = try ScratchFile(in: scratch)
             try copy.reserve(Int(manifest.file.size))
             let reader = try FormReader(
-                FormReader.Expectation(manifest.stored, at: key.description), keys: keys, subject: subject
+                FormReader.Expectation(manifest, at: key.description), keys: keys, subject: subject
             ) { bytes in
                 // A damaged or malicious object could otherwise fill the disk.
                 guard copy.byteCount + bytes.count <= size else {

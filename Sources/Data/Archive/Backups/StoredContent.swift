@@ -18,7 +18,7 @@ struct StoredContent: Sendable {
     /// Passes on the content, which is verified only after this function returns.
     @Sendable func send(to take: ([UInt8]) async throws -> Void) async throws {
         let key = try manifest.id.key(of: manifest.stored.name)
-        var expected = FormReader.Expectation(manifest.stored, at: key.description)
+        var expected = FormReader.Expectation(manifest, at: key.description)
         expected.compression = BackupCompression.none
         // The receiver computes this digest of a plain object.
         if manifest.stored.isPlain { (expected.sha256, expected.size) = (nil, nil) }

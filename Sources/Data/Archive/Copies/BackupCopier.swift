@@ -10,6 +10,9 @@ package struct BackupCopier: Sendable {
     private let objects: ObjectCopier
     private let writer: String
 
+    /// With these keys, a manifest that was changed is not copied.
+    package var keys: BackupKeyring?
+
     /// Creates the copier; `writer` is the program with its version.
     package init(
         of cluster: ClusterIncarnation, from source: any BackupStorage, to target: any BackupStorage, writer: String
@@ -55,7 +58,7 @@ package struct BackupCopier: Sendable {
     /// - Throws: `ArchiveError`; with the code `notFound`, `contradiction` or `invalidManifest` if the original is bad.
     package func copy(_ name: String) async throws {
         let id: BackupID = BackupID(cluster: cluster, name: name)
-        let manifest: BackupManifest = try await BackupArchive(storage: objects.source).manifest(of: id)
+        let manifest: BackupManifest = try await BackupArchive(storage: objects.source, keys: keys).manifest(of: id)
         try await BlockingTask.run {
             let (data, last): (ObjectKey, ObjectKey) = (
                 try id.key(of: manifest.stored.name), try id.key(of: BackupID.manifestName)

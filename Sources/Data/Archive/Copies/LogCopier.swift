@@ -24,6 +24,9 @@ package struct LogCopier: Sendable {
     /// Encrypts the segments that the first storage has without encryption; nil copies them as they are.
     private let sealer: ObjectSealer?
 
+    /// What the segments of both storages must prove; an unencrypted one must not gain trust by being copied.
+    package var trust: @Sendable () async throws -> StorageTrust
+
     /// Creates the copier; without `keys`, encrypted segments are only compared with their originals.
     ///
     /// With `isEncrypted`, the copy gets no segment that can be read without a key.
@@ -32,6 +35,7 @@ package struct LogCopier: Sendable {
         keys: BackupKeyring?, isEncrypted: Bool = false
     ) {
         sealer = isEncrypted ? ObjectSealer(keys: keys) : nil
+        trust = { StorageTrust(keys: keys, allowsUnencrypted: !isEncrypted) }
         log = ChangeLog(of: cluster, in: source, keys: keys)
         objects = ObjectCopier(source: source, target: target)
     }
@@ -121,7 +125,9 @@ package struct LogCopier: Sendable {
     }
 
     private func segments(in storage: any BackupStorage, after revision: Int64) async throws -> [Segment] {
-        try await ChangeLog(of: log.cluster, in: storage).index().filter { $0.name.through > revision }
+        try await BackupArchive(storage: storage, trust: trust()).segments(of: log.cluster).filter {
+            $0.name.through > revision
+        }
     }
 
     /// Copies listed segments, or those into which they were merged since.

@@ -35,7 +35,7 @@ struct ObjectCopier: Sendable {
 
     private func readOriginal(_ key: ObjectKey, _ sha256: String?, into file: StagingFile? = nil) async throws -> String
     {
-        try await Self.digest(of: key, in: source, expecting: sha256, into: file)
+        try await Self.digest(of: key, in: source, expecting: sha256) { try file?.append($0) }
     }
 
     private func readBack(_ key: ObjectKey) async throws -> String {
@@ -55,13 +55,14 @@ struct ObjectCopier: Sendable {
     /// - Throws: `ArchiveError`, with the code `contradiction` if another digest is expected.
     @discardableResult
     static func digest(
-        of key: ObjectKey, in storage: any BackupStorage, expecting sha256: String? = nil, into file: StagingFile? = nil
+        of key: ObjectKey, in storage: any BackupStorage, expecting sha256: String? = nil,
+        output: ([UInt8]) throws -> Void = { _ in }
     ) async throws -> String {
         var digest: SHA256 = SHA256()
         for try await piece in try await storage.read(key) {
             try Task.checkCancellation()
             digest.update(piece)
-            try file?.append(piece)
+            try output(piece)
         }
         let found: String = Hex.encode(digest.finalize())
         guard let sha256, found != sha256 else { return found }

@@ -61,6 +61,12 @@ public struct BackupKeyring: Sendable, Equatable {
     /// Whether the Secret has a key with this name.
     public func contains(_ id: String) -> Bool { keys[id] != nil }
 
+    /// All keys, in the order of their names.
+    var all: [SealingKey] { keys.values.sorted { $0.id < $1.id } }
+
+    /// The key with the name that a manifest lists; nil without one.
+    func key(of manifest: BackupManifest) -> SealingKey? { manifest.stored.encryption.flatMap { keys[$0.keyID] } }
+
     /// The key that encrypts new backups.
     ///
     /// - Throws: `ArchiveError` with the code `invalidKey` if no current key is set.

@@ -16,9 +16,13 @@ final class FormReader {
         var identity: String?
         var size: Int64?
         var sha256: String?
+        /// The manifest that describes the bytes.
+        var manifest: BackupManifest?
 
         /// Takes the expected values from a manifest.
-        init(_ stored: BackupManifest.Stored, at identity: String) {
+        init(_ manifest: BackupManifest, at identity: String) {
+            let stored: BackupManifest.Stored = manifest.stored
+            self.manifest = manifest
             isSealed = stored.encryption != nil
             compression = stored.compression
             keyID = stored.encryption?.keyID
@@ -28,10 +32,11 @@ final class FormReader {
         }
 
         /// Takes what is known from the first bytes of a file and from its manifest, if it has one.
-        init(head: [UInt8], _ stored: BackupManifest.Stored?) {
+        init(head: [UInt8], _ manifest: BackupManifest?) {
             isSealed = head.starts(with: SealedHeader.magic)
-            size = stored?.size
-            sha256 = stored?.sha256
+            size = manifest?.stored.size
+            sha256 = manifest?.stored.sha256
+            self.manifest = manifest
         }
     }
 
@@ -112,7 +117,11 @@ final class FormReader {
         if let identity = expected.identity, header.identity != identity {
             throw contradiction("the stored object was encrypted as \(header.identity)")
         }
-        return try BackupKeyring.key(header.keyID, in: keys, of: subject)
+        let key: SealingKey = try BackupKeyring.key(header.keyID, in: keys, of: subject)
+        if let manifest = expected.manifest {
+            try ManifestAuthentication.require(of: manifest, announcedBy: header, key: key, subject: subject)
+        }
+        return key
     }
 
     /// Processes decrypted bytes.

@@ -33,15 +33,20 @@ final class FormWriter {
     /// Creates a writer.
     ///
     /// An encrypted object contains its identity, the key of the object, as plain text.
-    convenience init(_ form: StoredForm, identity: String, into file: StagingFile) {
-        self.init(form, identity: identity) { try file.append($0) }
+    convenience init(_ form: StoredForm, identity: String, announcesManifest: Bool = false, into file: StagingFile) {
+        self.init(form, identity: identity, announcesManifest: announcesManifest) { try file.append($0) }
     }
 
     /// Creates a writer that gives the stored bytes to a function.
-    init(_ form: StoredForm, identity: String, append: @escaping (UnsafeRawBufferPointer) throws -> Void) {
+    init(
+        _ form: StoredForm, identity: String, announcesManifest: Bool = false,
+        append: @escaping (UnsafeRawBufferPointer) throws -> Void
+    ) {
         let output = Output(append)
         self.output = output
-        let sealer = form.key.map { StreamSealer(key: $0, identity: identity, output: output.write) }
+        let sealer = form.key.map {
+            StreamSealer(key: $0, identity: identity, announcesManifest: announcesManifest, output: output.write)
+        }
         self.sealer = sealer
         switch form.compression {
         case .none: compressor = nil

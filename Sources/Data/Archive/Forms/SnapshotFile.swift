@@ -87,7 +87,7 @@ public struct SnapshotFile: Sendable {
     private init(
         _ path: String, _ keys: BackupKeyring?, _ scratch: String, copy: ScratchFile? = nil
     ) async throws {
-        let manifest = copy == nil ? try Self.manifest(beside: path) : nil
+        let manifest = copy == nil ? try Self.manifest(beside: path, keys: keys) : nil
         self.manifest = manifest
         var unpacking = SnapshotUnpacking(path: path, keys: keys, scratch: scratch, copy: copy)
         try await unpacking.run(manifest)
@@ -101,7 +101,7 @@ public struct SnapshotFile: Sendable {
     }
 
     /// The manifest in the same directory, if it describes the file.
-    private static func manifest(beside path: String) throws -> BackupManifest? {
+    private static func manifest(beside path: String, keys: BackupKeyring?) throws -> BackupManifest? {
         guard let slash = path.lastIndex(of: "/") else { return nil }
         let place = "\(path[..<slash])/\(BackupID.manifestName)"
         guard access(place, F_OK) == 0 else { return nil }
@@ -109,6 +109,8 @@ public struct SnapshotFile: Sendable {
         // Other programs use this name too, for files that say nothing about the snapshot.
         if let document = try? Value(json: bytes), document["formatVersion"] == nil { return nil }
         let manifest = try BackupManifest(bytes: bytes, subject: place)
-        return manifest.stored.name == path[path.index(after: slash)...] ? manifest : nil
+        guard manifest.stored.name == path[path.index(after: slash)...] else { return nil }
+        _ = try ManifestAuthentication.proves(manifest, storedAs: bytes, keys: keys, subject: place)
+        return manifest
     }
 }

@@ -38,7 +38,7 @@ struct SnapshotUnpacking {
             case .database: return
             case .sealed, .zstd:
                 let isOriginal = !isUnpacked
-                try await open(place, FormReader.Expectation(head: head, isOriginal ? manifest?.stored : nil), manifest)
+                try await open(place, FormReader.Expectation(head: head, isOriginal ? manifest : nil), manifest)
             case .deflated:
                 let copy = try ScratchFile(in: scratch)
                 try await inflate(place, into: copy)

@@ -191,7 +191,7 @@ public struct ChangeLog: Sendable {
                 do {
                     let file: StagingFile = try await storage.stage(aside)
                     defer { file.discard() }
-                    try await ObjectCopier.digest(of: key, in: storage, into: file)
+                    try await ObjectCopier.digest(of: key, in: storage) { try file.append($0) }
                     _ = try await storage.publish(file, as: aside)
                 } catch let error as ArchiveError where error.code == .exists {}
                 try await storage.clear(key)

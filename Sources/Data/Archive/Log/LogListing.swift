@@ -11,13 +11,13 @@ package struct LogListing: Sendable, Equatable {
 
     package private(set) var segments: SegmentIndex = SegmentIndex()
     package private(set) var withdrawn: SegmentIndex = SegmentIndex()
+    /// The revisions of the marks that count, also of those whose segments are not listed.
+    private(set) var countingMarks: [LogSegmentName] = []
     private var markObjects: [StoredObject] = []
 
+    /// The marks and their proofs.
     var marks: [Segment] {
-        markObjects.compactMap { object in
-            LogSegmentName(objectName: String((object.key.components.last ?? "").dropFirst(Self.markPrefix.count))).map
-            { ($0, object) }
-        }
+        markObjects.compactMap { object in Self.segment(of: object.key.components.last ?? "").map { ($0, object) } }
     }
 
     /// Adds an object of the directory; `finish` must follow the last one.
@@ -31,15 +31,37 @@ package struct LogListing: Sendable, Equatable {
 
     mutating func finish() {
         segments.sort()
-        let marks: [Segment] = marks
-        guard !marks.isEmpty else { return }
-        let names: Set<String> = Set(marks.compactMap(\.object.key.components.last))
-        let revisions: Set<LogSegmentName> = Set(marks.map(\.name))
-        func isMarked(_ segment: Segment) -> Bool {
-            revisions.contains(segment.name) && names.contains(Self.mark(of: segment.object.key))
+        let present: [Segment] = marks.filter { WithdrawalMarks.mark(of: $0.object.key) == $0.object.key }
+        let names: Set<String> = Set(present.compactMap(\.object.key.components.last))
+        withdraw(marked: names) { _, mark, _ in names.contains(mark) }
+    }
+
+    /// Divides the segments anew, by the names of the marks that may count.
+    ///
+    /// `counts` gets the revisions and the name of each mark, and whether its segment is known to be unencrypted.
+    mutating func withdraw(marked names: Set<String>, where counts: (LogSegmentName, String, Bool) -> Bool) {
+        guard !names.isEmpty else { return }
+        for segment in withdrawn { segments.add(segment.name, segment.object) }
+        segments.sort()
+        let revisions: Set<LogSegmentName> = Set(names.compactMap(Self.segment))
+        let candidates: [Segment] = segments.filter { revisions.contains($0.name) }
+        let plain: Set<String> = Set(candidates.map(\.object.key).filter { !ObjectSealer.isSealed($0) }.map(Self.mark))
+        let sealed: Set<String> = Set(candidates.map(\.object.key).filter(ObjectSealer.isSealed).map(Self.mark))
+        let counting: Set<String> = names.filter { mark in
+            Self.segment(of: mark).map { counts($0, mark, plain.contains(mark) && !sealed.contains(mark)) } ?? false
         }
-        for segment in segments where isMarked(segment) { withdrawn.add(segment.name, segment.object) }
-        segments.remove(where: isMarked)
+        let taken: [Segment] = candidates.filter { counting.contains(Self.mark(of: $0.object.key)) }
+        countingMarks = counting.compactMap(Self.segment).sorted()
+        withdrawn = SegmentIndex()
+        for segment in taken { withdrawn.add(segment.name, segment.object) }
+        setAside(Set(taken.map(\.object.key)))
+    }
+
+    /// Takes some objects out of the segments that count.
+    mutating func setAside(_ keys: Set<ObjectKey>) { segments.remove { keys.contains($0.object.key) } }
+
+    private static func segment(of mark: String) -> LogSegmentName? {
+        LogSegmentName(objectName: String(mark.dropFirst(markPrefix.count)))
     }
 
     /// The name of the mark for a segment.

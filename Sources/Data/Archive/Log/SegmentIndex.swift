@@ -14,12 +14,13 @@ package struct SegmentIndex: Sendable, Equatable, RandomAccessCollection {
         let form: Int32
         let isMerged: Bool
         let isArchived: Bool
+        let isEncrypted: Bool
 
         /// Of the segments with a revision, the one with the lowest rank is read.
         ///
-        /// A merged segment has all that its parts have. Any other long segment beside shorter ones was recorded again from
+        /// Only an encrypted segment is authenticated. A merged segment has all that its parts have. Any other long segment beside shorter ones was recorded again from
         /// etcd's history, and lacks their times and leases.
-        var rank: Int64 { isMerged ? -name.through : name.through - name.after }
+        var rank: (Int, Int64) { (isEncrypted ? 0 : 1, isMerged ? -name.through : name.through - name.after) }
     }
 
     private var directory: [String] = []
@@ -38,12 +39,15 @@ package struct SegmentIndex: Sendable, Equatable, RandomAccessCollection {
         entries.append(
             Entry(
                 name: name, modified: object.modified, byteCount: object.byteCount, form: Int32(form),
-                isMerged: suffix.hasPrefix(StoredSegment.mergedMark), isArchived: object.isArchived))
+                isMerged: suffix.hasPrefix(StoredSegment.mergedMark), isArchived: object.isArchived,
+                isEncrypted: ObjectSealer.isSealed(object.key)))
     }
 
     mutating func sort() {
-        entries.sort { [suffixes] in
-            $0.name == $1.name ? suffixes[Int($0.form)] < suffixes[Int($1.form)] : $0.name < $1.name
+        entries.sort { [suffixes] left, right in
+            guard left.name == right.name else { return left.name < right.name }
+            guard left.isEncrypted == right.isEncrypted else { return left.isEncrypted }
+            return suffixes[Int(left.form)] < suffixes[Int(right.form)]
         }
     }
 
@@ -88,6 +92,14 @@ package struct SegmentIndex: Sendable, Equatable, RandomAccessCollection {
 
     /// The highest revision; nil without a segment.
     package var end: Int64? { entries.lazy.map(\.name.through).max() }
+
+    /// The highest revision of an encrypted segment; nil without one.
+    var encryptedEnd: Int64? { entries.lazy.filter(\.isEncrypted).map(\.name.through).max() }
+
+    /// The unencrypted objects among some segments.
+    func unencrypted(where isWanted: (LogSegmentName) -> Bool) -> [Element] {
+        indices.filter { !entries[$0].isEncrypted && isWanted(entries[$0].name) }.map { self[$0] }
+    }
 
     /// The last segment up to a revision that the storage has got by a time.
     func last(storedBy time: Timestamp, upTo revision: Int64) -> LogSegmentName? {

@@ -50,13 +50,35 @@ package struct UndoArchive: Sendable {
     /// - Throws: `ArchiveError`.
     package func read(_ id: String) async throws -> [UInt8]? {
         try await BlockingTask.run {
-            let found = try await storage.list(below: try cluster.key()).map(\.key).filter { Self.id(of: $0) == id }
+            let objects: [ObjectKey] = try await storage.list(below: try cluster.key()).map(\.key)
+            let forms: [ObjectKey] = objects.filter { Self.id(of: $0) == id }
+            let encrypted: [ObjectKey] = keys == nil ? [] : forms.filter(ObjectSealer.isSealed)
+            let found: [ObjectKey] = encrypted.isEmpty ? forms : encrypted
             let finished = found.first { $0.components.last?.contains(".done") ?? false }
             guard let key = finished ?? found.first else { return nil }
+            if keys != nil { try Self.requireExpected(key, among: objects, in: storage) }
             let stored = try await storage.read(key).collect(upTo: Self.sizeLimit, of: key.description)
             return try LogSegment.plain(
                 stored, of: key, keys: keys, limit: Self.sizeLimit, subject: "the undo record \(id)")
         }
+    }
+
+    /// Rejects an unencrypted record that is later than an encrypted backup; IDs and names of backups begin with times.
+    ///
+    /// - Throws: `ArchiveError` with the code `contradiction`.
+    static func requireExpected(_ key: ObjectKey, among objects: [ObjectKey], in storage: any BackupStorage)
+        throws(ArchiveError)
+    {
+        guard !ObjectSealer.isSealed(key), let id = id(of: key) else { return }
+        let isLate: Bool = objects.contains { object in
+            guard ObjectSealer.isSealed(object), let backup = BackupID(objectKey: object) else { return false }
+            return backup.name.prefix(14) < id.filter(\.isNumber).prefix(14)
+                && BackupChoice.time(in: backup.name) != nil
+        }
+        guard isLate else { return }
+        throw ArchiveError(
+            .contradiction, storage.address(of: key), "it is not encrypted, although earlier backups are",
+            remedy: "if encryption was turned off then, run `lodestone backup seal` with --\(StorageTrust.option)")
     }
 
     /// Deletes the records among some objects, except those that the storage still locks.

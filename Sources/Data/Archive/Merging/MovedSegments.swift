@@ -23,6 +23,8 @@ final class MovedSegments: Sendable {
 
     private func search(_ name: LogSegmentName, besides former: ObjectKey, in log: ChangeLog) async throws -> [UInt8]? {
         for (holder, object) in objects.withLock(\.self).containing(name) where object.key != former {
+            // Neither a merge nor a sealing takes the encryption away.
+            guard ObjectSealer.isSealed(object.key) || !ObjectSealer.isSealed(former) else { continue }
             do {
                 let bytes: [UInt8] = try await log.plainBytes(at: object.key)
                 let segment: LogSegment = try log.verify(bytes, as: holder)

@@ -108,7 +108,8 @@ package struct HistoryChoices: Sendable {
             parts($0).count == 4 && UInt32(parts($0)[1]) != nil
         }
         let numbered: [Int: [ObjectKey]] = Dictionary(grouping: all) { Int(parts($0)[1]) ?? 0 }
-        let needsSeal: Bool = folder.keys != nil && all.contains(where: ObjectSealer.isSealed)
+        // The first encrypted backup gives the last choice its key beforehand.
+        let needsSeal: Bool = folder.keys != nil && objects.contains(where: ObjectSealer.isSealed)
         var reading: Reading = Reading(highest: numbered.keys.max() ?? 0)
         for (_, keys) in numbered.sorted(by: { $0.key > $1.key }) where reading.found.isEmpty {
             let choices: [String: [ObjectKey]] = Dictionary(grouping: keys) {
@@ -127,10 +128,10 @@ package struct HistoryChoices: Sendable {
 
     /// Reads one choice from any of its objects.
     private func read(_ stem: String, from forms: [ObjectKey], needsSeal: Bool) async throws -> Found {
-        // The right to write to the storage must not be enough to overrule an encrypted choice.
+        // The right to write to the storage must not be enough to choose between encrypted histories.
         var failure: ArchiveError = ArchiveError(
             .contradiction, forms.map(folder.storage.address).joined(separator: ", "),
-            "it is not encrypted, unlike another choice")
+            "it is not encrypted, unlike other objects of the cluster")
         var found: Found?
         for key in forms where (!needsSeal || ObjectSealer.isSealed(key)) && found?.hasCurrentKey != true {
             do {

@@ -1,3 +1,4 @@
+import Crypto
 import Model
 import System
 
@@ -17,14 +18,15 @@ extension DirectoryStorage: ReplacingStorage {
     }
 }
 
-/// Encrypts one backup in its place.
+/// Encrypts and authenticates one backup in its place.
 ///
 /// The new objects are stored and read back, and then the manifest is replaced. So the backup is whole after each step.
 /// A storage that must delete the manifest first has the next one under another name meanwhile.
 struct BackupSealer: Sendable {
     let id: BackupID
     let storage: any BackupStorage
-    let sealer: ObjectSealer
+    /// The directory in which a database is verified.
+    let scratch: String
 
     /// The objects that a manifest names.
     func parts(of manifest: BackupManifest) throws(ArchiveError) -> [ObjectKey] {
@@ -48,17 +50,40 @@ struct BackupSealer: Sendable {
         return manifest
     }
 
-    /// Stores the successors of all parts, and then a manifest that names them; the former parts stay.
+    /// Whether the manifest is proven by the key of its data.
     ///
-    /// `willReplace` is called before the backup needs the current key.
+    /// - Throws: `ArchiveError` if it was changed.
+    func isAuthenticated(by key: SealingKey) async throws -> Bool {
+        let keys: BackupKeyring = BackupKeyring(key, source: id.description)
+        return try await BackupManifestReader(storage: storage, trust: StorageTrust(keys: keys)).reading(of: id)
+            .isAuthenticated
+    }
+
+    /// Stores the successors of all parts, and then an authenticated manifest that names them; the former parts stay.
     ///
+    /// - Parameters:
+    ///   - present: The key that the backup has; nil if it has none.
+    ///   - wanted: The key that it gets.
+    ///   - authentication: What the manifest states beside its figures, unless it is authenticated already.
+    ///   - willReplace: Is called before the backup needs that key.
+    /// - Returns: The new manifest.
     /// - Throws: `ArchiveError`, with the code `locked` before anything is written.
-    func seal(_ manifest: BackupManifest, willReplace: () async throws -> Void) async throws -> BackupManifest {
+    func seal(
+        from present: SealingKey?, to wanted: SealingKey, stating authentication: ManifestAuthentication,
+        willReplace: (BackupManifest) async throws -> Void
+    ) async throws -> BackupManifest {
+        let former: BackupKeyring? = present.map { BackupKeyring($0, source: id.description) }
+        let archive: BackupArchive = BackupArchive(storage: storage, scratch: scratch, keys: former)
+        var sealer: ObjectSealer = ObjectSealer(
+            keys: BackupKeyring(wanted, source: id.description), former: [former].compactMap(\.self))
+        sealer.announcesManifest = true
         let key: ObjectKey = try id.key(of: BackupID.manifestName)
-        let parts: [ObjectKey] = try parts(of: manifest)
-        for object in [key] + parts {
+        for object in [key] + (try parts(of: try await archive.manifest(of: id))) {
             try ObjectSealer.requireUnlocked(object, in: storage, until: await storage.keptUntil(object))
         }
+        // Only figures that the database confirms are authenticated.
+        let manifest: BackupManifest = try await archive.verify(id)
+        let parts: [ObjectKey] = try parts(of: manifest)
         var next: BackupManifest = manifest
         let data: ObjectSealer.Sealed = try await sealer.seal(
             parts[0], in: storage, to: storage, sha256: manifest.stored.sha256)
@@ -70,7 +95,12 @@ struct BackupSealer: Sendable {
             (note.name, note.size, note.sha256) = (files.key.components.last ?? "", files.size, files.sha256)
             next.nodeFileNote = note
         }
-        try await willReplace()
+        var stated: ManifestAuthentication = authentication
+        if let present, try await isAuthenticated(by: present) {
+            stated = ManifestAuthentication(of: manifest) ?? stated
+        }
+        try stated.sign(&next, with: wanted)
+        try await willReplace(manifest)
         // A backup that was deleted meanwhile must not return.
         _ = try await BackupArchive(storage: storage).manifest(of: id)
         try await replace(key, with: next.bytes)

@@ -79,6 +79,11 @@ package struct ClusterObjects: Sendable {
         HistoryChoices(of: name, namespace: namespace, in: storage, keys: keys)
     }
 
+    /// The backups and logs as a reader finds them.
+    func listing(by trust: StorageTrust) async throws -> BackupListing {
+        try await BackupArchive(storage: storage, trust: trust).backups(namespace: namespace, cluster: name)
+    }
+
     /// All objects, also manifests and claims.
     func all() async throws -> [StoredObject] {
         try await storage.list(below: try ObjectKey([namespace, name])).filter { owner(of: $0.key) != nil }

@@ -30,6 +30,8 @@ package struct ObjectSealer: Sendable {
     private let keys: BackupKeyring?
     /// The keys of Secrets that the record has named before; their names can be those of other keys.
     private let former: [BackupKeyring]
+    /// Whether the results say that an authenticated manifest describes them.
+    var announcesManifest: Bool = false
 
     /// Creates a sealer; without keys, every object that needs one fails.
     package init(keys: BackupKeyring?, former: [BackupKeyring] = []) { (self.keys, self.former) = (keys, former) }
@@ -63,29 +65,41 @@ package struct ObjectSealer: Sendable {
     /// The header's commitment decides, because two Secrets can have keys of the same name.
     func hasFormerKey(_ bytes: ByteStream) async throws -> Bool {
         guard let current = try keys?.current() else { return false }
-        var name: String?
-        let opener: StreamOpener = StreamOpener(
-            findKey: { header in
-                name = header.keyID
-                return current
-            }, output: { _ in })
+        // No key opens a stream without a header.
+        return try await Self.header(of: bytes).map { $0.keyID != current.id || !$0.isOpened(by: current) } ?? false
+    }
+
+    /// The key that opens an encrypted object; only its first bytes are read.
+    ///
+    /// - Throws: `ArchiveError` with the code `keyMissing` if no Secret has it, `contradiction` if it has no header.
+    func key(of object: ObjectKey, in storage: any BackupStorage) async throws -> SealingKey {
+        let subject: String = storage.address(of: object)
+        guard let header = try await Self.header(of: storage.read(object)) else {
+            throw ArchiveError(.contradiction, subject, "it does not begin like an encrypted object")
+        }
+        let all: [SealingKey] = ([keys].compactMap(\.self) + former).flatMap(\.all)
+        guard let key = all.first(where: { $0.id == header.keyID && header.isOpened(by: $0) }) else {
+            throw ArchiveError(.keyMissing, subject, "it needs the key \"\(header.keyID)\", which no Secret contains")
+        }
+        return key
+    }
+
+    private static func header(of bytes: ByteStream) async throws -> SealedHeader? {
+        var head: [UInt8] = []
         do {
             for try await piece in bytes {
-                try piece.withUnsafeBytes { try opener.write($0) }
-                if name != nil { break }
+                head += piece.prefix(SealedHeader.longest - head.count)
+                if let header = try SealedHeader(head) { return header }
             }
-        } catch let error as SealingError {
-            if case .wrongKey = error { return true }
+        } catch is SealingError {
+            // The bytes are no encrypted stream.
         }
-        // No key opens a stream without a header.
-        return name.map { $0 != current.id } ?? false
+        return nil
     }
 
     /// How many bytes of an object contain its header; nil if it is no longer than that.
     static func headerLimit(of object: StoredObject) -> Int? {
-        // The fixed part, and two texts of up to 1,024 bytes with their lengths.
-        let longest: Int = 76 + 2 * 1026
-        return object.byteCount > longest ? longest : nil
+        object.byteCount > SealedHeader.longest ? SealedHeader.longest : nil
     }
 
     /// Checks that an encrypted object can be read, and is complete and unchanged.
@@ -131,7 +145,8 @@ package struct ObjectSealer: Sendable {
         let form: StoredForm = StoredForm(key: try keys.current())
         let file: StagingFile = try await target.stage(next)
         defer { file.discard() }
-        let writer: FormWriter = FormWriter(form, identity: next.description, into: file)
+        let writer: FormWriter = FormWriter(
+            form, identity: next.description, announcesManifest: announcesManifest, into: file)
         let original: Reading = try await read(key, in: source, expecting: sha256, output: writer.write)
         _ = try writer.finish()
         _ = try await target.publish(file, as: next)

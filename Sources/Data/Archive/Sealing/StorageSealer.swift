@@ -1,7 +1,11 @@
+import Crypto
 package import Model
 import Threads
 
 /// Replaces the unencrypted objects of a cluster in one storage by encrypted ones, and removes their former versions.
+///
+/// It also authenticates the manifests and marks of earlier releases, and so vouches for what it finds. It leaves what a
+/// restore would not use, because that must not gain trust.
 ///
 /// An object is deleted only after its successor was read back. So a run can be interrupted at any step, and the next
 /// one continues it. What is locked or damaged stays as it is.
@@ -12,8 +16,12 @@ package struct StorageSealer: Sendable {
     ///
     /// Only their records lead a restore to that Secret, so they keep it while the log may need it.
     package var ofFormerSecrets: Set<String> = []
-    /// Is called before a backup needs the current key.
-    package var willSeal: @Sendable (BackupID) async throws -> Void = { _ in }
+    /// What the objects must prove to be sealed.
+    package var trust: StorageTrust
+    /// The directory in which a database is verified.
+    package var scratch: String = "/var/tmp"
+    /// Is called with the verified manifest before a backup is replaced, and with whether it gets the current key.
+    package var willSeal: @Sendable (BackupManifest, Bool) async throws -> Void = { _, _ in }
     /// Is called with the manifest of each backup that has the current key, also of one that an interrupted run has sealed.
     package var didSeal: @Sendable (BackupManifest) async throws -> Void = { _ in }
 
@@ -45,12 +53,16 @@ package struct StorageSealer: Sendable {
     private static let mostVersions: Int = 20_000
 
     private let objects: ClusterObjects
+    private let keys: BackupKeyring
     private let sealer: ObjectSealer
     private let choices: HistoryChoices
     private var storage: any BackupStorage { objects.storage }
 
     package init(_ objects: ClusterObjects, keys: BackupKeyring, former: [BackupKeyring] = []) {
-        (self.objects, sealer) = (objects, ObjectSealer(keys: keys, former: former))
+        self.objects = objects
+        self.keys = keys
+        sealer = ObjectSealer(keys: keys, former: former)
+        trust = StorageTrust(keys: keys)
         choices = objects.choices(keys: keys)
     }
 
@@ -59,15 +71,25 @@ package struct StorageSealer: Sendable {
     /// - Throws: `ArchiveError` if the storage cannot be listed, or a location belongs to another cluster.
     package func run() async throws -> SealingTally {
         try await BlockingTask.run {
-            let keys: [ObjectKey] = try await objects.all().map(\.key)
-            for first in Dictionary(grouping: keys, by: { $0.components[2] }).values.compactMap(\.first) {
+            let all: [ObjectKey] = try await objects.all().map(\.key)
+            for first in Dictionary(grouping: all, by: { $0.components[2] }).values.compactMap(\.first) {
                 guard let (incarnation, id) = objects.owner(of: first) else { continue }
                 try await BackupClaim.require(id, of: incarnation, in: storage)
                 // The staging file of an interrupted backup has data too.
                 _ = try? await storage.removeLeftovers(below: try incarnation.key())
             }
+            let listing: BackupListing = try await objects.listing(by: trust)
+            var result: Result = try refuse(among: all, by: listing.proof)
+            let refused: Set<ObjectKey> = result.kept
+            // A reader accepts these without a proof only while no backup is encrypted or authenticated.
+            do {
+                try await choices.renew()
+                try await proveMarks(of: listing.proof)
+            } catch let error as ArchiveError {
+                result.tally.leave(1, because: "\(error)")
+            }
             var (backups, others): (Set<BackupID>, [String: [ObjectKey]]) = ([], [:])
-            for key in keys {
+            for key in all where !refused.contains(key) {
                 if let id = BackupID(objectKey: key), id.name != ChangeLog.place {
                     backups.insert(id)
                 } else if ClusterObjects.hasData(key), isSuspect(key) {
@@ -76,26 +98,58 @@ package struct StorageSealer: Sendable {
                     others["\(key.components[2])/\(stem)", default: []].append(key)
                 }
             }
-            var result: Result = try await each(Array(others.values)) { try await seal(single: $0) }
+            result.add(try await each(Array(others.values)) { try await seal(single: $0) })
             let waiting: Set<String> = result.tally.left > 0 ? ofFormerSecrets : []
             for id in backups.sorted(by: { $0.name > $1.name }) {
-                result.add(try await seal(backup: id, changesKey: includesFormerKeys && !waiting.contains(id.name)))
+                var authentication: ManifestAuthentication = ManifestAuthentication()
+                authentication.marks = listing.proof.marks[id.cluster] ?? []
+                authentication.precedesUnencrypted = result.kept.subtracting(refused).contains(
+                    where: ClusterObjects.isPlain)
+                let changesKey: Bool = includesFormerKeys && !waiting.contains(id.name)
+                result.add(try await seal(backup: id, changesKey: changesKey, stating: authentication))
             }
             result.add(try await removeVersions(after: result))
-            do {
-                try await choices.renew()
-            } catch let error as ArchiveError {
-                result.tally.leave(1, because: "\(error)")
-            }
             return result.tally
         }
     }
 
-    private func seal(backup id: BackupID, changesKey: Bool) async throws -> Result {
+    /// Keeps the unencrypted objects that a restore would not use.
+    private func refuse(among all: [ObjectKey], by proof: ListingProof) throws -> Result {
+        var result: Result = Result()
+        for unproven in proof.unproven {
+            let own: [ObjectKey] = all.filter(unproven.includes)
+            result.kept.formUnion(own)
+            try result.keep(own.filter(ClusterObjects.isPlain), because: unproven.error)
+        }
+        for key in all where trust.expectsEncryption && trust.unencryptedUntil == nil && UndoArchive.id(of: key) != nil
+        {
+            do {
+                try UndoArchive.requireExpected(key, among: all, in: storage)
+            } catch {
+                try result.keep([key], because: error)
+            }
+        }
+        return result
+    }
+
+    /// Gives each mark that counts a proof with the current key.
+    private func proveMarks(of proof: ListingProof) async throws {
+        for (cluster, paths) in proof.marks {
+            for path in paths where objects.owner(of: try cluster.key().appending(ChangeLog.place)) != nil {
+                let mark: ObjectKey = try ObjectKey(
+                    cluster.key().components + path.split(separator: "/").map(String.init))
+                try await Withdrawal.state(.withdrawn, of: mark, in: storage, key: try keys.current())
+            }
+        }
+    }
+
+    private func seal(backup id: BackupID, changesKey: Bool, stating authentication: ManifestAuthentication)
+        async throws -> Result
+    {
         // The first listing can be hours old, and a backup that was being stored then has its manifest now.
         let stored: [StoredObject] = try await storage.list(below: try id.key())
         let keys: [ObjectKey] = stored.map(\.key)
-        let backup: BackupSealer = BackupSealer(id: id, storage: storage, sealer: sealer)
+        let backup: BackupSealer = BackupSealer(id: id, storage: storage, scratch: scratch)
         let data: [ObjectKey] = keys.filter(ClusterObjects.hasData)
         var result: Result = Result()
         var open: [ObjectKey] = data.filter(isSuspect)
@@ -112,30 +166,39 @@ package struct StorageSealer: Sendable {
                 throw ArchiveError(
                     .contradiction, storage.address(of: first), "it is missing", remedy: "delete the backup")
             }
-            let isOutdated: Bool =
-                if ObjectSealer.isSealed(database) { try await sealer.hasFormerKey(storage.read(database)) } else {
-                    true
-                }
+            let current: SealingKey = try self.keys.current()
+            let getsKey: Bool = !ObjectSealer.isSealed(database) || changesKey && objects.followsKey(database)
+            var present: SealingKey?
+            do {
+                if ObjectSealer.isSealed(database) { present = try await sealer.key(of: database, in: storage) }
+            } catch let error as ArchiveError where error.code == .keyMissing && !getsKey {
+                // It keeps its key, and the report names that as missing.
+                result.sealedBackups = [id]
+                return result
+            }
+            let wanted: SealingKey = getsKey ? current : present ?? current
             var superseded: [ObjectKey] = []
-            if !ObjectSealer.isSealed(database) || isOutdated && changesKey && objects.followsKey(database) {
+            if try await wanted != present ? true : !backup.isAuthenticated(by: wanted) {
                 superseded = try backup.parts(of: manifest)
                 open = Array(Set(open + superseded))
-                manifest = try await backup.seal(manifest) { try await willSeal(id) }
+                manifest = try await backup.seal(from: present, to: wanted, stating: authentication) {
+                    try await willSeal($0, wanted != present)
+                }
             }
             result.sealedBackups = [id]
-            if !isOutdated || !superseded.isEmpty { try await didSeal(manifest) }
+            if wanted == current { try await didSeal(manifest) }
             for key in superseded { try await storage.delete(key) }
             result.tally.sealed += superseded.count
             let parts: [ObjectKey] = try backup.parts(of: manifest)
             // An interrupted run or attempt has left these beside the backup.
-            open = data.filter { !(parts + superseded).contains($0) && isSuspect($0) }
+            open = data.filter { !(parts + superseded).contains($0) && (isSuspect($0) || wanted == current) }
             for part in parts where !open.isEmpty { try await sealer.verify(part, in: storage) }
             for key in open {
                 try await storage.delete(key)
                 result.tally.sealed += 1
             }
         } catch {
-            try result.keep(open, because: error)
+            try result.keep(open.isEmpty ? data : open, because: error)
             result.kept.formUnion(data)
         }
         return result

@@ -12,7 +12,9 @@ package struct StoredStates: Sendable {
     }
 
     package let storage: any BackupStorage
-    private let keys: BackupKeyring?
+    /// What the objects must prove.
+    package var trust: StorageTrust
+    private var keys: BackupKeyring? { trust.keys }
     private let namespace: String
     private let cluster: String
     /// The incarnation that the record of the cluster accepts; nil without a record.
@@ -36,7 +38,8 @@ package struct StoredStates: Sendable {
 
     /// Opens the states of a cluster; encrypted objects need `keys`.
     package init(of cluster: String, namespace: String, in storage: any BackupStorage, keys: BackupKeyring?) {
-        (self.storage, self.keys, self.namespace, self.cluster) = (storage, keys, namespace, cluster)
+        (self.storage, self.namespace, self.cluster) = (storage, namespace, cluster)
+        trust = StorageTrust(keys: keys)
     }
 
     /// Passes on the plan for a point and, unless only the plan is wanted, its data.
@@ -68,7 +71,7 @@ package struct StoredStates: Sendable {
         let objects: BackupListing = try await BackupListing(
             below: try ObjectKey([namespace, cluster]), .all, in: storage)
         let abandoned: Set<ClusterID> = try await abandoned(for: point, among: objects.objects)
-        let reader: BackupManifestReader = BackupManifestReader(storage: storage)
+        let reader: BackupManifestReader = BackupManifestReader(storage: storage, trust: trust)
         // A plain history needs only the manifests around a time. Anything unusual is judged with all of them.
         if let time = point.time, point.backup == nil,
             let near = BackupChoice.manifests(around: time, among: objects.objects)
@@ -105,7 +108,10 @@ package struct StoredStates: Sendable {
         var choice = try await search.find(wanted, from: named)
         while verifiesFirst, try await !verify(choice, &search) { choice = try await search.find(wanted, from: named) }
         var plan = StatePlan()
-        let notes: [String] = sendsNotes ? [origin, choice.note].compactMap(\.self) : []
+        let notes: [String] =
+            sendsNotes
+            ? [origin, choice.note].compactMap(\.self)
+                + listing.warnings(about: choice.backup, followedBy: choice.route.segments) : []
         (plan.backup, plan.revision) = (choice.backup, choice.revision)
         plan.note = notes.isEmpty ? nil : notes.joined(separator: "; ")
         if let key = plan.backup.stored.encryption?.keyID {

@@ -5,11 +5,46 @@ extension FindingCode {
     static let backupsNotEncrypted: FindingCode = "BackupsNotEncrypted"
     /// The storages have backups or changes that are encrypted with another key than the current one.
     static let backupsHaveFormerKey: FindingCode = "BackupsHaveFormerKey"
+    /// Encrypted backups have manifests of an earlier release, which a writer to the storage can change unnoticed.
+    static let backupsNotAuthenticated: FindingCode = "BackupsNotAuthenticated"
+    /// An encrypted storage has objects that were written without the key; restores leave them out.
+    static let storageHasUnprovenObjects: FindingCode = "StorageHasUnprovenObjects"
 }
 
 /// Reports stored objects with less protection than the record asks for.
 enum PlainBackups {
     static func findings(of cluster: EtcdCluster) -> [Finding] {
+        let maps: [RestoreMapStatus] = cluster.status.backup?.maps ?? []
+        let unproven: [Finding] = maps.compactMap { self.unproven(in: $0, of: cluster) }
+        // Its remedy would stop at the same objects.
+        let exposed: [Finding] = exposure(of: cluster).filter { unproven.isEmpty || $0.code != .backupsNotEncrypted }
+        return unproven + exposed + unauthenticated(in: maps, of: cluster)
+    }
+
+    private static func unproven(in map: RestoreMapStatus, of cluster: EtcdCluster) -> Finding? {
+        guard let first = map.unproven.first else { return nil }
+        let more: String = map.unproven.count > 1 ? "; it is one of \(map.unproven.count) such cases" : ""
+        let seal: ShellCommand = cluster.metadata.command("backup seal \(cluster.metadata.name) --allow-unencrypted")
+        return Finding(
+            .storageHasUnprovenObjects, .warning,
+            "\(map.storage.location) has objects that were written without the key: \(first)\(more)",
+            remedy: "Find out who writes to the storage, and move these objects out of it. Only if they are from a "
+                + "time in which encryption was turned off, run \(seal).")
+    }
+
+    private static func unauthenticated(in maps: [RestoreMapStatus], of cluster: EtcdCluster) -> [Finding] {
+        let count: Int = maps.map(\.unauthenticatedBackups).reduce(0, +)
+        guard count > 0, cluster.spec.backup?.encryption != nil else { return [] }
+        return [
+            Finding(
+                .backupsNotAuthenticated, .info,
+                "a writer to the storage can change the manifests of \(count.counted("encrypted backup")) unnoticed",
+                remedy: "Run \(cluster.metadata.command("backup seal \(cluster.metadata.name)")), or wait until "
+                    + "retention has removed them; new backups are authenticated.")
+        ]
+    }
+
+    private static func exposure(of cluster: EtcdCluster) -> [Finding] {
         guard cluster.spec.backup?.encryption != nil, let condition = cluster.status.conditions[.encrypted]
         else { return [] }
         if condition.reason == SealingRequest.formerKeysReason {

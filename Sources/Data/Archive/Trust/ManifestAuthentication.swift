@@ -1,0 +1,118 @@
+import Crypto
+import Model
+
+/// Proves that the manifest of an encrypted backup was written by someone who has its key.
+///
+/// It is a member of `settings`, the only place in which earlier releases accept unknown members. The encrypted data
+/// announces it, so it cannot be removed unnoticed.
+struct ManifestAuthentication: Structure {
+    /// Tells another key of the same name from a changed manifest.
+    var keyCheck: String = ""
+    var mac: String = ""
+    /// Whether unencrypted objects were left after this backup when it was encrypted later.
+    var precedesUnencrypted: Bool = false
+    /// The marks that counted when the manifest was written, by their paths below the incarnation.
+    var marks: [String] = []
+
+    private static let member: String = "authentication"
+    /// How many marks a manifest lists, so that it stays far below its limit.
+    private static let mostMarks: Int = 5000
+
+    static let fields: [Field<ManifestAuthentication>] = [
+        Field("keyCheck", \.keyCheck, "Identifies the key.", required: true),
+        Field("mac", \.mac, "The HMAC of the manifest without this member."),
+        Field("precedesUnencrypted", \.precedesUnencrypted, "Whether unencrypted objects may follow the backup."),
+        Field("marks", \.marks, "The marks of withdrawn objects that counted at that time."),
+    ]
+
+    init() {}
+
+    /// Reads it from a manifest; nil if that has none. This proves nothing.
+    init?(of manifest: BackupManifest) {
+        var decoding: Decoding = Decoding.ignoringUnknownFields
+        guard let document = manifest.settings?[Self.member], let found = Self.decode(document, &decoding) else {
+            return nil
+        }
+        self = found
+    }
+
+    /// Adds it to a manifest whose other members are final.
+    func sign(_ manifest: inout BackupManifest, with key: SealingKey) throws {
+        var signed: ManifestAuthentication = self
+        func attach() {
+            var settings: Value = manifest.settings ?? [:]
+            settings[Self.member] = signed.encoded
+            manifest.settings = settings
+        }
+        signed.keyCheck = Self.check(of: key)
+        signed.marks = Array(marks.sorted().suffix(Self.mostMarks))
+        attach()
+        // A reader sees the values as they come back from their text.
+        signed.mac = Self.mac(of: try Value(json: manifest.bytes), with: key)
+        attach()
+    }
+
+    /// Whether the stored bytes of a manifest are proven; false without an authentication or without its key.
+    ///
+    /// - Throws: `ArchiveError` with the code `invalidManifest` if they were changed.
+    static func proves(_ manifest: BackupManifest, storedAs bytes: [UInt8], keys: BackupKeyring?, subject: String)
+        throws(ArchiveError) -> Bool
+    {
+        guard let own = ManifestAuthentication(of: manifest), let key = keys?.key(of: manifest),
+            own.keyCheck == check(of: key), let document = try? Value(json: bytes)
+        else { return false }
+        guard ConstantTime.areEqual(Array(own.mac.utf8), Array(mac(of: document, with: key).utf8)) else {
+            throw ArchiveError(
+                .invalidManifest, subject, "the manifest was changed after it was written",
+                remedy: "put the original back or use another backup, and find out who writes to the storage")
+        }
+        return true
+    }
+
+    /// Checks that the manifest which encrypted data announces has not lost its authentication.
+    ///
+    /// The `key` is the one with the name in the header; nil if it is not at hand.
+    ///
+    /// - Throws: `ArchiveError` with the code `contradiction`.
+    static func require(
+        of manifest: BackupManifest, announcedBy header: SealedHeader, key: SealingKey?, subject: String
+    )
+        throws(ArchiveError)
+    {
+        let keyCheck: String? = ManifestAuthentication(of: manifest)?.keyCheck
+        let namesOtherKey: Bool = key.map { header.isOpened(by: $0) && check(of: $0) != keyCheck } ?? false
+        guard header.announcesManifest, keyCheck == nil || namesOtherKey else { return }
+        throw ArchiveError(.contradiction, subject, "the authentication of its manifest was removed or replaced")
+    }
+
+    private static func check(of key: SealingKey) -> String { String(key.code(of: [], for: "key check 1").prefix(16)) }
+
+    private static func mac(of document: Value, with key: SealingKey) -> String {
+        var covered: Value = document
+        var settings: Value = document["settings"] ?? [:]
+        var own: Value = settings[member] ?? [:]
+        own["mac"] = nil
+        settings[member] = own
+        covered["settings"] = settings
+        return key.code(of: canonical(covered), for: "manifest 1")
+    }
+
+    /// One form for all texts of a document, whatever their spacing and order: bencode, with three further types.
+    private static func canonical(_ value: Value) -> [UInt8] {
+        func bytes(_ text: String) -> [UInt8] { Array(text.utf8) }
+        switch value {
+        case .null: return bytes("n")
+        case .bool(let flag): return bytes(flag ? "t" : "f")
+        case .integer(let number): return bytes("i\(number)e")
+        case .double(let number): return bytes("r\(number.bitPattern)e")
+        case .string(let text), .numeral(let text): return bytes("\(text.utf8.count):\(text)")
+        case .array(let items): return bytes("l") + items.flatMap(canonical) + bytes("e")
+        case .object(let members):
+            let sorted: [(key: String, value: Value)] = members.sorted {
+                $0.key.utf8.lexicographicallyPrecedes($1.key.utf8)
+            }
+            let pairs: [UInt8] = sorted.flatMap { canonical(.string($0.key)) + canonical($0.value) }
+            return bytes("d") + pairs + bytes("e")
+        }
+    }
+}
