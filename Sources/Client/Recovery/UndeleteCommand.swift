@@ -1,6 +1,12 @@
 import Model
 
 /// `lodestone undelete`: lists deleted clusters whose data is still there, and restores one.
+///
+/// A change that the deletion interrupted continues. A cluster that was turning TLS off gets a new CA for the remaining
+/// steps, and a change to `tls.secretRef` needs a valid Secret first. During a change of users, the Secret
+/// `deleted-users-UID` keeps the password of root until the undeletion or the end of the quarantine. A cluster that was
+/// being recovered returns with its former data, or with the chosen backup if all members had it. A destination without
+/// a complete copy is refused.
 struct UndeleteCommand: Command {
     var cluster: String?
     var newName: String?

@@ -9,6 +9,8 @@ import Telemetry
 /// Runs the passes over custom resources, their records and followed Secrets, and sends Kubernetes the records' events.
 ///
 /// It is no `ControllerLoop`, because a resource needs passes before it has a record.
+///
+/// Work on a resource that takes more than two minutes fails, and is repeated.
 final class MirrorLoop: Component {
     private typealias Queue = WorkQueue<RecordID, ContinuousClock>
 

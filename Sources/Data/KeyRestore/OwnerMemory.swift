@@ -7,6 +7,8 @@ import Kubernetes
 /// with such an owner, it deletes the object, although the owner is back. It examines an object if it sees a dependent
 /// first, which no order of writes prevents, or if a reference has another version than the one that it watches. So
 /// objects are written without these references, and get them when the collector has seen all objects.
+///
+/// With a CustomResourceDefinition, the references can follow 35 seconds later.
 struct OwnerMemory {
     /// The time in which the collector sees an object.
     private static let settling: Duration = .seconds(2)

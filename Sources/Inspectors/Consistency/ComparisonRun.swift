@@ -5,6 +5,9 @@ package import Model
 /// It reads each member's Status, then linearizable revisions, users, leases and metrics. Kept hashes, backups and key
 /// counts follow, whose differences are only hints. Last, it compares all values if its `ComparisonPlan` finds that due.
 /// Every difference is read a second time.
+///
+/// Large members send their snapshots one after the other, and twice if they differ. If a compaction comes between
+/// these snapshots, all members send new ones at the same time.
 package struct ComparisonRun: Sendable {
     package enum Action: Sendable {
         /// Reads the Status of each member twice, and its member list (`members`).

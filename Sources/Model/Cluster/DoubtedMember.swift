@@ -1,6 +1,11 @@
 /// A member from which no work reads data, because it differs from the others.
 ///
 /// What was taken from it since its last agreement is withdrawn from the storages.
+///
+/// If a doubted member never agreed with a majority, the first backup of an import is withdrawn too. The changes of a
+/// group that turns out to be right count again, unless the storage is locked. A backup that differs from the one
+/// before is in doubt, and starts a comparison. A completed migration that still watches its source gets the event
+/// `SourceDiffered`.
 public struct DoubtedMember: Structure {
     public var name: String = ""
     public var id: String = ""

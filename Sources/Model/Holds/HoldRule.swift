@@ -2,6 +2,10 @@
 ///
 /// etcd answers some calls under a lock that its writes need, and no timeout ends them. The rule therefore judges the
 /// longest time that a call can take, before it is sent. Backups, and members that no client uses, do not ask.
+///
+/// The limit does not apply to learners, to a restored cluster before it serves, or to the destination of a migration.
+/// The reported times are as old as the last comparison, and include the network; those of watches and leases are
+/// estimates.
 public struct HoldRule: Sendable, Equatable {
     /// The limit unless `spec.holdLimit` or `--hold-limit` names another one.
     public static let standardLimit: Duration = .milliseconds(100)

@@ -1,4 +1,8 @@
 /// The type of a condition, such as `Ready`.
+///
+/// Ready, Progressing and Paused count for their generation. Restored counts until a recovery replaces the data, and
+/// during a recovery nothing about the former members is True. UsersRequired exists until the users are first applied,
+/// and Refillable only while it is False.
 public struct ConditionType: OpenName {
     public let rawValue: String
     public init(rawValue: String) { self.rawValue = rawValue }

@@ -1,4 +1,6 @@
 /// A namespace of a Kubernetes cluster in which hosts are created on demand, one Pod for each member.
+///
+/// With several controllers, an older one cannot read a pool with new fields, and creates no Pod until it is replaced.
 public struct EtcdHostPool: SpecifiedResource {
     public static let summary: String =
         "A namespace of a Kubernetes cluster in which members and gateways run as Pods. Each Pod is a machine "

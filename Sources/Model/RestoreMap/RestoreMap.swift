@@ -57,6 +57,13 @@ package struct StorageContents: Sendable {
 ///
 /// The status of a cluster, and with it the report, retention and trial restores, have this map of each storage. A restore
 /// draws it from its own listing.
+///
+/// A backup that has all changes of a `TimesUnknown` gap ends it, unless they came through a way back or the clock was
+/// set back. While a member holds different data, all idle time since the last change is unknown after a crash, because
+/// that member may only have seemed idle. A missing backup keeps its part of the log for as long as retention would
+/// keep that backup, or until its record is deleted.
+///
+/// A backup of a copy that lacks its data, is beyond retention and is kept only by object lock shows only as a gap.
 package struct RestoreMap: Sendable {
     package typealias Backup = StorageContents.Backup
 

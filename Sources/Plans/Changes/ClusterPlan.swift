@@ -5,6 +5,11 @@ package import Model
 /// The order of the steps is fixed, and each pass makes at most one change. A change that was begun comes before a
 /// repair, and a repair before everything that the spec asks for. What a missing member or a person holds up does not
 /// hold up the steps that are safe meanwhile.
+///
+/// A member that loses its files during a change of settings is repaired as usual, and the change continues, unless the
+/// change moves its data.
+///
+/// Before an upgrade to 3.6 or 3.7, each member restarts once more to write a raft snapshot.
 package struct ClusterPlan {
     package indirect enum Decision: Equatable {
         /// The members match the spec.

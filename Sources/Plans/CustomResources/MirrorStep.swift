@@ -5,6 +5,10 @@ package import Model
 /// Kubernetes owns the spec, and the store everything else. Only a deletion timestamp deletes a record; a
 /// missing resource leaves it *detached*, and working.
 /// A gateway or a migration that ``RecordProtection`` keeps is deleted as soon as no client can need it.
+///
+/// Custom resources are not the store itself, because they could not commit several records in one order under the
+/// leader's term, and repairs would stop with the API server. An APIService would make each restart of the controller a
+/// fault of the whole Kubernetes cluster.
 package struct MirrorStep {
     private let facts: MirrorFacts
     private let now: Timestamp

@@ -9,6 +9,13 @@ package import Model
 /// Doubts are: a member restarts, stops serving, joins or leaves; two probes in a row find that a member lags or has
 /// another revision at the same raft index; the last verdict was not Consistent. With an interval above 10 minutes,
 /// they do not bring a run forward.
+///
+/// Each run can be a tenth of the interval late. Snapshots are due after a day at the latest, or after one interval.
+///
+/// After a warning that often passes by itself, the checkup runs every minute for up to 10 minutes.
+///
+/// A start of the controller reuses the last comparison, and spreads overdue ones over 10 minutes, but compares members
+/// that have restarted since.
 package struct InspectionPace {
     /// The shortest interval for a cluster of which no member answers.
     ///

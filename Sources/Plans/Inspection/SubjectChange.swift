@@ -5,6 +5,10 @@ import Model
 /// An outdated result becomes Unknown and loses its findings, until a run replaces it. A health inspection needs no
 /// such rule, because it judges each probe itself. The pass over the cluster applies the rule too, so that Consistent
 /// never waits for the loop of the inspection.
+///
+/// The next comparison begins as soon as a further member serves, or all do; a cluster that has only lost members keeps
+/// its pace. After five such runs in a row, they are a minute apart. A checkup keeps its findings about present
+/// members.
 struct SubjectChange {
     /// After so many runs in a row that followed a change, a member is flapping, and runs keep a distance.
     private static let mostRuns: Int = 5

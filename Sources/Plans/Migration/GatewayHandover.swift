@@ -5,6 +5,8 @@ package import Model
 /// ``CutOver`` holds and seals the instances. The switch is stored with the end of the migration,
 /// in `status.gateways`, and made before anything else. A hold is released only after the record shows that its attempt
 /// is over, and no later attempt has its name. So a delayed release cannot open an instance that must stay sealed.
+///
+/// A failover that gives up the source does not wait for instances that do not answer (event `GatewayLate`).
 package enum GatewayHandover {
     indirect enum Decision: Equatable {
         case start(MigrationJobID.Kind)

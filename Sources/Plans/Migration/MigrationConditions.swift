@@ -1,5 +1,8 @@
 import Model
 
+///
+/// The freeze of a completed migration is read again every 30 seconds. If a user has lifted it, that is reported
+/// (`FreezeLifted`), and it is not set again.
 enum MigrationConditions {
     /// Sets the conditions from the status.
     ///

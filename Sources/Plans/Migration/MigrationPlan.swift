@@ -5,6 +5,9 @@ package import Model
 /// Each phase is stored before its work starts, and all work can be repeated at any time: a replication continues from
 /// what the destination holds, and a comparison changes nothing. A freeze is stored before it is made, so that a
 /// controller that finds it without a running cut-over lifts it.
+///
+/// With an automatic cut-over, a migration of 128 MiB or more skips the phase Ready. The pauses between failed
+/// cut-overs grow to five minutes.
 package enum MigrationPlan {
     /// What is to happen next; ``MigrationStep`` turns it into a status and effects.
     indirect enum Decision: Equatable {

@@ -1,6 +1,8 @@
 package import Model
 
 /// Decides how old data in quarantine must be before it is deleted, on hosts and in the claims of Pods.
+///
+/// While an undeletion or a recovery of any cluster is unfinished, all data stays up to 31 days longer.
 package enum QuarantineRule {
     /// How often the hosts are asked to delete.
     package static let interval: Duration = .seconds(600)

@@ -8,6 +8,9 @@ package import Model
 /// They restart when their own authorities, their quota or their limits change. Later changes of the source's users, authority and
 /// TLS reach a standby when it begins to serve. A new password of the controller's user refills it, because etcd does
 /// not report changes of users.
+///
+/// Rollouts include a standby, except for changes of `tls` or `auth`. A standby with an outdated version keeps
+/// following, but is not refilled. It gets the source's `spec.auth`, unless a user has named another Secret for it.
 package enum StandbySettings {
     /// The members with the quota and the limits of the spec and the present authorities; nil if they have them.
     package static func renewed(_ cluster: EtcdCluster) -> [MemberStatus]? {

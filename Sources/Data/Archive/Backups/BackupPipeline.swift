@@ -11,6 +11,9 @@ import Threads
 /// keeps the member's snapshot open. Memory use does not grow with the database, except for a few tens of bytes for each
 /// live key and 8 for each page. A backup that fails or is cancelled is never listed. A killed process leaves a hidden
 /// file, which the next backup of the cluster deletes.
+///
+/// The outline has about 70 bytes and the key for each version. A snapshot is read only as fast as it is compressed,
+/// and the member reuses no free pages meanwhile.
 public struct BackupPipeline: Sendable {
     /// The source of a snapshot, for the manifest.
     public struct Origin: Sendable {

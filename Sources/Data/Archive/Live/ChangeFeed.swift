@@ -15,6 +15,9 @@ import Transport
 /// A silent member keeps its connection for half a minute. While a `RevisionPoll` runs, the watch leaves it much earlier.
 ///
 /// One task can read a feed. The reader checks that the revisions have no gap and belong to its cluster.
+///
+/// By default, it takes a snapshot above 20,000 missing revisions or fewer large ones, and above 2,000 while a member
+/// is down or slow.
 public final class ChangeFeed: Sendable {
     /// A member's newest revision at some time.
     private struct Head: Sendable {

@@ -9,6 +9,11 @@ import Transport
 /// Changes that are received but not stored would be lost if the members and the controller failed together. While the
 /// storage does not answer, changes wait in the `ChangeFeed`, which also catches up after a pause. `RecorderPace` limits
 /// how long members can delay a segment.
+///
+/// If the endpoints or the client certificate change while the storage is down, only about 16 MiB of the waiting
+/// changes are kept, and the rest is caught up. Changes that arrive late, because the member hung or the controller was
+/// suspended, are noticed by asking for the revision. A move to another member usually delays one segment by 2 seconds,
+/// and by at most 9 while a majority serves. While no member serves, the log promises no later time.
 public struct ChangeLogRecorder: Sendable {
     public struct Options: Sendable {
         /// How long changes wait for others before they are stored together.

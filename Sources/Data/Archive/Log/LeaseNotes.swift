@@ -9,6 +9,8 @@ import Model
 ///
 /// A lease without a key that was granted and ended between two lists is missing. A lease with a key is always restored;
 /// if its time was never read, with one hour. So are all new leases while the `HoldRule` allows no list of that many.
+///
+/// One round reads the times of up to 550 leases.
 struct LeaseNotes {
     private struct Lease {
         let seconds: Int64

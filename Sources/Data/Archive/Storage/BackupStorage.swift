@@ -8,6 +8,18 @@ public import Model
 ///
 /// The functions may block their thread. Only `BackupArchive` and `BackupPipeline` may call them, because these use
 /// separate threads. All functions throw `ArchiveError`.
+///
+/// A new storage follows these rules. If it cannot prevent overwriting, it checks first, and documents how long the gap
+/// is. It ignores objects with invalid key names. If requests cost time or money, it scans page by page and deletes in
+/// batches. The code of an error shows whether a retry can help.
+///
+/// It recognizes its own leftovers with `UploadJournal` and `StagingFile`, and removes others only when no writer can
+/// be active. It limits the silence and not the total time, because a large upload over a slow link is no error. It
+/// retries by facts, a limited number of times and with random delays. After a lost answer, it checks what is stored
+/// before it repeats a request that is not idempotent.
+///
+/// Its own tests cover invalid names, timeouts, wrong credentials, a full disk, a connection cut at any byte
+/// (`FaultyProxy`), a writer killed in the middle, and two writers of one key.
 public protocol BackupStorage: Sendable {
     /// The storage as messages name it: `directory /var/backups/etcd`.
     var location: String { get }

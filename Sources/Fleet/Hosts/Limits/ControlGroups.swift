@@ -8,6 +8,8 @@ import System
 /// `service` beside them. The tree must stay this flat: members outlive the service, and systemd can start it again only
 /// after `ExecStopPost=` of the unit has disabled the controllers here, which the kernel refuses if a deeper group uses
 /// them (systemd issue 24064). The limits are therefore set again after each start of the service.
+///
+/// Memory that a member has allocated while the service was stopped counts only after that member restarts.
 public struct ControlGroups: Sendable, Equatable {
     /// How often the kernel has acted on a group (`memory.events`).
     struct MemoryEvents: Equatable {

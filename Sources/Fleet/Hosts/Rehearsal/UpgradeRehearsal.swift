@@ -11,6 +11,12 @@ import Threads
 /// 3. The new version runs as the only member, so that it leads, converts the data and serves clients.
 ///
 /// The last start alone would hide a wrong list of members, which `--force-new-cluster` replaces.
+///
+/// The copies take at most half of the free space, and only their user can read them. A rehearsal ends if less than 256
+/// MiB of disk or memory stay free, or if its container uses 80 % of its limit; a fast rise can come before that check,
+/// so the kernel kills the copy first. If the command is killed, its etcd ends too, and the next rehearsal removes
+/// `.lodestone-rehearsal-UID`. Without the seccomp filter, no copy starts. For a Local cluster, the rehearsal writes a
+/// raft snapshot as the upgrade does, so old entries of the log do no harm.
 package struct UpgradeRehearsal: Sendable {
     package struct Outcome: Sendable {
         /// What the current version serves.

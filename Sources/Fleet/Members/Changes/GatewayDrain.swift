@@ -7,6 +7,8 @@ import Plans
 /// A moving leader drops proposals, and a stopping member ends the calls that it has. A drain never blocks a change: an
 /// instance that does not answer is left out, and one that does not finish in time is not waited for. A drain also ends
 /// by itself, so that clients do not depend on the controller.
+///
+/// An instance that does not answer delays the work by about five seconds.
 struct GatewayDrain: Sendable {
     /// How long a drain lasts without a renewal.
     private static let life: Duration = .seconds(15)

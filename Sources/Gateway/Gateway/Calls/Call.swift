@@ -97,6 +97,8 @@ final class Call {
     var relay: (any StreamRelay)? { pipe?.relay }
     var deadline: Int64? { head.timeout.map { arrived + $0 } }
     /// The member that the call removes from the cluster; nil for other calls.
+    ///
+    /// The call goes to a member that stays, so that the removal of the leader gets its answer too.
     var removedMember: MemberID? { method == .memberRemove ? RequestSummary(method, body: request.bytes).member : nil }
     /// The connection of the current attempt.
     var link: MemberLink? { attempt?.link }

@@ -5,6 +5,10 @@ package import Model
 /// Decides which voters a restored cluster gets if its user has named none; all lists are matched by ID.
 ///
 /// A wrong list gives a cluster without a quorum, or several clusters. So each doubt is a question to the user.
+///
+/// A database can be wrong: etcd 3.5.1 to 3.5.19 stores no name for a member that has joined, and only its first peer
+/// URL. A restore with etcd 3.4 leaves the former members there, and a database of 3.4 does not show which ones they
+/// are.
 package struct RestoredMembers: Sendable {
     /// The former data on this machine.
     package struct Disk: Sendable {

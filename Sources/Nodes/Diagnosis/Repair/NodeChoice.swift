@@ -2,6 +2,8 @@ package import Etcd
 package import Model
 
 /// What `lodestone recover` does on a node: the smallest step that works, and that drops no write unseen.
+///
+/// A disk on which no key was ever written, as after a start of etcd on an erased node, does not count as data.
 package enum NodeChoice: Sendable, Equatable {
     case nothing(ServingGroup)
     /// The member starts with its data: beside a serving cluster, or to give the others a majority.

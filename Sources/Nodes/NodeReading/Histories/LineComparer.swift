@@ -14,6 +14,9 @@ package protocol StoredLine {
 /// Compares the disk, the storage and serving clusters write by write; it changes none of them.
 ///
 /// Of a serving cluster, it keeps the outline of one snapshot in the scratch directory.
+///
+/// A write is one revision, also one in the write-ahead log that etcd has denied to a user. If a compaction hides
+/// writes, the change log is asked.
 package final class LineComparer {
     private enum Content {
         case database(DatabaseOutline, tail: [RevisionChange])

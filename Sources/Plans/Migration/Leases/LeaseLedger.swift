@@ -8,6 +8,10 @@ package import Model
 ///
 /// The ledger says which calls are due and takes their answers, for the controller and for the simulation. All that it
 /// knows is read from the clusters again after a restart.
+///
+/// The time to arrive is 30 seconds; with users, each lease adds a quarter of a second. A restart begins the two TTLs
+/// of an abandoned lease again. The deletion of the migration does not wait for the first renewal of a lease with a TTL
+/// above 90 seconds (event `LeasesLeft`).
 package struct LeaseLedger: Sendable {
     /// The most leases that are read at once; an answer is the less exact the longer it takes.
     package static let batch: Int = 256

@@ -1,6 +1,9 @@
 import Model
 
 /// Shows the destination of a rollback in the status of its migration.
+///
+/// A rollback waits 15 seconds for a silent destination. It does not freeze the destination while the source does not
+/// serve, because that is the only cluster that takes writes.
 enum RollbackFigures {
     /// The condition DestinationFrozen; nil before a rollback, and while a way back looks after the destination.
     static func condition(of migration: EtcdMigration, _ state: MigrationFacts.DestinationState) -> Condition? {

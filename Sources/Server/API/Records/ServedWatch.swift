@@ -8,6 +8,10 @@ import Transport
 /// A task sends the initial state and missed changes. When the stream is up to date, it registers as a receiver at the
 /// store, and needs no task and no timer while nothing changes. If the client reads too slowly, a task takes over again
 /// and waits for the client.
+///
+/// For the progress of change logs, watches without a name share ten updates a second.
+///
+/// A watch ends about a second after its user loses the right to it.
 final class ServedWatch: WatchReceiver {
     struct Options: Sendable {
         /// Whether the watch starts with the current state, which is encoded for this stream alone.

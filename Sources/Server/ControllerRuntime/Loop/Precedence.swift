@@ -1,6 +1,9 @@
 public import Store
 
 /// Which passes of a loop give way while the controller has more work than it can do.
+///
+/// Many short backups cause `ControllerBehind` only after 5 minutes; a backup that is late behind a large one is
+/// `BackupOverdue` instead. After the start of a large fleet, health results can lack the quota for some minutes.
 public struct Precedence: Sendable {
     /// Records with a queue of their own, which has one worker while work of a lower rank waits.
     public struct Deferrable: Sendable {

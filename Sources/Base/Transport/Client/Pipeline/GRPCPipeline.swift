@@ -5,6 +5,9 @@ import Synchronization
 ///
 /// Calls that are sent together leave in one piece, and answers are returned in groups. Only one thread may use the
 /// pipeline, and it may block, like a thread of `BlockingTask`. Every thread can ring the bell.
+///
+/// Each request is written whole before the next, because etcd keeps the order of streams only if they arrive without
+/// gaps.
 public final class GRPCPipeline {
     public struct Answer: Sendable {
         /// The number of the call, counted from 0 in the order of sending.

@@ -9,6 +9,8 @@ import Threads
 /// A remote with buckets shows an object only when it is complete. In other remotes, a file is uploaded under a hidden
 /// name and then renamed. rclone has no conditional write, so it checks the key before the upload or the renaming. Only
 /// writers of the same backup can meet in that time.
+///
+/// A segment of the change log needs up to five requests. An rclone without progress for three minutes is killed.
 struct RcloneStorage: BackupStorage {
     private let place: RclonePlace
     /// The directory for the staging files of this location.

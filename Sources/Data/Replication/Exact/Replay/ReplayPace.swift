@@ -3,6 +3,8 @@
 /// When one overtakes another, all pending ones are rejected and sent again. A member on several processors does that
 /// every few transactions. With a full window it would spend its time on rejections, and never catch up with a busy
 /// source. If the runs are shorter than a `ReplayChain`, chains are sent for a while.
+///
+/// Until its restart, a destination runs with `GOMAXPROCS=1`, because otherwise transactions arrive out of order.
 struct ReplayPace {
     /// The transactions that were applied since the last rejection.
     private var run: Int = 0

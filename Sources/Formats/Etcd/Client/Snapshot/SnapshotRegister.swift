@@ -4,6 +4,11 @@ import Synchronization
 /// Knows all snapshots that a process has open at members, and decides when another one, or a defragmentation, may begin.
 ///
 /// A defragmentation stops its member and then waits for the end of each open snapshot, so it must not begin beside one.
+///
+/// At most four scheduled snapshots run in the fleet by default; those that a comparison repeats at the same time count
+/// as one. Above 32 MiB, they slow down when the member's syncs do, if its client port serves metrics. The rate stays
+/// at 10 MiB/s or more, and all pauses together take at most 5 minutes. Snapshots of members that are not known to
+/// agree run at full speed.
 package final class SnapshotRegister: Sendable {
     package enum Purpose: Sendable {
         /// Routine work. It waits like `needed`, and slows down while the member's writes suffer.
