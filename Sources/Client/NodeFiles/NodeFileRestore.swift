@@ -56,7 +56,7 @@ struct NodeFileRestore: Sendable {
     }
 
     /// The member that ran on a machine with this host name, or else that name.
-    var ownName: String { sets.first { $0.host == NodeFiles.hostName }?.node ?? NodeFiles.hostName }
+    var ownName: String { NodeFileSet.own(among: sets, host: NodeFiles.hostName)?.node ?? NodeFiles.hostName }
 
     /// The members that the saved files of all nodes name.
     var members: [EtcdMember] {

@@ -174,8 +174,8 @@ struct RestoreMemberCommand: Command {
         if let layout, let feed = state.nodeFiles {
             files = try await NodeFileRestore(feed, layout, nodeFiles, installed: installed, in: session)
         }
-        let former: [NodeFileSet] = files?.sets.filter { $0.host == NodeFiles.hostName && $0.unit != nil } ?? []
-        member = member ?? installed?.name ?? (former.count == 1 ? former[0].node : nil)
+        let former: NodeFileSet? = NodeFileSet.own(among: files?.sets ?? [], host: NodeFiles.hostName)
+        member = member ?? installed?.name ?? (former?.unit == nil ? nil : former?.node)
         guard !nodeFiles.isOnly else { return try restoreNodeFiles(session) }
         if files == nil, layout != nil, case .failure(let error) = reading {
             throw CommandFailure(

@@ -32,8 +32,7 @@ package struct NodeSyncer: Sendable {
         // The problems of the decoder could quote a key.
         guard let request = NodeSyncRequest.decode(document, &decoding), decoding.problems.isEmpty,
             NodeFileSet(stored: request.node.encoded) != nil,
-            request.node.clusterID.map({ ClusterID(text: $0) != nil }) ?? true,
-            (request.node.etcdVersion ?? "").count < 64
+            request.node.clusterID.map({ ClusterID(text: $0) != nil }) ?? true
         else { throw Self.refusal("the request describes no node; upgrade the controller first") }
         let cluster: EtcdCluster = try await record(of: right)
         guard request.node.isOf(right.node),
@@ -77,25 +76,20 @@ package struct NodeSyncer: Sendable {
         var survey: EndpointSurvey
         /// The answer of the node's own member.
         var own: EndpointSurvey.Answer?
-        var takesCertificates: Bool = false
+        /// The files of the node that replace those of the controller; none if these stay.
+        var certificates: [String: String] = [:]
+        /// A URL of the node that was not asked, because it would have got the password.
+        var unasked: String?
         /// The clusters that the storage has as abandoned; it is asked only about a restored cluster.
         var abandoned: [String] = []
     }
 
     private func look(at request: NodeSyncRequest, of cluster: EtcdCluster) async throws -> Seen {
-        let (target, node): (ClusterTarget, NodeFileSet) = (try await access.target(for: cluster), request.node)
-        let known: [String] = target.endpoints + target.lastMembers.map(\.endpoint)
-        // The loopback address of a node is not that of the controller, and a password must not lose its TLS.
-        let advertised: [String] = node.clientURLs.prefix(4).compactMap {
-            try? Endpoint(url: target.endpointMap[$0] ?? $0).url
-        }
-        .filter { url in HostName.isOnNetwork(url: url) && known.contains { $0.prefix(5) == url.prefix(5) } }
-        let urls: Set<String> = Set(known + advertised)
-        var seen: Seen = Seen(cluster: cluster, survey: await EndpointSurvey.of(urls, with: target))
-        var offered: ClusterTarget = target
-        offered.tls?.certificateAuthority = request.certificates["ca.crt"] ?? target.tls?.certificateAuthority
-        offered.tls?.clientCertificate = request.certificates["tls.crt"]
-        offered.tls?.clientKey = request.certificates["tls.key"]
+        let target: ClusterTarget = try await access.target(for: cluster)
+        let node: NodeFileSet = request.node
+        let offer: NodeOffer = NodeOffer(request, to: target)
+        let asked: (urls: Set<String>, survey: EndpointSurvey) = await survey(of: offer, with: target)
+        var seen: Seen = Seen(cluster: cluster, survey: asked.survey)
         func judged(_ target: ClusterTarget, by survey: EndpointSurvey?) -> ClientCertificate {
             let certificate: Certificate? = target.tls?.clientCertificate.flatMap { try? Certificate(pem: $0) }
             let works: Bool? = survey?.answers.contains {
@@ -105,21 +99,41 @@ package struct NodeSyncer: Sendable {
                 subject: certificate?.subject ?? "", expiry: certificate?.notAfter ?? .zero, works: works ?? true)
         }
         let stored: ClientCertificate = judged(target, by: seen.survey)
-        if offered != target, !request.certificates.isEmpty, judged(offered, by: nil).replaces(stored) {
+        let offered: ClusterTarget = offer.target
+        if offered != target, !offer.certificates.isEmpty, judged(offered, by: nil).replaces(stored) {
             // The new certificates must work wherever the stored ones do.
-            let survey: EndpointSurvey = await EndpointSurvey.of(
-                seen.survey.answers.isEmpty ? urls : Set(seen.survey.answers.map(\.url)), with: offered)
-            seen.takesCertificates =
-                judged(offered, by: survey).replaces(stored) && survey.answers.count >= seen.survey.answers.count
-            if seen.takesCertificates { seen.survey = survey }
+            let working: Set<String> = Set(seen.survey.answers.map(\.url))
+            let tried: EndpointSurvey =
+                working.isEmpty
+                ? await survey(of: offer, with: offered).survey : await EndpointSurvey.of(working, with: offered)
+            if judged(offered, by: tried).replaces(stored), tried.answers.count >= working.count {
+                seen.survey = tried
+                seen.certificates = offer.certificates
+            }
         }
-        let own: [EndpointSurvey.Answer] = seen.survey.answers.filter {
-            $0.name == node.node && (node.clusterID == nil || $0.clusterID == node.clusterID)
+        if seen.survey.serving(cluster).isEmpty, offer.own(in: seen.survey) == nil {
+            // After a recovery at a new address, no member is left that could name the node.
+            let unproven: [String] = offer.advertised.filter { !asked.urls.contains($0) }
+            if offer.mayAskUnproven {
+                seen.survey.answers += await EndpointSurvey.of(Set(unproven), with: offered).answers
+            } else {
+                seen.unasked = unproven.first
+            }
         }
-        seen.own = own.first { target.endpoints.contains($0.url) } ?? own.first
+        seen.own = offer.own(in: seen.survey)
         let lineage: [String] = request.lineage + [node.clusterID ?? seen.own?.clusterID ?? ""]
         if Self.descends(lineage, from: cluster.wantedClusterID) { seen.abandoned = await abandoned(of: cluster) }
         return seen
+    }
+
+    /// Asks the URLs of the record, and then those of the node that a member there lists.
+    private func survey(of offer: NodeOffer, with target: ClusterTarget) async -> (
+        urls: Set<String>, survey: EndpointSurvey
+    ) {
+        var survey: EndpointSurvey = await EndpointSurvey.of(offer.known, with: target)
+        let listed: Set<String> = offer.proven(by: survey).subtracting(offer.known)
+        if !listed.isEmpty { survey.answers += await EndpointSurvey.of(listed, with: target).answers }
+        return (offer.known.union(listed), survey)
     }
 
     /// None if the storage does not answer: after a recovery, the record must follow its cluster also then.
@@ -159,6 +173,9 @@ package struct NodeSyncer: Sendable {
             NodeFileSet(stored: $0)
         }
         set.etcdVersion = set.etcdVersion ?? seen.own?.version ?? former?.etcdVersion
+        // An erased machine finds its files by its host name, so a node must not take that of another.
+        let names: [String] = cluster.nodes.map(\.name) + cluster.status.members.map(\.name)
+        if let host = set.host, !set.isOf(host), host != right.node, names.contains(host) { set.host = nil }
         var facts: NodeSyncPlan.Facts = NodeSyncPlan.Facts()
         (facts.member, facts.token, facts.etcdVersion) = (set.memberName, token, set.etcdVersion ?? "")
         facts.clusterID = set.clusterID ?? seen.own?.clusterID ?? ""
@@ -173,7 +190,7 @@ package struct NodeSyncer: Sendable {
         func plan() -> NodeSyncPlan { NodeSyncPlan(for: right.node, of: cluster, facts, now: .now) }
         let first: NodeSyncPlan = plan()
         if first.isTaken {
-            if seen.takesCertificates, try await renew(request.certificates, of: cluster) {
+            if !seen.certificates.isEmpty, try await renew(seen.certificates, of: cluster) {
                 answer.changes.append("the controller uses the client certificate of this node")
             }
             secret?.data[right.node] = Base64.encode(set.encoded.jsonBytes)
@@ -194,6 +211,12 @@ package struct NodeSyncer: Sendable {
             answer.changes.append("the record follows the restored cluster \(facts.clusterID)")
         }
         answer.problem = Self.problem(first.standing, with: facts.clusterID, in: cluster)
+        if first.standing == .unconfirmed, let url = seen.unasked {
+            answer.problem =
+                "the controller sends the password only to known members, and none lists \(url); if the restored cluster "
+                + "\(facts.clusterID) runs there, add that URL to spec.endpoints with "
+                + "\(cluster.metadata.command("edit ec \(right.cluster)")) as an administrator, and sync again"
+        }
         return answer
     }
 

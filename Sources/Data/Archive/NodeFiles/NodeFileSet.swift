@@ -82,6 +82,13 @@ package struct NodeFileSet: Structure {
         return sets.count == documents.count ? sets : nil
     }
 
+    /// The files of the machine with a host name: those of the member with that name, or else the only ones that name it.
+    package static func own(among sets: [NodeFileSet], host: String) -> NodeFileSet? {
+        // A node states its host name itself, but its token binds the name of its member.
+        let claiming: [NodeFileSet] = sets.filter { $0.host == host }
+        return sets.first { $0.node == host } ?? (claiming.count == 1 ? claiming.first : nil)
+    }
+
     /// Whether a path is absolute and stays below each directory with which it begins.
     package static func isPlain(_ path: String) -> Bool {
         let names: [Substring.UTF8View] = path.utf8.split(

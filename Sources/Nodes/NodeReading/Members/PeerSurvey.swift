@@ -25,6 +25,8 @@ package struct PeerSurvey: Sendable {
     private var local: (peer: [String], client: [String]) = ([], [])
     /// The name in the certificate at each of those that is not advertised.
     private var serverNames: [String: String] = [:]
+    /// Whether the member of this node serves the network only with TLS.
+    private var isEncrypted: Bool = false
 
     private static let patience: Duration = .seconds(5)
 
@@ -56,6 +58,7 @@ package struct PeerSurvey: Sendable {
         // With this flag, the members do not verify each other either.
         peerTLS.skipsVerification = named["peer-cert-file"] == nil && node.flags["peer-auto-tls"] == "true"
         let urls: MemberURLs = MemberURLs(flags: node.flags)
+        isEncrypted = !urls.advertisedClient.isEmpty && urls.advertisedClient.allSatisfy { $0.scheme == .https }
         local.peer = reach(urls.listenPeer, advertisedAs: urls.advertisedPeer)
         local.client = reach(urls.listenClient, advertisedAs: urls.advertisedClient)
     }
@@ -78,9 +81,11 @@ package struct PeerSurvey: Sendable {
     }
 
     package func client(at url: String, isAnonymous: Bool = false) throws(EndpointError) -> EtcdClient {
-        EtcdClient(
+        // The URL may come from a storage or from the files of another node, and only TLS shows who answers there.
+        let losesTLS: Bool = isEncrypted && !url.hasPrefix("https://") && !local.client.contains(url)
+        return EtcdClient(
             engine: engine, endpoint: try endpoint(url, clientTLS),
-            credentials: isAnonymous ? nil : credentials, timeout: Self.patience)
+            credentials: isAnonymous || losesTLS ? nil : credentials, timeout: Self.patience)
     }
 
     /// Asks these members, and all that they list.
