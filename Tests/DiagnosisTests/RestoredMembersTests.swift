@@ -18,6 +18,8 @@ struct RestoredMembersTests {
 
     struct Situation: Sendable {
         var reported: String?
+        /// Whether the reported list is that of the manifest, and not one of the change log.
+        var isOfBackup = false
         var stored = ""
         var leftovers = ""
         var isInDoubt = false
@@ -38,7 +40,9 @@ struct RestoredMembersTests {
             (database.members, database.leftovers) = (list(stored), list(leftovers))
             (database.isInDoubt, database.index) = (isInDoubt, 10)
             var choice = RestoredMembers(
-                of: BackupMembers(reported: reported.map(list), stored: database, etcdVersion: version), source: 7)
+                of: BackupMembers(
+                    reported: reported.map(list), isOfBackup: isOfBackup, stored: database, etcdVersion: version),
+                source: 7)
             if let disk {
                 var own = StoredMembers()
                 (own.members, own.leftovers, own.index) = (list(disk), list(diskLeftovers), diskIndex)
@@ -59,6 +63,19 @@ struct RestoredMembersTests {
         Situation(reported: "1a 2a@h1", expected: "ask a=h1"),
         Situation(reported: "1a 2b", stored: "1a", leftovers: "2b", isInDoubt: true, expected: "a=h1,b=h2"),
         Situation(reported: "1a 2b", stored: "1a", leftovers: "2b", version: "3.6.5", expected: "ask a=h1"),
+        // The list of a manifest must fit the database, as far as that can be right.
+        Situation(reported: "1a 2b@new 3c", isOfBackup: true, stored: "1a 2 3?", expected: "a=h1,b=new,c=h3"),
+        Situation(reported: "1a@new", isOfBackup: true, stored: "1a", version: "3.5.30", expected: "ask a=h1"),
+        Situation(reported: "1a 2b", isOfBackup: true, stored: "1a", expected: "ask a=h1"),
+        Situation(reported: "1b", isOfBackup: true, stored: "1a", expected: "ask a=h1"),
+        Situation(reported: "1a 2b?", isOfBackup: true, stored: "1a 2b", expected: "ask a=h1,b=h2"),
+        Situation(reported: "1a", isOfBackup: true, stored: "1a 2b", expected: "ask a=h1,b=h2"),
+        Situation(reported: "2b", isOfBackup: true, stored: "1a 2b", isInDoubt: true, expected: "b=h2"),
+        // No value leaves its place in the list.
+        Situation(reported: "1a,x=y", stored: "1a", expected: "ask a=h1"),
+        Situation(reported: "1a\u{1B}[2J", stored: "1a", expected: "ask a=h1"),
+        Situation(reported: "1a@h,x", stored: "1a", expected: "ask a=h1"),
+        Situation(stored: "1../a 2b@h\nx", expected: "ask NAME2=h1,b=PEER-URL"),
         // Without a reported list.
         Situation(stored: "1a 2b", expected: "a=h1,b=h2"),
         Situation(expected: "ask NAME1=PEER-URL"),

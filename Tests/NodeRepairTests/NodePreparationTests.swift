@@ -84,7 +84,7 @@ struct NodePreparationTests {
             move.adapt("host: 10.0.0.1\r\n//10.0.0.1:1,10.0.0.11,110.0.0.1\n10.0.0.1,10.0.0.2\n/etcd ://etcd:1")
                 == "host: 10.0.0.2\r\n//10.0.0.2:1,10.0.0.11,110.0.0.1\n10.0.0.1,10.0.0.2\n/etcd ://other:1")
         #expect(
-            StaticPod.replacing("3.5.9", with: "3.6.1", in: "image: r/etcd:3.5.9-1@sha256:ab\nb")
+            StaticPod.replacing("3.5.9", with: EtcdVersion(3, 6, 1), in: "image: r/etcd:3.5.9-1@sha256:ab\nb")
                 == "image: r/etcd:3.6.1-0\nb")
     }
 

@@ -98,7 +98,16 @@ final class RecoveryStorage: RepairStorage, StoredLine {
         latest.isLatest = true
         let (path, file): (String, StateFile) = try await write(latest)
         fetched = (path, file.summary)
-        members = BackupMembers(of: file).candidates
+        members = BackupMembers(of: file).candidates.filter(\.isWellFormed)
+        // A member is at most one minor release ahead of its cluster.
+        if let named = EtcdVersion(file.plan.backup.etcdVersion),
+            let found = file.summary.clusterVersion.flatMap({ EtcdVersion($0) }),
+            named.major != found.major || !(0...1).contains(named.minor - found.minor)
+        {
+            try session.warnOnce(
+                "the manifest of the backup names etcd \(named), but its database is of \(found.major).\(found.minor); "
+                    + "check the version of etcd on this node")
+        }
         return (path, file.summary)
     }
 

@@ -40,7 +40,7 @@ struct MemberRestoreReport {
             ("Node files", files?.summary ?? unusedFiles),
         ]
         for (name, text) in rows where !text.isEmpty {
-            try console.print(console.paint(.dim, name + String(repeating: " ", count: 13 - name.count)) + text)
+            try console.print(console.paint(.dim, name + String(repeating: " ", count: 13 - name.count)) + text.inert)
         }
         if let warning = plan.warning { try session.warnOnce(warning) }
         if let tokenProblem { try session.warnOnce(tokenProblem) }

@@ -397,7 +397,8 @@ struct RestoreMemberCommand: Command {
             let (plain, plan, summary) = try await readFile(session)
             try await plain.write(to: path)
             let members: BackupMembers = BackupMembers(
-                reported: plan.backup.members, stored: summary.membership, etcdVersion: plan.backup.etcdVersion)
+                reported: plan.backup.members, isOfBackup: true, stored: summary.membership,
+                etcdVersion: plan.backup.etcdVersion)
             return (plan, summary, members)
         }
         let line = Mutex(RestoreProgressLine(console: session.console))

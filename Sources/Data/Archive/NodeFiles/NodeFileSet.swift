@@ -1,3 +1,4 @@
+import Etcd
 package import Model
 
 /// The files that one control-plane node of Kubernetes needs besides the data of etcd.
@@ -70,9 +71,16 @@ package struct NodeFileSet: Structure {
         var decoding: Decoding = Decoding.ignoringUnknownFields
         guard let set = Self.decode(document, &decoding), decoding.problems.isEmpty, set.formatVersion == 1,
             (set.files + set.folders).allSatisfy({ Self.isPlain($0.path) && Base64.decode($0.content) != nil }),
-            set.dataDirectory.map(Self.isPlain) ?? true
+            set.dataDirectory.map(Self.isPlain) ?? true, set.hasPlainTexts
         else { return nil }
         self = set
+    }
+
+    /// Whether the texts that messages and records repeat change no terminal, and the version is one short word.
+    private var hasPlainTexts: Bool {
+        let version: String = etcdVersion ?? ""
+        let texts: [String] = [node, distribution, version, host ?? "", unit ?? "", clusterID ?? ""] + clientURLs
+        return texts.allSatisfy { $0.inert == $0 } && version.count < 64 && EtcdMember.isName(version)
     }
 
     /// Reads a JSON list of documents; nil if one is not valid.

@@ -30,6 +30,14 @@ package struct RecoveryNote: Structure {
         Field("sourceRevision", \.sourceRevision, "The revision of the data with which this node has started it."),
     ]
 
+    /// Whether this release knows the format, and each value is one of its kind.
+    var isUsable: Bool {
+        // A revision is raised above these, and the sum must not overflow.
+        let areRevisions: Bool = [revision, sourceRevision ?? 0].allSatisfy { (0..<Int64.max / 4).contains($0) }
+        return formatVersion == 1 && areRevisions && ClusterID(text: clusterID) != nil
+            && EtcdMember(name: member, peerURLs: peerURLs, clientURLs: clientURLs).isWellFormed
+    }
+
     private static let prefix: String = "recovery-"
 
     /// The notes of a cluster, oldest first.
@@ -41,7 +49,7 @@ package struct RecoveryNote: Structure {
         for key in NoteFolder.notes(named: prefix, among: try await folder.objects())
         where ObjectSealer.isSealed(key) == (keys != nil) {
             // A note with a retired key, or in an archive tier, is older than the backups that say the same.
-            if let note = try? await folder.read(Self.self, at: key).note, note.formatVersion == 1 {
+            if let note = try? await folder.read(Self.self, at: key).note, note.isUsable {
                 notes.append(note)
             }
         }

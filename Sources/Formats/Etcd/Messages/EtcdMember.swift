@@ -34,6 +34,22 @@ public struct EtcdMember: Sendable, Hashable {
         }
         return member
     }
+
+    /// Whether the name and the URLs can stand in a list of members, in a file of settings and in a command.
+    package var isWellFormed: Bool { Self.isName(name) && (peerURLs + clientURLs).allSatisfy(Self.isURL) }
+
+    /// Whether a text has nothing that ends a name in such a place, or leads out of a directory; it may be empty.
+    package static func isName(_ text: String) -> Bool {
+        text.inert == text && !text.contains("..") && !text.utf8.contains(where: #",="'$\;&|<>"#.utf8.contains)
+    }
+
+    /// Whether a text is a scheme of etcd with an address, or with the path of a socket.
+    private static func isURL(_ text: String) -> Bool {
+        let scheme: Substring = text.prefix { $0 != ":" }
+        let isSocket: Bool = ["unix", "unixs"].contains(scheme)
+        let isPlain: Bool = text.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || ".-_:/[]%".contains($0)) }
+        return isPlain && !text.contains("..") && (isSocket || MemberStatus.host(of: text) != nil)
+    }
 }
 
 extension EtcdMember: DecodableMessage {

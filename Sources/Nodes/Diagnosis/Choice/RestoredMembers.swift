@@ -44,6 +44,9 @@ package struct RestoredMembers: Sendable {
     ///
     /// - Throws: `NodeFailure` that asks for `--initial-cluster`.
     package func voters() throws(NodeFailure) -> [EtcdMember] {
+        if let objection = backup.objection {
+            throw question("the list of members in the storage \(objection)", suggesting: ofState)
+        }
         let voters: [EtcdMember] = try recorded.isEmpty ? withoutRecord() : withRecord()
         if let problem = Self.problem(with: voters) { throw question(problem, suggesting: voters) }
         return voters
@@ -159,6 +162,7 @@ package struct RestoredMembers: Sendable {
         let nameless: [EtcdMember] = voters.filter { $0.name.isEmpty || $0.peerURLs.isEmpty }
         let urls: [String] = voters.flatMap(\.peerURLs)
         if voters.isEmpty { return "the backup names no voting member" }
+        if !voters.allSatisfy(\.isWellFormed) { return "the backup has a member whose name or URL is not valid" }
         if !nameless.isEmpty {
             let places: [String] = nameless.map { $0.peerURLs.first?.inert ?? $0.label }
             return
@@ -181,13 +185,14 @@ package struct RestoredMembers: Sendable {
     private static let noName: String = "NAME"
     private static let noURL: String = "PEER-URL"
 
-    /// Fills each gap from the files of the nodes, or with a word in capitals.
+    /// Fills each gap from the files of the nodes, or with a word in capitals; a value that is not valid is a gap.
     private func named(_ members: [EtcdMember]) -> [EtcdMember] {
         members.sorted { $0.peerURLs.lexicographicallyPrecedes($1.peerURLs) }.enumerated().map { place, member in
-            let found: String? = configured.first { !$0.name.isEmpty && $0.hasAddress(of: member) }?.name
+            let found: String? = configured.first { Self.hasName($0) && $0.hasAddress(of: member) }?.name
+            let hasURLs: Bool = !member.peerURLs.isEmpty && EtcdMember(peerURLs: member.peerURLs).isWellFormed
             return EtcdMember(
-                name: member.name.isEmpty ? found ?? "\(Self.noName)\(place + 1)" : member.name,
-                peerURLs: member.peerURLs.isEmpty ? [Self.noURL] : member.peerURLs)
+                name: Self.hasName(member) ? member.name : found ?? "\(Self.noName)\(place + 1)",
+                peerURLs: hasURLs ? member.peerURLs : [Self.noURL])
         }
     }
 
@@ -195,6 +200,7 @@ package struct RestoredMembers: Sendable {
         members.map { $0.name.isEmpty ? $0.label : "\($0.label) (\($0.id))" }.sorted().listed
     }
 
+    private static func hasName(_ member: EtcdMember) -> Bool { !member.name.isEmpty && EtcdMember.isName(member.name) }
     private static func voters(among members: [EtcdMember]) -> [EtcdMember] { members.filter { !$0.isLearner } }
     private static func ids(_ members: [EtcdMember]) -> Set<MemberID> { Set(members.map(\.id)) }
 }

@@ -60,7 +60,9 @@ extension EtcdMember {
     package static let defaultPeerURL: String = "http://localhost:2380"
 
     /// The name; for a member that has never started, its ID or its address.
-    package var label: String { !name.isEmpty ? name.inert : id != 0 ? id.text : (clientURLs + peerURLs).first ?? "" }
+    package var label: String {
+        !name.isEmpty ? name.inert : id != 0 ? id.text : (clientURLs + peerURLs).first?.inert ?? ""
+    }
 
     /// Whether two members are one by their ID, or else by their address.
     ///

@@ -60,7 +60,7 @@ package struct StaticPod: Sendable {
     }
 
     /// The text of a manifest with another version in the tag of its image, and without the digest of the former one.
-    package static func replacing(_ old: String, with new: String, in manifest: String) -> String {
+    package static func replacing(_ old: String, with new: EtcdVersion, in manifest: String) -> String {
         guard let tag = manifest.firstRange(of: ":\(old)") ?? manifest.firstRange(of: ":v\(old)") else {
             return manifest
         }

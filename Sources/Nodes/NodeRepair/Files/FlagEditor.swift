@@ -25,7 +25,9 @@ package struct FlagEditor {
     /// The flags with which a member without data joins these members, and never starts a cluster of its own.
     package func joining(_ members: [EtcdMember]) -> [String: String] {
         let named: [EtcdMember] = members.map {
-            EtcdMember(name: $0.hasAddress(of: node.member) ? node.member.name : $0.label, peerURLs: $0.peerURLs)
+            // etcd finds the other members by their peer URLs, so any name will do for them.
+            let other: String = EtcdMember.isName($0.name) ? $0.label : $0.id.text
+            return EtcdMember(name: $0.hasAddress(of: node.member) ? node.member.name : other, peerURLs: $0.peerURLs)
         }
         var flags: [String: String] = [
             "initial-cluster": MemberChoice.list(named), "initial-cluster-state": "existing",

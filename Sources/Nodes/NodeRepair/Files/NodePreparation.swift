@@ -35,7 +35,7 @@ package struct NodePreparation: Sendable {
     package private(set) var notes: [String] = []
     private let machine: NodeFiles
     /// The version of the etcd that wrote the backup.
-    private let version: String?
+    private let version: EtcdVersion?
 
     /// The saved files of a node, and what they describe.
     private typealias Saved = (set: NodeFileSet, node: NodeDescription)
@@ -48,7 +48,7 @@ package struct NodePreparation: Sendable {
     package init(
         on machine: NodeFiles, sets: [NodeFileSet], linked: [EtcdMember] = [], version: String?, _ options: Wish
     ) throws {
-        self.version = version
+        self.version = version.flatMap { EtcdVersion($0) }
         let reading: Result<NodeDescription?, any Error> = Result { try NodeReader(files: machine).read() }
         let installed: NodeDescription? = (try? reading.get()).flatMap { $0.dataDirectory == nil ? nil : $0 }
         let saved: [Saved] =
@@ -71,7 +71,7 @@ package struct NodePreparation: Sendable {
         }
         (node, files, self.machine) = (first, machine, machine)
         savedMembers = saved.map(\.node.member) + saved.flatMap(\.node.initialMembers)
-        savedMembers += linked
+        savedMembers = (savedMembers + linked).filter(\.isWellFormed)
         let authorities: [NodeFileSet.Entry] = sets.flatMap(\.files)
         // A package installs a service without any settings.
         let isErased: Bool =
@@ -172,7 +172,7 @@ package struct NodePreparation: Sendable {
             (settings + NodeLayout.kubeletSettings).contains(path)
                 || [NodeLayout.manifests, NodeLayout.kubernetes].contains(NodeFiles.directory(of: path))
         }
-        if isErased, let old = saved.node.version, let version, StaticPod.isTooOld(old, for: version) {
+        if isErased, let old = saved.node.version, let version, StaticPod.isTooOld(old, for: version.description) {
             for index in set.files.indices where set.files[index].path == NodeLayout.etcdManifest {
                 set.files[index].text = StaticPod.replacing(old, with: version, in: set.files[index].text)
             }
@@ -240,18 +240,18 @@ package struct NodePreparation: Sendable {
         let moves: [String] = move.hosts.map { "\($0.value) in place of \($0.key)" }.sorted()
         notes += [
             "Write \(writer.plan.writes.count) node files of \(writer.set.node)"
-                + (moves.isEmpty ? "." : ", with new certificates and \(moves.listed).")
+                + (moves.isEmpty ? "." : ", with new certificates and \(moves.listed.inert).")
         ]
         let unusual: [String] = layout.unusual(
             among: writer.places, allowed: [NodeRelocation.kubeletCertificate.file])
-        if !unusual.isEmpty { notes.append("Some are in unusual places: \(unusual.listed).") }
+        if !unusual.isEmpty { notes.append("Some are in unusual places: \(unusual.listed.inert).") }
         if !writer.plan.left.isEmpty {
             notes.append(
-                "These differ from the backup, and stay unless you add --node-files replace: \(writer.plan.left.listed)."
+                "These differ from the backup, and stay unless you add --node-files replace: \(writer.plan.left.listed.inert)."
             )
         }
         if !writer.set.omitted.isEmpty {
-            notes.append("Not in the backup: \(writer.set.omitted.joined(separator: "; ")).")
+            notes.append("Not in the backup: \(writer.set.omitted.joined(separator: "; ").inert).")
         }
         if move.names == nil, !moves.isEmpty {
             notes.append("Load balancers, DNS names and other machines keep the former address; change them yourself.")
