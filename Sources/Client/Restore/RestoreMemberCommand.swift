@@ -224,14 +224,11 @@ struct RestoreMemberCommand: Command {
         }
         try DataDirectory.requireRightLevel(session.path(dataDirectory ?? ""))
         try LinkGuard.require(session.path(dataDirectory ?? ""))
-        guard !isDryRun else { return try await preview(feed, listed, as: member, session) }
+        guard !isDryRun else { return try await preview(feed, listed, record, as: member, session) }
         let directory = try DataDirectory(session.path(dataDirectory ?? ""), owner: owner, server: server(in: session))
         let (plan, summary, backup) = try await fetch(feed, to: "\(directory.draft)/snap/db", session)
-        var choice: RestoredMembers = RestoredMembers(of: backup, source: ClusterID(text: plan.backup.cluster.id))
-        choice.recorded = recorded
-        choice.recordedCluster = record.flatMap { ClusterID(text: $0.status.clusterID) }
-        let (members, name) = try await BlockingTask.run { [choice] in
-            try choose(choice, listed: listed, in: directory, at: plan.revision)
+        let (members, name) = try await BlockingTask.run {
+            try choose(among: backup, listed: listed, record, in: directory.path, for: plan)
         }
         let restore = MemberRestore(
             summary: summary, source: ClusterID(text: plan.backup.cluster.id) ?? 0, members: members,
@@ -281,16 +278,18 @@ struct RestoreMemberCommand: Command {
     }
 
     /// Adds what this machine knows, and returns the voters and the name of its own member; this blocks the thread.
-    private func choose(_ known: RestoredMembers, listed: [EtcdMember], in directory: DataDirectory, at revision: Int64)
-        throws -> (voters: [EtcdMember], own: String)
-    {
-        var choice: RestoredMembers = known
+    private func choose(
+        among backup: BackupMembers, listed: [EtcdMember], _ record: EtcdCluster?, in path: String, for plan: StatePlan
+    ) throws(NodeFailure) -> (voters: [EtcdMember], own: String) {
+        var choice: RestoredMembers = RestoredMembers(of: backup, source: ClusterID(text: plan.backup.cluster.id))
+        choice.recorded = record.map(MemberChoice.voters(of:)) ?? []
+        choice.recordedCluster = record.flatMap { ClusterID(text: $0.status.clusterID) }
         let node: NodeDescription? = (installed ?? (try? NodeReader(files: NodeFiles()).read()))
-            .flatMap { $0.dataDirectory == directory.path ? $0 : nil }
-        let disk: MemberDisk = MemberDisk(directory.path, logDirectory: node?.logDirectory)
+            .flatMap { $0.dataDirectory == path ? $0 : nil }
+        let disk: MemberDisk = MemberDisk(path, logDirectory: node?.logDirectory)
         if let identity = disk.identity, let stored = disk.stored {
             choice.disk = RestoredMembers.Disk(
-                identity: identity, stored: stored, isCurrent: directory.revision ?? 0 >= revision)
+                identity: identity, stored: stored, isCurrent: DataDirectory.revision(in: path) ?? 0 >= plan.revision)
         }
         choice.configured = (node.map { [$0.member] + $0.initialMembers } ?? []) + (files?.members ?? [])
         let voters: [EtcdMember] = listed.isEmpty ? try choice.voters() : listed
@@ -423,10 +422,36 @@ struct RestoreMemberCommand: Command {
         return (plain, plan, summary)
     }
 
-    private func preview(_ feed: StatePart.Feed?, _ members: [EtcdMember], as member: String?, _ session: Session)
+    private func preview(
+        _ feed: StatePart.Feed?, _ listed: [EtcdMember], _ record: EtcdCluster?, as member: String?, _ session: Session
+    )
         async throws
     {
-        let plan = if let feed { try await StateFile.plan(of: feed) } else { try await readFile(session).1 }
+        let plan: StatePlan
+        // A dry run fetches no database, so only that of a file is known.
+        var stored: StoredMembers?
+        if let feed {
+            plan = try await StateFile.plan(of: feed)
+        } else {
+            let file: (PlainSnapshot, StatePlan, DatabaseSummary) = try await readFile(session)
+            plan = file.1
+            stored = file.2.membership
+        }
+        var members: [EtcdMember] = listed
+        if !listed.isEmpty || stored != nil || plan.backup.members != nil {
+            let backup: BackupMembers = BackupMembers(
+                reported: plan.backup.members, isOfBackup: true, stored: stored ?? StoredMembers(),
+                etcdVersion: plan.backup.etcdVersion)
+            let path: String = session.path(dataDirectory ?? "")
+            do {
+                members = try await BlockingTask.run {
+                    try choose(among: backup, listed: listed, record, in: path, for: plan).voters
+                }
+            } catch let question as NodeFailure {
+                try session.warnOnce("the restore \(stored == nil ? "may" : "would") stop: \(question)")
+            }
+        }
+        let origin: String = listed.isEmpty && stored == nil ? ", unless the change log has a later list" : ""
         let from = plan.location.isEmpty ? location ?? "" : plan.location
         let report: NodeFileReport? = try files.map {
             NodeFileReport(restore: $0, writer: try $0.writer(named: member))
@@ -439,10 +464,10 @@ struct RestoreMemberCommand: Command {
         try session.console.print(
             "\(session.path(dataDirectory ?? "")) would get revision \(plan.revision) from \(from)\(plan.shownTime.map { " (\($0))" } ?? ""), raised to "
                 + "\(plan.revision + bump(for: plan)), with the members "
-                + (members.isEmpty ? "in the backup" : MemberChoice.list(members)))
+                + (members.isEmpty ? "in the backup" : MemberChoice.list(members) + origin))
         try report?.list(isDryRun: true, in: session)
         try report?.warn(in: session)
-        try await look(as: members.first { $0.name == member }, among: [], plan, restored: nil, session)
+        try await look(as: listed.first { $0.name == member }, among: [], plan, restored: nil, session)
         if let warning = plan.warning { try session.warnOnce(warning) }
     }
 

@@ -73,7 +73,11 @@ package final class DataDirectory: Sendable {
     }
 
     /// The latest revision of the present data; nil if there is none or it cannot be read.
-    package var revision: Int64? { try? BucketList(of: DatabaseFile(path: database)).latestRevision() }
+    package var revision: Int64? { Self.revision(in: path) }
+
+    package static func revision(in path: String) -> Int64? {
+        try? BucketList(of: DatabaseFile(path: "\(path)/member/snap/db")).latestRevision()
+    }
 
     /// Whether the present data has no write-ahead log here, as with etcd's `--wal-dir`.
     package var lacksLog: Bool { InputFile.exists(database) && !File.isDirectory("\(member)/wal") }
