@@ -88,6 +88,18 @@ struct NodePreparationTests {
                 == "image: r/etcd:3.6.1-0\nb")
     }
 
+    @Test("A node that takes the files of another one keeps that member among the servers of its API server")
+    func servers() {
+        let move = NodeRelocation(hosts: ["10.0.0.1": "10.0.0.9"], names: ("cp1", "cp2"), authorities: [])
+        let table = [
+            ("//10.0.0.1:1,//10.0.0.2:1", "//10.0.0.1:1,//10.0.0.2:1,//10.0.0.9:1"),
+            ("//10.0.0.1:1,//10.0.0.9:1", "//10.0.0.1:1,//10.0.0.9:1"), ("//10.0.0.1:1", "//10.0.0.9:1"),
+        ]
+        for (saved, expected) in table {
+            #expect(move.adapt("  - --etcd-servers=\(saved)") == "  - --etcd-servers=\(expected)")
+        }
+    }
+
     @Test(
         "A service beside kubeadm returns whole at a new address, also from the files of another node",
         arguments: ["etcd1", "etcd2"])

@@ -60,6 +60,8 @@ struct NodeRelocation: Sendable {
     }
 
     /// The text with the new hosts; a list that has both, such as that of `--etcd-servers`, stays.
+    ///
+    /// In the files of another node, that list keeps the other node's member, and gets this one too.
     func adapt(_ text: String) -> String {
         var pairs: [(String, String)] = hosts.sorted { $0.key < $1.key }.map {
             LocalAddress.isNumeric($0) ? ($0, $1) : ("//\($0)", "//\($1)")
@@ -67,11 +69,27 @@ struct NodeRelocation: Sendable {
         if let names { pairs.append(("hostname-override=\(names.former)", "hostname-override=\(names.new)")) }
         return text.utf8.split(separator: 10, omittingEmptySubsequences: false).map { bytes in
             var line: String = String(decoding: bytes, as: UTF8.self)
-            for (old, new) in pairs where HostText.places(of: new, in: line).isEmpty {
-                for place in HostText.places(of: old, in: line).reversed() { line.replaceSubrange(place, with: new) }
-            }
+            guard names != nil, let list = Self.serverList(in: line) else { return Self.replacing(pairs, in: line) }
+            let present: String = String(line[list])
+            let urls: [Substring] = (present + "," + Self.replacing(pairs, in: present)).split(separator: ",")
+            line.replaceSubrange(list, with: urls.map(String.init).distinct.joined(separator: ","))
             return line
         }.joined(separator: "\n")
+    }
+
+    private static func replacing(_ pairs: [(String, String)], in text: String) -> String {
+        var line: String = text
+        for (old, new) in pairs where HostText.places(of: new, in: line).isEmpty {
+            for place in HostText.places(of: old, in: line).reversed() { line.replaceSubrange(place, with: new) }
+        }
+        return line
+    }
+
+    /// The value of `--etcd-servers` in a line of its own; nil unless it names several members.
+    private static func serverList(in line: String) -> Range<String.Index>? {
+        guard let flag = line.firstRange(of: "--etcd-servers="), line.trimmed.hasPrefix("- ") else { return nil }
+        let value: Substring = line[flag.upperBound...].prefix { !$0.isWhitespace && !"\"'".contains($0) }
+        return value.contains(",") ? value.startIndex..<value.endIndex : nil
     }
 
     /// The credentials of the kubelet, which no backup has; none if the files lack the key of Kubernetes' authority.
