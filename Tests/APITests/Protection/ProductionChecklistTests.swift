@@ -77,6 +77,9 @@ struct ProductionChecklistTests {
         #expect(state("NodeFiles", nodes: ["cp1", "cp10"]) == .open)
         #expect(state("NodeFiles", nodes: ["cp1", "cp10", "cp1-b"]) == .done)
         #expect(state("NodeFiles", nodes: ["api1"]) == .manual)
+        report.backup.time = Timestamp(secondsSinceEpoch: 10)
+        cluster[node: "cp1"].changeTime = Timestamp(secondsSinceEpoch: 11)
+        #expect(state("NodeFiles", nodes: ["cp1", "cp10", "cp1-b"]) == .pending)
     }
 
     @Test("The controller's backup must be stored elsewhere, with a key that only administrators get")

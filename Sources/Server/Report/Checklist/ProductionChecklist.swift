@@ -153,9 +153,14 @@ package struct ProductionChecklist: Sendable {
         if lacking.count == members.count {
             return ChecklistItem(item, .manual, "\(kept); check that no node is missing")
         }
-        return lacking.isEmpty
-            ? ChecklistItem(item, .done, kept)
-            : ChecklistItem(item, .open, "\(kept), but not those of \(lacking.joined(separator: ", ").inert)", remedy)
+        guard lacking.isEmpty else {
+            return ChecklistItem(
+                item, .open, "\(kept), but not those of \(lacking.joined(separator: ", ").inert)", remedy)
+        }
+        if let change = cluster.nodes.compactMap(\.changeTime).max(), let time = report.backup.time, time < change {
+            return ChecklistItem(item, .pending, "a node has sent files that only the next backup contains")
+        }
+        return ChecklistItem(item, .done, kept)
     }
 
     // MARK: The controller
