@@ -166,10 +166,9 @@ struct RestoreMemberCommand: Command {
         installed = try? reading.get()
         let state: OpenState = try await open(engine, session, withNodeFiles: layout != nil)
         if let record = state.record {
-            func isOnLoopback(_ url: String) -> Bool { (try? Endpoint(url: url).isOnLoopback) ?? false }
             isControllerOpen =
-                try !isOnLoopback(source.connection.kubeconfig(in: session).server)
-                || record.spec.endpoints.allSatisfy(isOnLoopback)
+                try !Endpoint.isOnLoopback(url: source.connection.kubeconfig(in: session).server)
+                || record.spec.endpoints.allSatisfy(Endpoint.isOnLoopback(url:))
         }
         if let layout, let feed = state.nodeFiles {
             files = try await NodeFileRestore(feed, layout, nodeFiles, installed: installed, in: session)

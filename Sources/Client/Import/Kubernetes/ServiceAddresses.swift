@@ -25,7 +25,7 @@ struct ServiceAddresses: Sendable, Equatable {
         }
 
         var text: String { "\(scheme)://\(host):\(port)" }
-        var isOnLoopback: Bool { (try? Endpoint(url: text).isOnLoopback) ?? false }
+        var isOnLoopback: Bool { Endpoint.isOnLoopback(url: text) }
     }
 
     /// The URLs for the record.

@@ -11,7 +11,10 @@ extension Endpoint {
     package var isNumeric: Bool { host.contains(":") || host.allSatisfy { $0.isNumber || $0 == "." } }
 
     /// Whether the address leads to the machine that connects to it.
-    package var isOnLoopback: Bool { host.hasPrefix("127.") || host == "::1" || host == "localhost" }
+    package var isOnLoopback: Bool { HostName.isLoopback(host) }
+
+    /// The same for a URL; false if it is not valid.
+    package static func isOnLoopback(url: String) -> Bool { (try? Endpoint(url: url).isOnLoopback) ?? false }
 
     /// The URLs in one spelling, each once; invalid ones are left out.
     package static func urls(_ texts: [String]) -> [String] { texts.compactMap { try? Endpoint(url: $0).url }.distinct }

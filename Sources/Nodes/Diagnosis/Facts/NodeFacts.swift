@@ -146,7 +146,10 @@ package struct NodeFacts: Sendable {
     /// The cluster that the record or the backups are for.
     var followed: ClusterID? { recorded ?? stored?.cluster }
     /// Whether the user has chosen a history, which the other nodes then have to join by name.
-    package var hasChoice: Bool { chosen != nil || keeps }
+    package var hasChoice: Bool { chooses(against: .storage) }
+
+    /// Whether that choice is against a line; keeping the data is no choice against the disk.
+    func chooses(against line: HistoryLine) -> Bool { chosen != nil || keeps && line != .disk }
     package var isOutvoted: Bool { outvoted.contains(own.name) }
     /// Whether the member of this node is a serving cluster of its own.
     var servesAlone: Bool { groups.contains { $0.members.allSatisfy(own.matches) } }

@@ -12,7 +12,7 @@ package struct GivenUpLine: Sendable, Equatable {
         measured = facts.comparisons[pair] ?? .failed("it was not compared")
         let isNamed: Bool =
             pair.line == .disk ? facts.replaces : facts.lines.group(of: pair.line).map(facts.isGivenUp) ?? false
-        isChosen = isNamed || facts.chosen != nil || facts.keeps && pair.line != .disk
+        isChosen = isNamed || facts.chooses(against: pair.line)
     }
 
     /// The lines that a choice gives up, each with the line that counts instead.
