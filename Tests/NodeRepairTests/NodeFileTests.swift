@@ -56,6 +56,22 @@ struct NodeFileTests {
         #expect(readTextFile(root + path) == nil && readTextFile("\(root)/etc/kubernetes/b") == nil)
     }
 
+    @Test("Node files pass a link of root, but not one of another user", .enabled(if: geteuid() == 0, "needs root"))
+    func foreignLink() throws {
+        let directory = try TemporaryDirectory("node-files")
+        defer { withExtendedLifetime(directory) {} }
+        let (root, options) = (directory.path, NodeFileWish(allowed: ["/srv"]))
+        try Self.write(["/etc/kubernetes/a": "", "/srv/a": ""], in: root, options)
+        try #require(symlink("../../srv", "\(root)/etc/kubernetes/pki") == 0)
+        try Self.write(["/etc/kubernetes/pki/b": ""], in: root, options)
+        try #require(lchown("\(root)/etc/kubernetes/pki", 4321, 0) == 0)
+        let error = #expect(throws: NodeFailure.self) {
+            try Self.write(["/etc/kubernetes/pki/c": ""], in: root, options)
+        }
+        #expect(error?.description.contains("/etc/kubernetes/pki, because it belongs to the user 4321") == true)
+        #expect(try File.names(in: "\(root)/srv") == ["a", "b"])
+    }
+
     @Test("Replaced files are kept, a former manifest does not run, and a stopped Pod stays stopped")
     func replacing() throws {
         let directory = try TemporaryDirectory("node-files")
