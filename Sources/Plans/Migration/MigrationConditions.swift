@@ -1,5 +1,6 @@
 import Model
 
+/// Derives the conditions of a migration from its status.
 ///
 /// The freeze of a completed migration is read again every 30 seconds. If a user has lifted it, that is reported
 /// (`FreezeLifted`), and it is not set again.
