@@ -2,9 +2,9 @@ import Model
 
 /// Records which etcd cluster owns a backup location.
 ///
-/// The document is stored next to the backups of the incarnation and is written before the first of them. Names can be
-/// reused and tokens can be copied, but the etcd cluster ID does not change. If the claim contains another cluster ID,
-/// nothing is written or deleted at the location.
+/// The document is stored next to the backups of the incarnation and is written before the first of them. If the claim
+/// contains another cluster ID, nothing is written or deleted at the location. Clusters with the same ID are told apart
+/// by their `WriterStamp`; of two that find the folder empty, the claim decides which one gets it.
 struct BackupClaim: Structure {
     var formatVersion = 1
     var cluster = BackupManifest.Cluster()
@@ -15,6 +15,15 @@ struct BackupClaim: Structure {
 
     static let objectName = "owner.json"
     private static let limit = 1 << 16
+    /// Stands before the token at the end of `writer`, because earlier releases reject unknown members.
+    private static let tokenPrefix: String = "record:"
+
+    /// The writer of the first backup; nil if it had no stamp.
+    var token: String? {
+        writer.split(separator: " ").last.flatMap {
+            $0.hasPrefix(Self.tokenPrefix) ? String($0.dropFirst(Self.tokenPrefix.count)) : nil
+        }
+    }
 
     static let fields: [Field<BackupClaim>] = [
         Field("formatVersion", \.formatVersion, "The format of this document.", required: true, .range(1...1)),
@@ -23,40 +32,51 @@ struct BackupClaim: Structure {
         Field("writer", \.writer, "The program that wrote it, with its version, and the storage."),
     ]
 
-    /// Checks that the location of an incarnation does not belong to another cluster.
+    /// Reads the claim of an incarnation; nil if it has none.
     ///
-    /// - Returns: whether the location has an owner.
-    /// - Throws: `ArchiveError` with the code `fenced`.
-    @discardableResult
-    static func require(
-        _ clusterID: String, of cluster: ClusterIncarnation, in storage: any BackupStorage
-    ) async throws -> Bool {
+    /// - Throws: `ArchiveError`, with the code `fenced` if the document is no claim.
+    static func read(of cluster: ClusterIncarnation, in storage: any BackupStorage) async throws -> BackupClaim? {
         let bytes: [UInt8]
         do {
             bytes = try await storage.read(try key(of: cluster)).collect(upTo: limit, of: cluster.description)
         } catch let error as ArchiveError where error.code == .notFound {
-            return false
+            return nil
         }
-        let subject = "the backup location of \(cluster) in \(storage.location)"
         var decoding = Decoding()
         guard let document = try? Value(json: bytes), let claim = BackupClaim.decode(document, &decoding) else {
-            throw ArchiveError(.fenced, subject, "\(objectName) cannot be read, so it may belong to another cluster")
+            throw ArchiveError(
+                .fenced, subject(cluster, storage), "\(objectName) cannot be read, so it may belong to another cluster")
         }
+        return claim
+    }
+
+    /// Checks that the location of an incarnation does not belong to a cluster with another ID.
+    ///
+    /// - Returns: the claim; nil if the location has no owner.
+    /// - Throws: `ArchiveError` with the code `fenced`.
+    @discardableResult
+    static func require(
+        _ clusterID: String, of cluster: ClusterIncarnation, in storage: any BackupStorage
+    ) async throws -> BackupClaim? {
+        guard let claim = try await read(of: cluster, in: storage) else { return nil }
         guard claim.cluster.id == clusterID else {
             throw ArchiveError(
-                .fenced, subject,
+                .fenced, subject(cluster, storage),
                 "it belongs to the etcd cluster with ID \(claim.cluster.id), but this cluster has ID \(clusterID)")
         }
-        return true
+        return claim
     }
 
     /// Claims the location of an incarnation for a cluster, unless it already has an owner.
     ///
-    /// - Throws: `ArchiveError` with the code `fenced` if another cluster owns it.
+    /// - Returns: the claim that counts.
+    /// - Throws: `ArchiveError` with the code `fenced` if a cluster with another ID owns it.
+    @discardableResult
     static func take(
-        _ clusterID: String, of cluster: ClusterIncarnation, in storage: any BackupStorage, writer: String
-    ) async throws {
-        guard try await !require(clusterID, of: cluster, in: storage) else { return }
+        _ clusterID: String, of cluster: ClusterIncarnation, in storage: any BackupStorage, writer: String,
+        stamp: WriterStamp? = nil
+    ) async throws -> BackupClaim? {
+        if let claim = try await require(clusterID, of: cluster, in: storage) { return claim }
         var claim = BackupClaim()
         claim.cluster.namespace = cluster.namespace
         claim.cluster.name = cluster.name
@@ -64,33 +84,37 @@ struct BackupClaim: Structure {
         claim.cluster.id = clusterID
         claim.claimed = Timestamp.now.wholeSeconds
         // Two places never have equal claims, even from the same second; `BackupCopier` relies on that.
-        claim.writer = "\(writer), to \(storage.location)"
+        claim.writer = "\(writer), to \(storage.location)" + (stamp.map { ", by \(tokenPrefix)\($0.writer)" } ?? "")
         do {
             let file = try await storage.stage(try key(of: cluster))
             defer { file.discard() }
             try file.append(Array("\(claim.encoded.prettyJSON)\n".utf8))
             _ = try await storage.publish(file, as: try key(of: cluster))
+            return claim
         } catch let error as ArchiveError where error.code == .exists {
             // Another writer created the claim first. Its claim is valid.
-            try await require(clusterID, of: cluster, in: storage)
+            return try await require(clusterID, of: cluster, in: storage)
         }
     }
 
-    /// Deletes the claim of a location that contains nothing else.
+    /// Deletes the claim of a location that contains nothing else, or only the mark that it was shared.
     static func release(_ cluster: ClusterIncarnation, in storage: any BackupStorage) async throws {
-        let claim = try key(of: cluster)
+        let notes: [ObjectKey] = [try SharingMark.key(of: cluster), try key(of: cluster)]
+        var found: [ObjectKey] = []
         // Most locations have backups, which a listing without the long log shows.
         for scope in [ListingScope.withoutSegments, .all] {
-            guard try await storage.list(below: try cluster.key(), scope).map(\.key) == [claim] else { return }
+            found = try await storage.list(below: try cluster.key(), scope).map(\.key)
+            guard !found.isEmpty, found.allSatisfy(notes.contains) else { return }
         }
-        do {
-            try await storage.delete(claim)
-        } catch let error as ArchiveError where error.code == .notFound {
-            // Another deletion already removed the claim.
-        }
+        try await storage.delete(each: found[...])
     }
 
-    private static func key(of cluster: ClusterIncarnation) throws(ArchiveError) -> ObjectKey {
+    /// The location as messages name it.
+    static func subject(_ cluster: ClusterIncarnation, _ storage: any BackupStorage) -> String {
+        "the backup location of \(cluster) in \(storage.location)"
+    }
+
+    static func key(of cluster: ClusterIncarnation) throws(ArchiveError) -> ObjectKey {
         try cluster.key().appending(objectName)
     }
 }

@@ -35,6 +35,10 @@ public struct BackupPipeline: Sendable {
         package var marks: [String] = []
         /// What the cluster passes on to a restore.
         public var settings: Value?
+        /// The record that makes the backup; nil for a Local cluster.
+        package var stamp: WriterStamp?
+        /// Whether the folder was empty, so that a claim of another record has come first and ends this backup.
+        package var isFirst: Bool = false
         /// The files of the control-plane nodes; nil if the cluster does not ask for them.
         package var nodeFiles: NodeFileSupply?
         /// Asks the cluster for its members; the result is nil if it does not answer.
@@ -159,6 +163,7 @@ public struct BackupPipeline: Sendable {
         }
 
         progress(BackupProgress(phase: .publishing, received: size, expected: size))
+        try await claim(id.cluster, for: origin)
         try await origin.nodeFiles?.store(for: &manifest, database: outline, in: storage, key: form.key)
         try await publish(staged, &manifest, id, marks: origin.marks)
         return manifest
@@ -217,6 +222,17 @@ public struct BackupPipeline: Sendable {
         manifest.replaced = origin.doubt.isEmpty ? origin.stored.newer(than: manifest.content.revision) : nil
         manifest.writer = writer
         manifest.settings = origin.settings
+        if let stamp = origin.stamp { manifest.stamp = stamp }
+    }
+
+    /// Claims the folder; of two clusters that have found it empty, only one gets it.
+    private func claim(_ cluster: ClusterIncarnation, for origin: Origin) async throws {
+        let claim: BackupClaim? = try await BackupClaim.take(
+            origin.clusterID.text, of: cluster, in: storage, writer: writer, stamp: origin.stamp)
+        guard origin.isFirst, claim?.token != origin.stamp?.writer else { return }
+        throw ArchiveError(
+            .incomplete, BackupClaim.subject(cluster, storage), "another record has just claimed it",
+            remedy: "nothing was stored; the next attempt compares its data with this cluster")
     }
 
     /// Publishes the snapshot, then the manifest.
@@ -226,7 +242,6 @@ public struct BackupPipeline: Sendable {
         async throws
     {
         let snapshot = try id.key(of: manifest.stored.name)
-        try await BackupClaim.take(manifest.cluster.id, of: id.cluster, in: storage, writer: writer)
         if manifest.isWithdrawn {
             try await Withdrawal.mark(
                 try id.key(of: WithdrawalMarks.ofBackup), in: storage, manifest.doubt, key: form.key)

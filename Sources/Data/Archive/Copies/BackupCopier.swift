@@ -63,7 +63,8 @@ package struct BackupCopier: Sendable {
             let (data, last): (ObjectKey, ObjectKey) = (
                 try id.key(of: manifest.stored.name), try id.key(of: BackupID.manifestName)
             )
-            try await BackupClaim.take(manifest.cluster.id, of: cluster, in: objects.target, writer: writer)
+            try await BackupClaim.take(
+                manifest.cluster.id, of: cluster, in: objects.target, writer: writer, stamp: manifest.stamp)
             _ = try await objects.target.removeLeftovers(below: try id.key())
             try await NodeFileObject(of: manifest, in: objects.source).verify()
             try await objects.copy(data, sha256: manifest.stored.sha256)

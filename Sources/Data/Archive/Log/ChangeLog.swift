@@ -1,3 +1,4 @@
+import Model
 import Threads
 
 /// The log of all changes between the backups of a cluster, stored next to the backups of the same incarnation.
@@ -20,6 +21,8 @@ public struct ChangeLog: Sendable {
     let moved: MovedSegments = MovedSegments()
     /// Gets a receipt for each stored segment.
     package var memory: StorageMemory?
+    /// The writer that new segments name.
+    package var stamp: WriterStamp?
     /// Keeps segments that are read twice: for their times, and for their changes.
     var kept: KeptSegments?
 
@@ -57,9 +60,9 @@ public struct ChangeLog: Sendable {
 
     /// Stores a segment.
     ///
-    /// An existing segment stays unchanged, because its content is the same.
+    /// An existing segment stays unchanged, and is compared: an earlier attempt may have stored it and lost the answer.
     ///
-    /// - Throws: `ArchiveError`.
+    /// - Throws: `ArchiveError`, with the code `fenced` if the existing segment has other changes or another key.
     public func store(_ name: LogSegmentName, _ bytes: [UInt8]) async throws {
         try await BlockingTask.run {
             var stem: String = name.description
@@ -72,12 +75,33 @@ public struct ChangeLog: Sendable {
                     }
                     return
                 } catch let error as ArchiveError where error.code == .exists {
-                    // Otherwise an earlier attempt stored the segment, but its answer was lost.
-                    guard try await listing().withdrawn.contains(where: { $0.object.key == key }) else { return }
+                    guard try await listing().withdrawn.contains(where: { $0.object.key == key }) else {
+                        return try await requireEqual(bytes, as: name, at: key)
+                    }
                     stem += LogListing.again
                 }
             }
         }
+    }
+
+    /// Compares a segment with the one that has its name, and marks the folder if that is of another cluster.
+    private func requireEqual(_ bytes: [UInt8], as name: LogSegmentName, at key: ObjectKey) async throws {
+        let subject: String = "segment \(name) of the change log of \(cluster)"
+        let found: LogSegment
+        do {
+            found = try verify(try await plainBytes(of: name, listedAt: key), as: name, selecting: .all)
+        } catch let error as ArchiveError where error.gapCause == .keyMissing {
+            throw ArchiveError(.fenced, subject, "it exists with another key, so another cluster may have stored it")
+        } catch let error as ArchiveError where [.damaged, .archived].contains(error.gapCause) {
+            // It shows nothing about its writer. The check of the storage reports it, and records it again.
+            return
+        }
+        guard let revision = try LogSegment(bytes: bytes, as: name).firstDifference(from: found) else { return }
+        let detail: String = "it exists with other changes at revision \(revision)"
+        if let stamp, found.stamp?.writer != stamp.writer {
+            try await SharingMark.set(for: cluster, in: storage, because: "\(subject): \(detail)")
+        }
+        throw ArchiveError(.fenced, subject, detail)
     }
 
     /// Reads and verifies a segment, also if it was merged or sealed since it was listed at `key`.

@@ -84,7 +84,7 @@ public struct ChangeLogRecorder: Sendable {
     /// - Throws: `EtcdError` with the code `compacted` if changes after `revision` are already compacted, so that only
     ///   a new backup can start the log again, or `unavailable` if the watched member stays behind; `ArchiveError` with
     ///   the code `incomplete` if the watch skipped a revision, or if the changes do not continue those in the log;
-    ///   `SnapshotFailure`.
+    ///   with the code `fenced` if the log has a segment of the same name with other changes; `SnapshotFailure`.
     public func run(after revision: Int64, report: @escaping @Sendable (Progress) -> Void) async throws {
         try await ChangeFeed.with(members, after: revision, care: options.care) {
             try await run($0, after: revision, report: report)
@@ -102,7 +102,8 @@ public struct ChangeLogRecorder: Sendable {
             end?.lastWrite, [end?.time, options.knownAt].compactMap(\.self).max()
         )
         let pending = PendingSegment(
-            of: log.cluster, clusterID: clusterID, after: revision, knownAt: knownAt, limit: options.segmentSize)
+            of: log.cluster, clusterID: clusterID, after: revision, knownAt: knownAt, limit: options.segmentSize,
+            stamp: log.stamp)
         unstored.follow(pending)
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask {
@@ -138,7 +139,8 @@ public struct ChangeLogRecorder: Sendable {
         // A segment that cannot be read shows nothing about the members.
         if let last = try? await LogEnd(of: log, at: after).lastWrite { try await confirm(last) }
         let caughtUp: LogSegmentWriter.CatchUp = LogSegmentWriter.CatchUp(notBefore: notBefore)
-        var writer: LogSegmentWriter = LogSegmentWriter(of: log.cluster, clusterID: clusterID, after: after)
+        var writer: LogSegmentWriter = LogSegmentWriter(
+            of: log.cluster, clusterID: clusterID, after: after, stamp: log.stamp)
         try await ChangeFeed.with(members, after: after, care: options.care) { feed in
             while writer.through < through {
                 let batch: ChangeBatch = try own(try await feed.next())
@@ -151,7 +153,7 @@ public struct ChangeLogRecorder: Sendable {
                 guard writer.through == through || writer.byteCount >= options.segmentSize else { continue }
                 let (name, bytes) = writer.finished(at: notAfter)
                 try await log.store(name, bytes)
-                writer = LogSegmentWriter(of: log.cluster, clusterID: clusterID, after: name.through)
+                writer = LogSegmentWriter(of: log.cluster, clusterID: clusterID, after: name.through, stamp: log.stamp)
             }
         }
     }
@@ -248,7 +250,7 @@ public struct ChangeLogRecorder: Sendable {
             try await willStore()
             do {
                 return try await log.store(segment.name, segment.bytes)
-            } catch let error as ArchiveError {
+            } catch let error as ArchiveError where error.code != .fenced {
                 // The recorder keeps retrying: the storage may become available again, and the changes are still in
                 // memory.
                 report("\(error)")

@@ -69,6 +69,8 @@ public struct LogSegment: Sendable, Equatable {
     public private(set) var clusterID: ClusterID = 0
     /// The token of the cluster's incarnation.
     public private(set) var incarnation = ""
+    /// The record that has stored it; nil for a Local cluster, and in segments of earlier releases.
+    package private(set) var stamp: WriterStamp?
     /// The revisions, in order and without a gap.
     public private(set) var entries: [Entry] = []
     /// The notes about leases, in the order in which they were made.
@@ -124,6 +126,14 @@ public struct LogSegment: Sendable, Equatable {
         }
     }
 
+    /// The first revision that another segment has too, but with other changes; nil if there is none.
+    func firstDifference(from other: LogSegment) -> Int64? {
+        let start: Int64 = max(name.after, other.name.after)
+        let pairs: Zip2Sequence<ArraySlice<Entry>, ArraySlice<Entry>> = zip(
+            entries.dropFirst(Int(start - name.after)), other.entries.dropFirst(Int(start - other.name.after)))
+        return pairs.first { $0.change != $1.change }?.0.change.revision
+    }
+
     /// Reads the messages, and returns whether a revision has no changes.
     private mutating func read(_ bytes: UnsafeRawBufferPointer, _ selection: Selection) throws(ProtobufError) -> Bool {
         var hasEmptyRevision = false
@@ -132,13 +142,16 @@ public struct LogSegment: Sendable, Equatable {
         var reader = ProtobufReader(bytes)
         while let field = try reader.next() {
             switch field.number {
-            case 1:
+            case 1, MergedSegment.partHeader:
+                // A merged segment has the stamp only in the headers of its parts.
+                let isOwn: Bool = field.number == 1
                 var header = ProtobufReader(try reader.bytes(field))
                 while let field = try header.next() {
                     switch field.number {
-                    case 1: clusterID = ClusterID(try header.uint64(field))
-                    case 2: incarnation = try header.string(field)
-                    case 3: after = try header.int64(field)
+                    case 1 where isOwn: clusterID = ClusterID(try header.uint64(field))
+                    case 2 where isOwn: incarnation = try header.string(field)
+                    case 3 where isOwn: after = try header.int64(field)
+                    case 4: stamp = WriterStamp(text: try header.string(field))
                     default: try header.skip(field)
                     }
                 }

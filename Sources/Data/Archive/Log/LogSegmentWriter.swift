@@ -38,12 +38,18 @@ public struct LogSegmentWriter: Sendable {
 
     /// Starts a segment of one incarnation of a cluster after a revision.
     public init(of cluster: ClusterIncarnation, clusterID: ClusterID, after: Int64) {
+        self.init(of: cluster, clusterID: clusterID, after: after, stamp: nil)
+    }
+
+    /// Starts a segment that names its writer.
+    init(of cluster: ClusterIncarnation, clusterID: ClusterID, after: Int64, stamp: WriterStamp?) {
         self.after = after
         through = after
         writer.message(1) { header in
             header.uint64(1, clusterID.rawValue)
             header.string(2, cluster.incarnation)
             header.int64(3, after)
+            if let stamp { header.string(4, stamp.description) }
         }
     }
 

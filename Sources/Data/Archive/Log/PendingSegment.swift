@@ -38,17 +38,24 @@ final class PendingSegment: Sendable {
 
     private let cluster: ClusterIncarnation
     private let clusterID: ClusterID
+    private let stamp: WriterStamp?
     private let limit: Int
     private let state: Mutex<State>
     private let grown = Wakeup()
     private let taken = Wakeup()
 
-    init(of cluster: ClusterIncarnation, clusterID: ClusterID, after: Int64, knownAt: Timestamp?, limit: Int) {
+    init(
+        of cluster: ClusterIncarnation, clusterID: ClusterID, after: Int64, knownAt: Timestamp?, limit: Int,
+        stamp: WriterStamp? = nil
+    ) {
         self.cluster = cluster
         self.clusterID = clusterID
+        self.stamp = stamp
         self.limit = limit
         state = Mutex(
-            State(writer: LogSegmentWriter(of: cluster, clusterID: clusterID, after: after), knownAt: knownAt))
+            State(
+                writer: LogSegmentWriter(of: cluster, clusterID: clusterID, after: after, stamp: stamp),
+                knownAt: knownAt))
     }
 
     /// The last received revision.
@@ -142,7 +149,8 @@ final class PendingSegment: Sendable {
             let through: Int64 = state.writer.through
             if through >= reached ?? .max { state.knownAt = time }
             guard !state.writer.isEmpty, state.times != nil else { return nil }
-            let writer: LogSegmentWriter = LogSegmentWriter(of: cluster, clusterID: clusterID, after: through)
+            let writer: LogSegmentWriter = LogSegmentWriter(
+                of: cluster, clusterID: clusterID, after: through, stamp: stamp)
             let next: State = State(writer: writer, usesLease: state.usesLease, knownAt: state.knownAt)
             return exchange(&state, with: next)
         }

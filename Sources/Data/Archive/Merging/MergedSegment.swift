@@ -15,6 +15,7 @@ struct MergedSegment {
     /// The SHA-256 at the end of each part.
     private(set) var digests: [LogSegmentName: [UInt8]] = [:]
     private let clusterID: ClusterID
+    private let stamp: WriterStamp?
     private var writer: ProtobufWriter = ProtobufWriter()
     private var eventCount: Int64 = 0
     private var time: Timestamp
@@ -22,7 +23,9 @@ struct MergedSegment {
     /// Begins an empty segment, to which `first` can be added.
     init(before first: LogSegment) {
         name = LogSegmentName(after: first.name.after, through: first.name.after)
-        (clusterID, time) = (first.clusterID, first.time)
+        clusterID = first.clusterID
+        stamp = first.stamp
+        time = first.time
         writer.message(1) { header in
             header.uint64(1, first.clusterID.rawValue)
             header.string(2, first.incarnation)
@@ -32,8 +35,10 @@ struct MergedSegment {
 
     var byteCount: Int { writer.count }
 
-    /// Whether a segment is the next one of the same cluster.
-    func isContinued(by part: LogSegment) -> Bool { part.name.after == name.through && part.clusterID == clusterID }
+    /// Whether a segment is the next one of the same cluster and the same writer.
+    func isContinued(by part: LogSegment) -> Bool {
+        part.name.after == name.through && part.clusterID == clusterID && part.stamp == stamp
+    }
 
     /// Adds the next segment with its plain bytes.
     mutating func add(_ part: LogSegment, _ bytes: [UInt8]) throws {

@@ -94,6 +94,7 @@ package struct StateFile: Sendable {
         private var replay: DatabaseReplay?
         private var leases: ReplayedLeases = ReplayedLeases()
         private var trail: LeaseTrail = LeaseTrail(after: 0, through: 0)
+        private var writers: WriterTrail?
         private var loggedMembers: [EtcdMember]?
         private var hasEnded: Bool = false
 
@@ -114,6 +115,7 @@ package struct StateFile: Sendable {
             case .plan(let plan):
                 self.plan = plan
                 trail = LeaseTrail(after: plan.backup.content.revision, through: plan.revision)
+                writers = WriterTrail(after: plan.backup)
                 let size = Int(plan.backup.file.size)
                 try draft.reserve(size)
                 receiver = try ContentReceiver(plan.backup) { [draft, progress] bytes in
@@ -135,6 +137,7 @@ package struct StateFile: Sendable {
                         .contradiction, "segment \(name) of the change log",
                         "it belongs to incarnation \(segment.incarnation), not to \(plan.backup.id.cluster)")
                 }
+                try writers?.add(segment)
                 for entry in segment.entries { try replay?.add(entry.change) }
                 for note in trail.notes(in: segment) { leases.take(note, at: plan.revision) }
                 for note in segment.memberNotes
@@ -163,7 +166,9 @@ package struct StateFile: Sendable {
                         + "history of the keys",
                     remedy: "restore the backup without later changes, or start from another backup")
             }
-            return StateFile(plan: plan, summary: summary, reportedMembers: loggedMembers ?? plan.backup.members)
+            var noted: StatePlan = plan
+            if let doubt = writers?.doubt { noted.note = plan.note.map { "\($0); \(doubt)" } ?? doubt }
+            return StateFile(plan: noted, summary: summary, reportedMembers: loggedMembers ?? plan.backup.members)
         }
 
         func discard() {
