@@ -8,8 +8,8 @@ public struct CommandOption<Root>: Sendable {
     public let short: Character?
     /// What the option sets: a noun phrase or an imperative, without a full stop.
     public let summary: String
-    /// The environment variable that sets the value if the command line does not.
-    public let environment: String?
+    /// The environment variables of which the first with a value sets the option if the command line does not.
+    private(set) var variables: [String]
     /// The word for the value in usage lines, such as `FILE`; nil for a flag.
     let placeholder: String?
     /// The value if the option is given without one.
@@ -136,6 +136,18 @@ public struct CommandOption<Root>: Sendable {
         return option
     }
 
+    /// The variable that sets the option, with its value; nil if none has one.
+    func setting(in environment: [String: String]) -> (variable: String, text: String)? {
+        variables.map { (variable: $0, text: environment[$0] ?? "") }.first { !$0.text.isEmpty }
+    }
+
+    /// The same option, whose value comes from the first of several variables that has one.
+    func reading(_ variables: [String]) -> CommandOption {
+        var option: CommandOption = self
+        option.variables = variables
+        return option
+    }
+
     private static func read<Content: OptionValue>(_ text: String) throws(OptionProblem) -> Content {
         guard let content = Content(argument: text) else {
             throw OptionProblem(text, expectation: Content.expectation, likely: Content.likely(for: text))
@@ -153,7 +165,7 @@ public struct CommandOption<Root>: Sendable {
         self.short = short
         self.placeholder = placeholder
         self.summary = summary
-        self.environment = environment
+        variables = environment.map { [$0] } ?? []
         self.implied = implied
         self.isRepeatable = isRepeatable
         self.source = source
@@ -164,7 +176,7 @@ public struct CommandOption<Root>: Sendable {
     /// Returns this option for a command that stores the group of options in one of its properties.
     public func within<Outer>(_ keyPath: any WritableKeyPath<Outer, Root> & Sendable) -> CommandOption<Outer> {
         var option = CommandOption<Outer>(
-            name, short, placeholder, summary, environment, source, implied: implied, isRepeatable: isRepeatable,
+            name, short, placeholder, summary, nil, source, implied: implied, isRepeatable: isRepeatable,
             defaultArgument: { [defaultArgument] in defaultArgument($0[keyPath: keyPath]) }
         ) { [assign] (root, text) throws(CommandOption<Outer>.OptionProblem) in
             do throws(OptionProblem) {
@@ -174,6 +186,7 @@ public struct CommandOption<Root>: Sendable {
             }
         }
         option.mayBeEmpty = mayBeEmpty
+        option.variables = variables
         return option
     }
 }

@@ -36,7 +36,7 @@ struct CommandParser<Root: Command> {
 
     private mutating func readEnvironment(_ environment: [String: String]) throws(UsageError) {
         for option in options {
-            guard let variable = option.environment, let text = environment[variable], !text.isEmpty else { continue }
+            guard let (variable, text) = option.setting(in: environment) else { continue }
             do {
                 try option.assign(&invocation, text)
             } catch {

@@ -117,7 +117,7 @@ enum HelpText {
         var notes: [String] = []
         if option.name == "output" { notes.append("also jsonpath=TEMPLATE") }
         if let value = option.defaultArgument(blank), !value.isEmpty { notes.append("default: \(value)") }
-        if let variable = option.environment { notes.append("environment: \(variable)") }
+        if !option.variables.isEmpty { notes.append("environment: \(option.variables.joined(separator: " or "))") }
         if option.isRepeatable { notes.append("can be repeated") }
         return notes.isEmpty ? option.summary : "\(option.summary) (\(notes.joined(separator: "; ")))"
     }

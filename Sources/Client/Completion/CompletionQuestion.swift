@@ -27,7 +27,7 @@ struct CompletionQuestion: Sendable {
         let before = leading.rest
         typed = line.last ?? ""
         for option in ConnectionOptions.options {
-            guard let text = option.environment.flatMap({ environment[$0] }) else { continue }
+            guard let text = option.setting(in: environment)?.text else { continue }
             take(text, for: option.name)
         }
         let named = commands.filter { before.starts(with: $0.words) }.max { $0.words.count < $1.words.count }

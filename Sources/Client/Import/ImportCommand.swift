@@ -33,7 +33,7 @@ struct ImportCommand: Command {
         With --to, it sets up all that safe backups need: a key in the file keys.yaml, encryption, node files, an etcd
         for trial restores, and the controller's own backup. Keep a copy of the key file on another machine. For S3,
         it stores the access key of AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or of your profile, in a Secret.
-        AWS_ENDPOINT_URL and AWS_REGION can replace --s3-endpoint and --s3-region.
+        AWS_ENDPOINT_URL can replace --s3-endpoint, and AWS_REGION or AWS_DEFAULT_REGION can replace --s3-region.
 
         The controller tries the storage before anything changes. If it then cannot reach the members or make the
         backup, the record becomes as it was. Compaction and defragmentation stay off unless you ask for them.

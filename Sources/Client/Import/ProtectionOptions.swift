@@ -95,8 +95,11 @@ struct ProtectionOptions: Sendable {
     /// - Parameters:
     ///   - existing: The policy that the record has; only options on the command line change it.
     ///   - given: The names of the options on the command line.
+    ///   - environment: The variables of the command, which can name the region of a bucket.
     /// - Returns: The policy.
-    func policy(changing existing: BackupPolicy?, given: Set<String>) -> BackupPolicy {
+    func policy(changing existing: BackupPolicy?, given: Set<String>, environment: [String: String] = [:])
+        -> BackupPolicy
+    {
         func sets(_ option: String) -> Bool { existing == nil || given.contains(option) }
         var policy = existing ?? BackupPolicy()
         if sets("backup-interval") { (policy.interval, policy.schedule) = (interval, nil) }
@@ -115,7 +118,7 @@ struct ProtectionOptions: Sendable {
             policy.drill = DrillPolicy()
             policy.drill?.interval = drillInterval
         }
-        if storage.isGiven, location == nil { policy.storage = storage.spec }
+        if storage.isGiven, location == nil { policy.storage = storage.spec(in: environment) }
         if let encryptionSecret {
             policy.encryption = BackupEncryption()
             policy.encryption?.secretRef = LocalReference(name: encryptionSecret)

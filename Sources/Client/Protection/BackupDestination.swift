@@ -31,11 +31,12 @@ struct BackupDestination: Sendable {
         guard !place.bucket.isEmpty, let endpoint = given.endpoint ?? variables["AWS_ENDPOINT_URL"] ?? known?.endpoint
         else { return nil }
         var s3: S3StorageSpec = place
-        (s3.endpoint, s3.region) = (endpoint, variables["AWS_REGION"] ?? s3.region)
+        s3.endpoint = endpoint
+        s3.region = S3Region.named(in: environment) ?? s3.region
         if let known, known.endpoint.split(separator: "/") == endpoint.split(separator: "/") { s3 = known }
         s3.prefix = place.prefix
         s3.region = given.region ?? s3.region
-        if given.hostStyle { s3.pathStyle = false }
+        s3.pathStyle = given.style.choice.map { !$0 } ?? s3.usesPathStyle
         if given.allowsInsecure { s3.allowInsecure = true }
         if let name = given.credentials { s3.credentialsSecretRef = LocalReference(name: name) }
         if let name = given.authority { s3.caSecretRef = LocalReference(name: name) }

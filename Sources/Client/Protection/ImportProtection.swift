@@ -1,3 +1,4 @@
+import Archive
 import Crypto
 import Model
 import NodeReading
@@ -37,7 +38,8 @@ struct ImportProtection {
 
     func fill(_ spec: inout EtcdClusterSpec) {
         spec.maintenance = options.maintenance(changing: spec.maintenance, given: session.givenOptions)
-        spec.backup = options.policy(changing: spec.backup, given: session.givenOptions)
+        spec.backup = options.policy(
+            changing: spec.backup, given: session.givenOptions, environment: session.environment)
         guard let destination else { return }
         spec.backup?.storage = destination.storage
         spec.backup?.encryption = BackupEncryption()
@@ -87,7 +89,9 @@ struct ImportProtection {
         do {
             guard let problem = try await client.json("POST", path + "/storage-trial", body: body)["problem"]?.string
             else { return }
-            var lines: [String] = ["the controller cannot use the storage; nothing was changed", problem]
+            var lines: [String] = [
+                "the controller cannot use the storage; nothing was changed", StyleSetting.namingOption(in: problem),
+            ]
             if destination != nil, let s3 = storage.s3, s3.credentialsSecretRef == nil {
                 lines.append(
                     "to give it keys, set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY for this command; sudo removes "

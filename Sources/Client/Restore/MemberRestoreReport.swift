@@ -108,7 +108,9 @@ struct MemberRestoreReport {
             direct.reading.keyFile =
                 plan.backup.stored.encryption == nil ? nil : direct.reading.keyFile ?? ProtectionOptions().keyFile
             if let s3 = record.spec.backup?.storage.s3 {
-                (direct.access.endpoint, direct.access.region) = (s3.endpoint, s3.region)
+                direct.access.endpoint = s3.endpoint
+                direct.access.region = s3.region
+                if !s3.pathStyle { direct.access.style.isHostStyle = true }
             }
         }
         let from = plan.location.isEmpty ? command.location ?? "" : plan.location

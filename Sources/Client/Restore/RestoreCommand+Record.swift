@@ -3,7 +3,9 @@ import Model
 /// Makes the record of the new cluster.
 extension RestoreCommand {
     /// The record, with version and settings of the source cluster; the controller adds what only the backup knows.
-    func record(_ connection: Connection, _ local: LocalSnapshot?) async throws -> EtcdCluster {
+    func record(_ connection: Connection, _ local: LocalSnapshot?, environment: [String: String]) async throws
+        -> EtcdCluster
+    {
         var record = EtcdCluster()
         record.metadata = ObjectMeta(name: cluster)
         record.metadata.namespace = connection.namespace
@@ -37,7 +39,7 @@ extension RestoreCommand {
             owner.namespace = parts.count == 2 ? parts[0] : nil
             owner.incarnation = incarnation
             restore.cluster = owner
-            restore.storage = storage.spec
+            restore.storage = storage.spec(in: environment)
             restore.backup = storedBackup
             restore.latest = latest
             try await take(from: owner, connection, &restore, &record)

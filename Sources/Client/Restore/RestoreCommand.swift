@@ -1,3 +1,4 @@
+import Archive
 import Manifests
 import Model
 
@@ -158,7 +159,7 @@ struct RestoreCommand: Command {
         var local: LocalSnapshot?
         if let file { local = try await snapshot(file, in: session) }
         let connection = try await connection.connect(in: session)
-        let document = try await record(connection, local).document.withoutStatus
+        let document = try await record(connection, local, environment: session.environment).document.withoutStatus
         if dryRun {
             _ = try await connection.client.create(
                 document, RecordQuery(EtcdCluster.kind, namespace: connection.namespace), dryRun: true)
@@ -180,7 +181,9 @@ struct RestoreCommand: Command {
         let finished = try await settled(try await follow(record, connection, session), connection)
         guard finished.status.restore?.phase == .succeeded else {
             let reason = finished.status.conditions[.restored]?.message ?? finished.status.restore?.message ?? ""
-            throw CommandFailure("etcdcluster/\(cluster) is not restored: \(reason)")
+            throw CommandFailure(
+                "etcdcluster/\(cluster) is not restored: \(storage.isGiven ? StyleSetting.namingOption(in: reason) : reason)"
+            )
         }
         for line in RestoreFigures(finished).lines(session.console.paint) { try session.console.print(line) }
         for warning in await choiceWarnings(of: finished, connection) { try session.warnOnce(warning) }

@@ -1,3 +1,4 @@
+import Archive
 import Model
 
 /// Options for a backup storage that no record names.
@@ -9,7 +10,7 @@ struct RestoreStorageOptions: Sendable {
     var region: String?
     var credentials: String?
     var authority: String?
-    var hostStyle = false
+    var style: StyleOption = StyleOption()
     var allowsInsecure: Bool = false
     var rclone: String?
 
@@ -22,16 +23,18 @@ struct RestoreStorageOptions: Sendable {
             "URL of the S3 server with the backups, such as https://s3.eu-central-1.amazonaws.com"),
         CommandOption("s3-bucket", \.bucket, placeholder: "NAME", "Bucket with the backups"),
         CommandOption("s3-prefix", \.prefix, placeholder: "PREFIX", "Prefix of the object keys in the bucket").orEmpty,
-        CommandOption("s3-region", \.region, placeholder: "REGION", "Region of the bucket; us-east-1 if not given")
-            .orEmpty,
+        CommandOption(
+            "s3-region", \.region, placeholder: "REGION",
+            "Region of the bucket; \(S3Region.variables.joined(separator: ", ")) or us-east-1 if not given"
+        )
+        .orEmpty,
         CommandOption(
             "s3-secret", \.credentials, placeholder: "NAME", completing: .records(Secret.kind),
             "Secret with accessKeyID and secretAccessKey"),
         CommandOption(
             "s3-ca-secret", \.authority, placeholder: "NAME", completing: .records(Secret.kind),
             "Secret with ca.crt, if the certificate of the S3 server is from a private authority"),
-        CommandOption(
-            "s3-host-style", \.hostStyle, "Put the bucket name into the host name of URLs instead of their path"),
+        StyleOption.option.within(\.style),
         CommandOption(
             "s3-allow-insecure", \.allowsInsecure,
             "Allow an S3 server with http:// on another machine; sets allowInsecure"),
@@ -43,7 +46,8 @@ struct RestoreStorageOptions: Sendable {
     var isGiven: Bool { path != nil || isS3 || rclone != nil }
 
     private var isS3: Bool {
-        [endpoint, bucket, prefix, region, credentials, authority].contains { $0 != nil } || hostStyle || allowsInsecure
+        [endpoint, bucket, prefix, region, credentials, authority].contains { $0 != nil } || style.isHostStyle
+            || allowsInsecure
     }
 
     /// The problem of a combination; nil if it is valid.
@@ -57,7 +61,7 @@ struct RestoreStorageOptions: Sendable {
         if let missing = needed.first(where: { $0.1 == nil }) {
             return "\"\(missing.0)\" is missing; backups in S3 need an endpoint and a bucket"
         }
-        return spec.s3?.needsAllowInsecure == true ? Self.insecure : nil
+        return spec(in: [:]).s3?.needsAllowInsecure == true ? Self.insecure : nil
     }
 
     static let insecure: String =
@@ -65,15 +69,15 @@ struct RestoreStorageOptions: Sendable {
         + "\"--s3-allow-insecure\""
 
     /// The storage; the controller's own directory if no option is given.
-    var spec: BackupStorageSpec {
+    func spec(in environment: [String: String]) -> BackupStorageSpec {
         var storage = BackupStorageSpec()
         storage.path = path
         if let rclone { (storage.type, storage.rclone) = (.rclone, RcloneStorageSpec(text: rclone)) }
         guard let endpoint, let bucket else { return storage }
         var s3 = S3StorageSpec()
         (s3.endpoint, s3.bucket, s3.prefix) = (endpoint, bucket, prefix ?? "")
-        s3.region = region ?? s3.region
-        s3.pathStyle = !hostStyle
+        s3.region = region ?? S3Region.named(in: environment) ?? s3.region
+        s3.pathStyle = style.usesPathStyle(at: endpoint)
         s3.allowInsecure = allowsInsecure
         if let credentials { s3.credentialsSecretRef = LocalReference(name: credentials) }
         s3.caSecretRef = authority.map { LocalReference(name: $0) }

@@ -6,9 +6,9 @@ package import Transport
 /// The options with which a command opens a storage itself: a directory, `s3://BUCKET/PREFIX` or `rclone:REMOTE:PATH`.
 package struct LocationOptions: Sendable {
     var endpoint: String?
-    var region: String = "us-east-1"
+    var region: String = S3StorageSpec().region
     var authority: String?
-    var isHostStyle: Bool = false
+    var style: StyleOption = StyleOption()
     var versionTime: String?
     package var rcloneConfiguration: String?
     /// The server-side encryption of new objects, by bucket.
@@ -21,11 +21,10 @@ package struct LocationOptions: Sendable {
             "s3-endpoint", \.endpoint, placeholder: "URL", environment: "AWS_ENDPOINT_URL",
             "URL of the server of an s3:// location; the variables and profiles of the AWS tools name its keys, web "
                 + "identity, role, container credentials or credential_process"),
-        CommandOption("s3-region", \.region, placeholder: "REGION", environment: "AWS_REGION", "Region of the bucket"),
+        CommandOption("s3-region", \.region, placeholder: "REGION", "Region of the bucket").reading(S3Region.variables),
         CommandOption(
             "s3-cacert", \.authority, placeholder: "FILE", "Authority of the S3 server's certificate, if it is private"),
-        CommandOption(
-            "s3-host-style", \.isHostStyle, "Put the bucket name into the host name of URLs instead of their path"),
+        StyleOption.option.within(\.style),
         CommandOption(
             "s3-version-at", \.versionTime, placeholder: "TIME",
             "Read a bucket with versions as it was at this time, such as 2026-12-28T09:30:00Z"),
@@ -46,7 +45,7 @@ package struct LocationOptions: Sendable {
         words += ["--s3-endpoint", endpoint, "--s3-region", region]
         if let authority { words += ["--s3-cacert", authority] }
         if let versionTime { words += ["--s3-version-at", versionTime] }
-        return words + (isHostStyle ? ["--s3-host-style"] : [])
+        return words + style.arguments
     }
 
     /// The place of a location as a record would name it, without the settings for the access.
@@ -112,9 +111,11 @@ package struct LocationOptions: Sendable {
         func place(_ names: [String]) throws -> StoragePlace {
             var place: S3Place = try S3Place(
                 url: endpoint, certificateAuthority: trusted, bucket: bucket, prefix: names.joined(separator: "/"),
-                region: region, usesPathStyle: !isHostStyle, credentials: RenewedCredentials.placeholder,
+                region: region, usesPathStyle: style.usesPathStyle(at: endpoint),
+                credentials: RenewedCredentials.placeholder,
                 proxy: .ofEnvironment)
             (place.renewal, place.versionTime, place.encryption) = (renewal, time, encryptions[bucket])
+            place.styleSetting = .option
             return .s3(place)
         }
         return (Array(names.dropFirst()), place)

@@ -17,7 +17,7 @@ struct S3Access {
         let keys: S3Credentials? = try await credentials()
         var place: S3Place = try S3Place(
             url: spec.endpoint, certificateAuthority: try await authority(), bucket: spec.bucket, prefix: spec.prefix,
-            region: spec.region, usesPathStyle: spec.pathStyle, credentials: keys ?? RenewedCredentials.placeholder,
+            region: spec.region, usesPathStyle: spec.usesPathStyle, credentials: keys ?? RenewedCredentials.placeholder,
             proxy: spec.proxy.map { .at($0) } ?? .ofEnvironment)
         if keys == nil { place.renewal = grants.credentials[spec.bucket] }
         // The next job reports a Secret that has become unusable.

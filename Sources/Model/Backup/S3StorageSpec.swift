@@ -6,7 +6,7 @@ public struct S3StorageSpec: Structure {
     /// The prefix of all object keys; empty for the root of the bucket.
     public var prefix = ""
     public var region = "us-east-1"
-    /// Whether the bucket name is in the path of URLs; otherwise it is part of the host name.
+    /// Whether the bucket name is in the path of URLs where the endpoint allows that; requests follow `usesPathStyle`.
     public var pathStyle = true
     /// A Secret with `accessKeyID` and `secretAccessKey`, and `sessionToken` for temporary credentials.
     ///
@@ -33,7 +33,8 @@ public struct S3StorageSpec: Structure {
         Field("region", \.region, "The region, which is part of the signature of requests.", .nonEmpty),
         Field(
             "pathStyle", \.pathStyle,
-            "Whether the bucket name is in the path of URLs; otherwise it is part of the host name."
+            "Whether the bucket name is in the path of URLs; otherwise it is part of the host name, as it always is "
+                + "at the endpoints of Alibaba OSS and Tencent COS."
         ),
         Field(
             "credentialsSecretRef", \.credentialsSecretRef,
@@ -62,6 +63,27 @@ public struct S3StorageSpec: Structure {
             "Whether the controller never deletes objects, as for credentials that cannot delete. Retention then "
                 + "removes only the records, and a lifecycle rule of the bucket must remove the objects."),
     ]
+
+    /// The style of requests; each record has the default `pathStyle: true` written out, so that is no choice of a user.
+    package var usesPathStyle: Bool { pathStyle && !Self.needsHostStyle(endpoint) }
+
+    /// Whether an endpoint is one of Alibaba OSS or Tencent COS, which refuse the bucket in the path.
+    ///
+    /// A host name that already begins with a bucket is none.
+    package static func needsHostStyle(_ endpoint: String) -> Bool {
+        let labels: [Substring] = Server(endpoint)?.host.lowercased().split(separator: ".") ?? []
+        let service: [Substring] = labels.dropLast(2)
+        switch labels.suffix(2).joined(separator: ".") {
+        case "aliyuncs.com":
+            // oss-REGION, s3.oss-REGION, and REGION.oss for IPv6.
+            let own: ArraySlice<Substring> = service.drop { $0 == "s3" }
+            return own.count == 1 && own.first?.hasPrefix("oss-") == true || own.count == 2 && own.last == "oss"
+        case "myqcloud.com", "tencentcos.cn":
+            // cos.REGION and cos-internal.REGION.
+            return service.count == 2 && ["cos", "cos-internal"].contains(service[0])
+        default: return false
+        }
+    }
 
     package var isOnLoopback: Bool { Server(endpoint)?.isLoopback ?? false }
 

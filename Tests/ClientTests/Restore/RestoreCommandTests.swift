@@ -34,15 +34,15 @@ struct RestoreCommandTests {
         options.endpoint = "https://s3.example.com"
         options.bucket = "etcd"
         options.credentials = "keys"
-        options.hostStyle = true
-        let spec = options.spec
+        options.style.isHostStyle = true
+        let spec = options.spec(in: [:])
         #expect(spec.type == .s3 && spec.path == nil && spec.s3?.bucket == "etcd" && spec.s3?.pathStyle == false)
         #expect(spec.s3?.credentialsSecretRef?.name == "keys" && spec.s3?.region == "us-east-1")
-        #expect(RestoreStorageOptions().spec.type == .directory)
+        #expect(RestoreStorageOptions().spec(in: [:]).type == .directory)
         options.endpoint = "http://minio.example.com:9000"
         #expect(options.complaint?.contains("--s3-allow-insecure") == true)
         options.allowsInsecure = true
-        #expect(options.complaint == nil && options.spec.s3?.allowInsecure == true)
+        #expect(options.complaint == nil && options.spec(in: [:]).s3?.allowInsecure == true)
     }
 
     @Test(
@@ -60,7 +60,7 @@ struct RestoreCommandTests {
         var (restore, record) = (ClusterRestore(), EtcdCluster())
         restore.cluster = BackedUpCluster()
         restore.cluster?.incarnation = incarnation
-        restore.storage = command.storage.spec
+        restore.storage = command.storage.spec(in: [:])
         command.take(from: source, &restore, &record)
         #expect(record.spec.version == "3.5.9")
         #expect(restore.storage?.path == path ?? "/backups")

@@ -27,6 +27,26 @@ struct BackupStorageSpecTests {
         #expect(place.bucket == "fleet")
     }
 
+    @Test(
+        "The endpoints of Alibaba and Tencent get the host style, also in a record with the default written out",
+        arguments: [
+            ("oss-cn-hangzhou.aliyuncs.com", false), ("oss-cn-beijing-internal.aliyuncs.com:443/", false),
+            ("s3.oss-eu-central-1.aliyuncs.com", false), ("OSS-accelerate.aliyuncs.com", false),
+            ("cn-hangzhou.oss.aliyuncs.com", false), ("cos.ap-guangzhou.myqcloud.com", false),
+            ("cos.accelerate.myqcloud.com.", false), ("cos-internal.ap-nanjing.tencentcos.cn", false),
+            ("fleet.oss-cn-hangzhou.aliyuncs.com", true), ("fleet-125.cos.ap-guangzhou.myqcloud.com", true),
+            ("oss-cn-hangzhou.aliyuncs.com.example.com", true), ("oss-cn.notaliyuncs.com", true),
+            ("aliyuncs.com", true),
+            ("s3.eu-central-1.amazonaws.com", true), ("127.0.0.1:9000", true),
+        ])
+    func style(host: String, usesPathStyle: Bool) throws {
+        for written in [true, false] {
+            let fields = #""endpoint":"https://\#(host)","pathStyle":\#(written)"#
+            guard written || !host.hasPrefix("127.") else { continue }
+            #expect(try backup(Self.s3(fields)).spec.storage?.s3?.usesPathStyle == (usesPathStyle && written))
+        }
+    }
+
     private static let unencrypted =
         "spec.storage.s3.endpoint: is not encrypted, so others can read backups on the network; use https, or set "
         + "allowInsecure: true"

@@ -3,7 +3,7 @@ import Model
 /// A version of an object that was deleted or overwritten, and that its storage still has.
 struct FormerVersion: Sendable {
     let object: StoredObject
-    let id: String
+    let id: VersionID
 }
 
 /// A storage that can keep the bytes of deleted objects.
@@ -66,7 +66,7 @@ extension S3Storage: VersionedStorage, ReplacingStorage {
         let key: ObjectKey = version.object.key
         try await translatingFailures(of: subject(key)) {
             do {
-                try await client.send(S3Request("DELETE", place.name(of: key), query: ["versionId": version.id]))
+                try await client.send(S3Request("DELETE", place.name(of: key), query: version.id.query))
             } catch let failure as S3Failure
                 where failure.isDenied && failure.archiveError("", in: place).code != .locked
             {

@@ -71,6 +71,23 @@ struct S3ClientTests {
         #expect(requests.count == 1)
     }
 
+    @Test(
+        "A server that refuses the bucket in the path gets the setting as the remedy, also after HEAD",
+        arguments: ["SecondLevelDomainForbidden", "PathStyleDomainForbidden", "VirtualHostDomainRequired"])
+    func pathStyle(code: String) async throws {
+        _ = try await received([.text("<Error><Code>\(code)</Code></Error>", status: 403)]) { url in
+            let client = try self.client(url)
+            let failure = try #require(await #expect(throws: S3Failure.self) { _ = try await client.head("a") })
+            var place = client.place
+            let ofRecord = failure.archiveError("a", in: place)
+            #expect(ofRecord.code == .misconfigured && ofRecord.remedy.contains("s3.pathStyle: false"))
+            place.styleSetting = .option
+            let ofCommand = failure.archiveError("a", in: place)
+            #expect(ofCommand.remedy.contains("--s3-host-style") && !ofCommand.remedy.contains("pathStyle"))
+            #expect(StyleSetting.namingOption(in: ofRecord.description) == ofCommand.description)
+        }
+    }
+
     @Test("The session token of temporary credentials is sent and signed with every request")
     func sessionToken() async throws {
         let requests = try await received([.text("")]) { url in

@@ -15,7 +15,7 @@ struct VersionChoiceTests {
                 history.deletions.append(time)
             } else {
                 history.versions.append(
-                    .init(object: object, id: "\(event)\(second)", isCurrent: second == events.count - 1))
+                    .init(object: object, id: .version("\(event)\(second)"), isCurrent: second == events.count - 1))
             }
         }
         return history
@@ -32,9 +32,9 @@ struct VersionChoiceTests {
         ])
     func backups(data: String, manifest: String, expected: String) async throws {
         let names = ["b/snapshot.db.zst", "b/manifest.json"]
-        let chosen = try await VersionChoice { $0.id.hasPrefix("L") }.choose(
+        let chosen = try await VersionChoice { $0.label.hasPrefix("L") }.choose(
             among: [names[0]: Self.history(names[0], data), names[1]: Self.history(names[1], manifest)])
-        #expect(names.compactMap { chosen[$0]?.id }.joined(separator: " ") == expected)
+        #expect(names.compactMap { chosen[$0]?.label }.joined(separator: " ") == expected)
     }
 
     @Test("A long deleted log needs few requests, and its pruned part stays removed")
@@ -43,7 +43,7 @@ struct VersionChoiceTests {
         let all = (1000..<3000).map { ("log/\($0)", Self.history("log/\($0)", $0 < 1777 ? "ux" : "Lx")) }
         let choice = VersionChoice { version in
             requests.withLock { $0 += 1 }
-            return version.id.hasPrefix("L")
+            return version.label.hasPrefix("L")
         }
         let chosen = try await choice.choose(among: Dictionary(uniqueKeysWithValues: all))
         #expect(chosen.keys.sorted() == (1777..<3000).map { "log/\($0)" })
@@ -54,6 +54,12 @@ struct VersionChoiceTests {
     func times() {
         let history = Self.history("a", " uuxu")
         #expect(
-            (0...4).map { history.visible(at: Timestamp(secondsSinceEpoch: $0))?.id } == [nil, "u1", "u2", nil, "u4"])
+            (0...4).map { history.visible(at: Timestamp(secondsSinceEpoch: $0))?.label } == [
+                nil, "u1", "u2", nil, "u4",
+            ])
     }
+}
+
+extension ObjectHistory.Version {
+    fileprivate var label: String { id.query["versionId"] ?? "" }
 }

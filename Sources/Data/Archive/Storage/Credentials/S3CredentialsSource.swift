@@ -95,7 +95,7 @@ package struct S3CredentialsSource: Sendable {
     }
 
     private func role(_ entries: [String: String]) -> CredentialsOrigin.Role {
-        let region: String = given("AWS_REGION") ?? given("AWS_DEFAULT_REGION") ?? entries["region"] ?? "us-east-1"
+        let region: String = S3Region.named(in: environment) ?? entries["region"] ?? S3StorageSpec().region
         // The order of the AWS tools: the environment before the files, and the service before all services.
         let services: [String: String]? = entries["services"].flatMap { self.entries(of: $0, kind: "services") }
         let urls: [String?] = [

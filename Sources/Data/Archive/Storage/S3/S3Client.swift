@@ -83,9 +83,9 @@ package struct S3Client: Sendable {
     }
 
     /// The header fields of an object; nil if the object does not exist.
-    func head(_ name: String, version: String? = nil) async throws -> HTTPClientHead? {
+    func head(_ name: String, version: VersionID? = nil) async throws -> HTTPClientHead? {
         do {
-            return try await send(S3Request("HEAD", name, query: version.map { ["versionId": $0] } ?? [:])).head
+            return try await send(S3Request("HEAD", name, query: version?.query ?? [:])).head
         } catch let failure as S3Failure {
             if failure.isNotFound { return nil }
             // The answer to HEAD has no body with a reason, but the answer to a listing has one.

@@ -8,7 +8,7 @@ actor S3Download {
     private let client: S3Client
     private let name: String
     /// The ID of the wanted version; nil for the current one.
-    private let version: String?
+    private let version: VersionID?
     /// How many bytes are wanted; nil for all.
     private let limit: Int?
     private let subject: String
@@ -19,7 +19,7 @@ actor S3Download {
     private var expected: Int?
     private var failuresInARow = 0
 
-    init(client: S3Client, name: String, version: String? = nil, limit: Int? = nil, subject: String) {
+    init(client: S3Client, name: String, version: VersionID? = nil, limit: Int? = nil, subject: String) {
         (self.version, self.limit) = (version, limit)
         self.client = client
         self.name = name
@@ -66,8 +66,7 @@ actor S3Download {
     }
 
     private func connect() async throws {
-        var request = S3Request("GET", name)
-        request.query["versionId"] = version
+        var request = S3Request("GET", name, query: version?.query ?? [:])
         let last: String = limit.map { "\($0 - 1)" } ?? ""
         if offset > 0 || limit != nil { request.headers.append(("Range", "bytes=\(offset)-\(last)")) }
         if let tag { request.headers.append(("If-Match", tag)) }

@@ -110,6 +110,11 @@ struct S3Failure: Error {
         "AuthorizationHeaderMalformed", "PermanentRedirect", "TemporaryRedirect", "IllegalLocationConstraintException",
     ]
 
+    /// Alibaba, Tencent and Huawei refuse the bucket in the path with 403, whatever the keys are.
+    private static let codesOfStyle: Set<String> = [
+        "SecondLevelDomainForbidden", "PathStyleDomainForbidden", "VirtualHostDomainRequired",
+    ]
+
     func archiveError(_ subject: String, in place: S3Place) -> ArchiveError {
         var converted =
             switch cause {
@@ -143,6 +148,8 @@ struct S3Failure: Error {
                 remedy: "correct the clock of this machine: the storage accepts a difference of at most 15 minutes")
         case _ where Self.codesOfRegion.contains(code) || status == 301 || status == 307:
             return ArchiveError(.misconfigured, subject, detail, remedy: regionRemedy(status, place))
+        case _ where place.usesPathStyle && Self.codesOfStyle.contains(code):
+            return ArchiveError(.misconfigured, subject, detail, remedy: place.styleSetting.remedy)
         case (_, "NoSuchBucket"):
             return ArchiveError(
                 .misconfigured, subject, "the bucket \"\(place.bucket)\" does not exist",

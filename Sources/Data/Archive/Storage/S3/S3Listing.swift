@@ -77,39 +77,28 @@ package struct S3Listing: Sendable {
     ) async throws {
         var histories: [String: ObjectHistory] = [:]
         var skipped: String = ""
-        var query: [String: String] = [
+        var position: [String: String] = [:]
+        let query: [String: String] = [
             "versions": "", "prefix": beginning, "max-keys": "\(client.options.pageSize)", "encoding-type": "url",
         ]
         while true {
-            let page: XMLNode = try await client.document(S3Request("GET", query: query))
-            guard page.name == "ListVersionsResult" else { throw Self.malformed("<\(page.name)> instead of versions") }
-            for node in page.children where node.name == "Version" || node.name == "DeleteMarker" {
-                guard let name = node["Key"].flatMap(Self.name), let id = node["VersionId"],
-                    let modified = node["LastModified"].flatMap({ Timestamp($0) })
-                else { throw Self.malformed("a version without key, ID or date") }
-                if node.name == "Version" {
-                    histories[name, default: ObjectHistory()].versions.append(
-                        ObjectHistory.Version(
-                            object: try Self.object(node), id: id, isCurrent: node["IsLatest"] == "true"))
-                } else {
-                    histories[name, default: ObjectHistory()].deletions.append(modified)
-                }
-            }
-            let key: String? = try next(page, after: nil, "NextKeyMarker")
+            let request: S3Request = S3Request("GET", query: query.merging(position) { $1 })
+            let page: VersionPage = try VersionPage(try await client.document(request))
+            try page.add(to: &histories)
+            let following: [String: String]? = try page.next()
             let names: [String] = histories.keys.sorted()
             // The next page can have further versions of the last object.
-            for name in names.dropLast(key == nil ? 0 : 1) {
+            for name in names.dropLast(following == nil ? 0 : 1) {
                 if let history = histories.removeValue(forKey: name), try await !take(name, history) { return }
             }
-            guard let key else { return }
-            let former: [String: String] = query
-            query["key-marker"] = Self.name(key) ?? key
-            query["version-id-marker"] = page["NextVersionIdMarker"].flatMap { $0.isEmpty ? nil : $0 }
+            guard var following else { return }
             if let start = names.last.flatMap(scope.skip), start > skipped {
-                (query["key-marker"], query["version-id-marker"]) = (start, nil)
-                (histories, skipped) = ([:], start)
+                following = page.position(after: start)
+                histories = [:]
+                skipped = start
             }
-            guard query != former else { throw Self.malformed("the same page of versions twice") }
+            guard following != position else { throw Self.malformed("the same page of versions twice") }
+            position = following
         }
     }
 
@@ -182,7 +171,7 @@ package struct S3Listing: Sendable {
         PercentEncoding.decode(encoded, plusIsSpace: true, allowsZero: true)
     }
 
-    private static func object(_ node: XMLNode) throws -> Object {
+    static func object(_ node: XMLNode) throws -> Object {
         guard let name = node["Key"].flatMap(Self.name), let size = node["Size"].flatMap({ Int($0) }),
             let modified = node["LastModified"].flatMap({ Timestamp($0) })
         else { throw malformed("an object without key, size or date") }
@@ -190,7 +179,7 @@ package struct S3Listing: Sendable {
         return Object(name: name, byteCount: size, modified: modified, isArchived: isArchived, tag: node["ETag"])
     }
 
-    private static func malformed(_ what: String) -> S3Failure {
+    static func malformed(_ what: String) -> S3Failure {
         S3Failure(.malformed("the storage answered with \(what), so it may not support S3"))
     }
 }

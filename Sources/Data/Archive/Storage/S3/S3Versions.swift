@@ -20,7 +20,7 @@ final class S3Versions: Sendable {
 
     let known: KnownObjects
     /// The IDs of the hidden segments that the last listing has shown; after an attack, a restore reads thousands.
-    private let hidden: Mutex<[Int: String]> = Mutex([:])
+    private let hidden: Mutex<[Int: VersionID]> = Mutex([:])
     /// How many deleted or overwritten objects are judged together.
     private static let batchSize: Int = 8 * VersionChoice.runLength
 
@@ -82,7 +82,7 @@ final class S3Versions: Sendable {
     }
 
     /// Sends a request for the version that counts; `send` gets its ID, or nil for the current one, and returns the ETag.
-    func withVersion<Answer>(of name: String, _ send: (String?) async throws -> (answer: Answer, tag: String?))
+    func withVersion<Answer>(of name: String, _ send: (VersionID?) async throws -> (answer: Answer, tag: String?))
         async throws -> Answer
     {
         if let version = hidden.withLock({ $0[name.hashValue] }) { return try await send(version).answer }
@@ -99,7 +99,7 @@ final class S3Versions: Sendable {
     }
 
     /// The ID of the hidden version that counts for a name; nil if a plain request applies.
-    private func hiddenVersion(of name: String) async throws -> String? {
+    private func hiddenVersion(of name: String) async throws -> VersionID? {
         guard let history = try await histories(below: name)?[name], !history.isUntouched else { return nil }
         var all: [String: ObjectHistory] = [name: history]
         if let manifest = VersionChoice.manifest(of: name) {
@@ -184,7 +184,7 @@ final class S3Versions: Sendable {
         // A server shows locks only to some users.
         let place: S3Place = client.place
         let entry: String =
-            "\(place.host)/\(place.bucket)/\(version.object.name) \(version.id) \(place.credentials.accessKeyID)"
+            "\(place.host)/\(place.bucket)/\(version.object.name) \(version.id.query) \(place.credentials.accessKeyID)"
         if let seen = Self.unlocked.withLock({ $0[entry] }), .now - seen < Self.memory { return false }
         let lock: ObjectLock?
         do {

@@ -19,7 +19,7 @@ package enum VersionPile {
             var (seen, deletions): (Int, [Timestamp]) = (0, [])
             do {
                 try await S3Listing(client: bucket.client).scanHistories(below: beginning, .all) { _, history in
-                    if history.current == nil, let time = history.deletions.max() { deletions.append(time) }
+                    if history.current == nil, let time = history.lastDeletion { deletions.append(time) }
                     seen += 1
                     return seen < sample && deletions.count < fewest
                 }
