@@ -64,11 +64,18 @@ public struct BackupArchives: Sendable {
         }
     }
 
-    /// The storage that the settings name.
+    /// The storage that the settings name; only periodic work may pass a `recall`, and no restore.
     ///
     /// - Throws: The same errors as `place`.
-    func storage(_ spec: BackupStorageSpec, with secrets: RecordSecrets) async throws -> any BackupStorage {
-        try await place(spec, with: secrets).open(staging: scratchDirectory + "/s3", engine: engine)
+    func storage(_ spec: BackupStorageSpec, with secrets: RecordSecrets, recall: LogRecall? = nil) async throws
+        -> any BackupStorage
+    {
+        var place: StoragePlace = try await place(spec, with: secrets)
+        if case .s3(var bucket) = place {
+            bucket.recall = recall
+            place = .s3(bucket)
+        }
+        return try place.open(staging: scratchDirectory + "/s3", engine: engine)
     }
 
     /// The backups in the storage that the settings name; `secrets` are those of the record with the settings.

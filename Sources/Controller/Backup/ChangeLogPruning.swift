@@ -21,7 +21,8 @@ struct ChangeLogPruning: Job {
 
     @concurrent func run(_ handle: JobHandle<ChangeLogPlan.Progress>) async throws -> Int64 {
         if delay > .zero { try await handle.clock.sleep(for: delay) }
-        let changes: ChangeLog = ChangeLog(of: id, in: try await archives.storage(place, with: secrets))
+        let changes: ChangeLog = ChangeLog(
+            of: id, in: try await archives.storage(place, with: secrets, recall: LogRecall()))
         if revision == LogRetention.start(in: place, of: cluster) {
             try await requireLaterBackup(in: archives.archive(in: changes.storage))
             // An older backup stays, and a restore may be reading the changes after it.

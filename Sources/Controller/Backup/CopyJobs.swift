@@ -22,7 +22,7 @@ struct CopyEnds: Sendable {
 
     func open(_ storage: BackupStorageSpec) async throws -> any BackupStorage {
         try await access.reach.require(cluster)
-        return try await archives.storage(storage, with: access.secrets(of: cluster))
+        return try await archives.storage(storage, with: access.secrets(of: cluster), recall: LogRecall())
     }
 
     /// The keys of the change log; a missing key must not stop the copy.

@@ -48,7 +48,7 @@ struct LogMerging: Job {
             namespace: cluster.metadata.namespace, name: cluster.metadata.name, incarnation: map.incarnation)
         try await keeper.access.reach.require(cluster)
         let storage: any BackupStorage = try await keeper.archives.storage(
-            map.storage, with: keeper.access.secrets(of: cluster))
+            map.storage, with: keeper.access.secrets(of: cluster), recall: LogRecall())
         try await BackupArchive(storage: storage).requireOwnership(of: id, by: cluster.status.clusterID)
         return LogMerger(
             of: id, in: storage, keys: try await ClusterKeyring(store: keeper.store).all(of: id.name, in: id.namespace))

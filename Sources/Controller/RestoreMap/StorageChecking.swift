@@ -56,13 +56,14 @@ struct StorageChecking: Job {
         } else {
             try await keeper.access.reach.require(cluster)
         }
-        let storage: any BackupStorage = try await storage(order.former.storage)
+        let storage: any BackupStorage = try await storage(
+            order.former.storage, recall: LogRecall(doubting: order.doubts))
         let trust: StorageTrust = try await ClusterKeyring(store: keeper.store).trust(of: id.name, in: id.namespace)
         return Place(storage: storage, trust: trust, log: ChangeLog(of: id, in: storage, keys: trust.keys))
     }
 
-    private func storage(_ spec: BackupStorageSpec) async throws -> any BackupStorage {
-        try await keeper.archives.storage(spec, with: keeper.access.secrets(of: cluster))
+    private func storage(_ spec: BackupStorageSpec, recall: LogRecall? = nil) async throws -> any BackupStorage {
+        try await keeper.archives.storage(spec, with: keeper.access.secrets(of: cluster), recall: recall)
     }
 
     private func perform(_ action: StorageCheck.Action, of check: StorageCheck, in place: inout Place) async throws

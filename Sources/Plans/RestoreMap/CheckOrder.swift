@@ -33,6 +33,14 @@ package struct CheckOrder: Sendable, Equatable {
         former.checks.pileTime != nil || isTurn(of: "versions of \(former.incarnation)", every: Self.day)
     }
 
+    /// The parts of the log that the check lists whatever their turn is: the suspects, and what was lost and may return.
+    package var doubts: [Range<Int64>] {
+        let lost: [StorageContents.Segment] = former.holes.filter(\.cause.isLoss).map {
+            StorageContents.Segment(after: $0.afterRevision, through: $0.throughRevision)
+        }
+        return (suspects + lost).map { $0.after..<max($0.after, $0.through) }
+    }
+
     /// Whether the check needs the time at which a segment was written.
     package func needsTime(of segment: StorageContents.Segment, written: Timestamp) -> Bool {
         segment.through == former.checks.readThrough

@@ -5,24 +5,32 @@ public struct ListingScope: Sendable {
     package static let all: ListingScope = ListingScope(starts: 0..<Int64.max)
     package static let withoutSegments: ListingScope = ListingScope(starts: 0..<0)
 
-    /// The revisions after which the wanted segments begin.
-    let starts: Range<Int64>
+    /// The revisions after which the wanted segments begin, in order.
+    private let ranges: [Range<Int64>]
+
+    init(starts: Range<Int64>) { self.init(ranges: [starts]) }
+
+    init(ranges: [Range<Int64>]) { self.ranges = ranges.filter { !$0.isEmpty } }
 
     /// The segments that have a revision, or earlier ones.
     static func segments(upTo revision: Int64) -> ListingScope { ListingScope(starts: 0..<max(0, revision)) }
 
+    var hasSegments: Bool { !ranges.isEmpty }
+
     func includes(_ key: ObjectKey) -> Bool {
-        starts == Self.all.starts || LogSegmentName(key: key).map { starts.contains($0.after) } ?? true
+        ranges == Self.all.ranges || LogSegmentName(key: key).map(includes) ?? true
     }
+
+    func includes(_ segment: LogSegmentName) -> Bool { ranges.contains { $0.contains(segment.after) } }
 
     /// The name after which a listing continues that has come to a name; nil if nothing can be skipped.
     func skip(after name: String) -> String? {
         let parts: [Substring] = name.split(separator: "/").suffix(2)
         guard parts.count == 2, parts[0] == ChangeLog.place, let segment = LogSegmentName(objectName: String(parts[1])),
-            !starts.contains(segment.after)
+            !includes(segment)
         else { return nil }
+        let start: Int64? = ranges.first { segment.after < $0.lowerBound }?.lowerBound
         // A letter follows all digits, and this one comes before the marks.
-        let next: String = segment.after < starts.lowerBound ? LogSegmentName.text(of: starts.lowerBound) : "A"
-        return name.dropLast(parts[1].count) + next
+        return name.dropLast(parts[1].count) + (start.map(LogSegmentName.text(of:)) ?? "A")
     }
 }

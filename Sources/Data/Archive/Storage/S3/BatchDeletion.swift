@@ -42,6 +42,7 @@ struct BatchDeletion {
         request.setBody(Array("<Delete><Quiet>true</Quiet>\(objects.joined())</Delete>".utf8))
         request.headers.append(("Content-Type", "application/xml"))
         guard request.addMD5() else { return false }
+        defer { for key in run { LogRecall.noteChange(of: storage.place.name(of: key), in: storage.place) } }
         do {
             let answer: XMLNode = try await storage.client.document(request)
             return answer.name == "DeleteResult" && answer.child("Error") == nil

@@ -22,7 +22,7 @@ final class KnownObjects: Sendable {
     func contains(_ name: String) -> Bool { knownTag(of: name) != nil }
 
     func contains(_ name: String, tag: String?) -> Bool {
-        tag.map { knownTag(of: name) == Self.hash(ofTag: $0) } ?? false
+        Self.hash(ofTag: tag).map { knownTag(of: name) == $0 } ?? false
     }
 
     private func knownTag(of name: String) -> Int? {
@@ -31,10 +31,13 @@ final class KnownObjects: Sendable {
     }
 
     /// Notes whether the object that a plain request reads is the one that counts.
-    func note(_ name: String, tag: String?, counts: Bool) {
+    func note(_ name: String, tag: String?, counts: Bool) { note(name, hash: counts ? Self.hash(ofTag: tag) : nil) }
+
+    /// Notes the hash of the ETag of the object that counts; nil if a plain request does not read it.
+    func note(_ name: String, hash: Int?) {
         func update(_ entries: inout [Int: Int], limit: Int) {
             if entries.count >= limit { entries = [:] }
-            entries[entry(of: name)] = counts && tag != "" ? tag.map(Self.hash(ofTag:)) : nil
+            entries[entry(of: name)] = hash
         }
         if VersionChoice.isOfLog(name) {
             segments.withLock { update(&$0, limit: Self.mostSegments) }
@@ -46,5 +49,8 @@ final class KnownObjects: Sendable {
     /// A hash with the secret key of this process, which takes a tenth of the memory of a name.
     private func entry(of name: String) -> Int { [view, name].hashValue }
 
-    private static func hash(ofTag tag: String) -> Int { (tag.hasPrefix("\"") ? tag : "\"\(tag)\"").hashValue }
+    static func hash(ofTag tag: String?) -> Int? {
+        guard let tag, !tag.isEmpty else { return nil }
+        return (tag.hasPrefix("\"") ? tag : "\"\(tag)\"").hashValue
+    }
 }

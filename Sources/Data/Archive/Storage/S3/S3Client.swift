@@ -31,6 +31,11 @@ package struct S3Client: Sendable {
     }
 
     private func attempt(_ request: S3Request, _ credentials: S3Credentials) async throws -> HTTPClientResponse {
+        defer {
+            if let name = request.name, !["GET", "HEAD"].contains(request.method) {
+                LogRecall.noteChange(of: name, in: place)
+            }
+        }
         let answer = try await Self.answered { () async throws(HTTPClientError) in
             try await http.send(request.signed(for: place, with: credentials, at: .now, options))
         }

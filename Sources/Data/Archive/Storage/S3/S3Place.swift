@@ -25,6 +25,8 @@ public struct S3Place: Sendable {
     package var encryption: S3Encryption?
     /// The time at which a bucket with versions is read; nil for the present.
     package var versionTime: Timestamp?
+    /// Spares listings of a long locked log; nil lists all of it as it is now.
+    package var recall: LogRecall?
     /// The setting that a remedy names for `usesPathStyle`.
     package var styleSetting: StyleSetting = .field
 

@@ -105,10 +105,17 @@ public struct S3Storage: BackupStorage {
     /// - Throws: `ArchiveError`.
     public func scan(below prefix: ObjectKey, _ scope: ListingScope, _ take: (StoredObject) -> Void) async throws {
         try await translatingFailures(of: location) {
-            try await versions.scan(below: place.beginning(below: prefix), scope) { listed in
+            let log: String? = scope.hasSegments ? Self.onlyLog(below: prefix).map(place.beginning) : nil
+            try await versions.scan(below: place.beginning(below: prefix), scope, log: log) { listed in
                 if let object = stored(listed), object.key.isBelow(prefix), scope.includes(object.key) { take(object) }
             }
         }
+    }
+
+    /// The directory of the log, if a prefix is that or the one of its incarnation.
+    private static func onlyLog(below prefix: ObjectKey) -> ObjectKey? {
+        let log: ObjectKey = ObjectKey(directory: Array(prefix.components.prefix(3)), name: ChangeLog.place)
+        return prefix.components.count == 3 || prefix.components.count == 4 && prefix == log ? log : nil
     }
 
     /// Nil for a name that is no valid key, and so belongs to another program.

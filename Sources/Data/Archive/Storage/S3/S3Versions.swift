@@ -10,6 +10,9 @@ final class S3Versions: Sendable {
     /// Whether versions are read; nil until the bucket has answered.
     private let isUsed: Mutex<Bool?> = Mutex(nil)
 
+    /// Whether the bucket has said that it has object lock.
+    private let hasLocks: SharedFlag = SharedFlag()
+
     /// When hidden versions were found without a lock.
     ///
     /// Each listing would otherwise ask for all that retention removed.
@@ -27,13 +30,23 @@ final class S3Versions: Sendable {
     init(client: S3Client) { (self.client, known) = (client, KnownObjects(in: client.place)) }
 
     /// Passes on the objects that count among those whose names start with a text.
-    func scan(below beginning: String, _ scope: ListingScope, _ take: (S3Listing.Object) -> Void) async throws {
+    ///
+    /// If the names include those of only one change log, `log` is their beginning.
+    func scan(below beginning: String, _ scope: ListingScope, log: String?, _ take: (S3Listing.Object) -> Void)
+        async throws
+    {
         var hasBegun: Bool = false
+        func pass(_ object: S3Listing.Object) {
+            hasBegun = true
+            take(object)
+        }
         if try await mayHaveLocks() {
             do {
-                return try await scanVersions(below: beginning, scope) { object in
-                    hasBegun = true
-                    take(object)
+                if let recall = client.place.recall, let log, client.place.lock != nil || hasLocks.isSet {
+                    return try await scan(below: beginning, recalling: log, with: recall, pass)
+                }
+                return try await scanVersions(below: beginning, scope) { _, _, chosen in
+                    if let chosen { pass(chosen.object) }
                 }
             } catch let failure as S3Failure where !failure.isTransient && !hasBegun {
                 try giveUp(after: failure)
@@ -45,7 +58,32 @@ final class S3Versions: Sendable {
         }
     }
 
-    private func scanVersions(below beginning: String, _ scope: ListingScope, _ take: (S3Listing.Object) -> Void)
+    /// Lists the open pages of a log and all other objects, and adds the remembered segments.
+    private func scan(
+        below beginning: String, recalling log: String, with recall: LogRecall, _ take: (S3Listing.Object) -> Void
+    ) async throws {
+        let visit: LogRecall.Visit = recall.begin(log, in: client.place, at: .now)
+        let open: ListingScope = ListingScope(ranges: visit.pages.open)
+        var rows: [LogPages.Row] = []
+        try await scanVersions(below: beginning, open) { name, history, chosen in
+            if let segment = LogPages.segment(named: name, in: log) {
+                guard open.includes(segment) else { return }
+                rows.append(LogPages.Row(segment, in: log, history, chosen: chosen))
+            }
+            if let chosen { take(chosen.object) }
+        }
+        for segment in visit.pages.remembered {
+            let object: S3Listing.Object = segment.object(in: log)
+            known.note(object.name, hash: segment.tag)
+            take(object)
+        }
+        recall.end(visit, with: rows, at: .now)
+    }
+
+    /// Passes on each name with its history, and the version that counts.
+    private func scanVersions(
+        below beginning: String, _ scope: ListingScope, _ take: (String, ObjectHistory, Version?) -> Void
+    )
         async throws
     {
         // The log has batches of its own, so each listing asks for the same locks.
@@ -59,14 +97,14 @@ final class S3Versions: Sendable {
                 if VersionChoice.isOfLog(name) {
                     hidden.withLock { $0[name.hashValue] = version?.isCurrent == false ? version?.id : nil }
                 }
-                if let version { take(version.object) }
+                take(name, history, version)
             }
         }
         try await S3Listing(client: client).scanHistories(below: beginning, scope) { name, history in
             let isOfLog: Bool = VersionChoice.isOfLog(name)
-            if isOfLog, history.isUntouched, client.place.versionTime == nil, let object = history.current?.object {
-                known.note(name, tag: object.tag, counts: true)
-                take(object)
+            if isOfLog, history.isUntouched, client.place.versionTime == nil, let current = history.current {
+                known.note(name, tag: current.object.tag, counts: true)
+                take(name, history, current)
                 return true
             }
             // The data of a backup is judged with its manifest, whatever lies between them.
@@ -93,6 +131,7 @@ final class S3Versions: Sendable {
             } catch let error as ArchiveError where !error.isRetryable || error.isRefusal {
                 // What another client has put over the object can fail in any way.
             }
+            LogRecall.noteChange(of: name, in: client.place)
         }
         // No download is open during these requests; an unread one can hold up a proxy.
         return try await send(try await hiddenVersion(of: name)).answer
@@ -171,6 +210,7 @@ final class S3Versions: Sendable {
             found =
                 try await client.document(S3Request("GET", query: ["object-lock": ""]))["ObjectLockEnabled"]
                 == "Enabled"
+            if found { hasLocks.set() }
         } catch let failure as S3Failure where !failure.isTransient {
             // The plain request that follows reports bad credentials.
             if failure.mayBeOfExpiry { return false }
