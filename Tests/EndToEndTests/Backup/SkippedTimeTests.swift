@@ -11,6 +11,9 @@ struct SkippedTimeTests {
     @Test("The budget of requests also holds in a locked bucket")
     func lockedBudget() async throws { try await Self.check("budget-locked") }
 
+    @Test("A long locked log stays within the budget of listings; the long run has a whole week")
+    func lockedWeek() async throws { try await Self.check("budget-week", "\(Soak.rounds(14_400, long: 120_960))") }
+
     @Test("An old log keeps its times when the client certificate is renewed")
     func renewal() async throws { try await Self.check("renewal") }
 
@@ -20,11 +23,11 @@ struct SkippedTimeTests {
     @Test("A forgotten backup keeps the log only until the log has its own retention")
     func logRetention() async throws { try await Self.check("log-retention") }
 
-    private static func check(_ story: String) async throws {
+    private static func check(_ story: String...) async throws {
         try await withTemporaryDirectory { directory in
             let log = "\(directory)/log"
             let run = try await ChildProcess.start(
-                "\(Project.root)/Tests/Rigs/Age/run", [ControllerFixture.executable, directory, story], output: log)
+                "\(Project.root)/Tests/Rigs/Age/run", [ControllerFixture.executable, directory] + story, output: log)
             defer { run.signal(SIGKILL) }
             let status = try await run.waitForExit(timeout: .seconds(1000))
             let lines = (readTextFile(log) ?? "").split(separator: "\n")

@@ -107,7 +107,7 @@ class Bucket:
             return document(VersioningConfiguration=tags(Status='Enabled') if self.has_versions else '')
         if 'uploads' in query:
             return document(ListMultipartUploadsResult=tags(IsTruncated=False))
-        if 'versions' in query and 'delimiter' not in query:
+        if 'versions' in query:
             return self.list_versions(query)
         return self.list_objects(query) if 'list-type' in query else error(501, 'NotImplemented')
 
@@ -182,18 +182,28 @@ class Bucket:
         head = tags(KeyCount=len(rows), IsTruncated=bool(token), NextContinuationToken=token)
         return document(ListBucketResult=head + ''.join(rows))
 
-    def versions_after(self, prefix, last_key, last_id):
-        for at in range(bisect.bisect_left(self.all_keys, max(prefix, last_key)), len(self.all_keys)):
-            if not (key := self.all_keys[at]).startswith(prefix):
-                return
-            yield from ((key, each) for each in self.versions[key] if key != last_key or each.id < last_id)
+    def versions_after(self, prefix, delimiter, last_key, last_id):
+        """Yields (key, version), and (common prefix, None) once for the keys with the delimiter after the prefix."""
+        at = bisect.bisect_left(self.all_keys, max(prefix, last_key))
+        while at < len(self.all_keys) and (key := self.all_keys[at]).startswith(prefix):
+            if delimiter and (end := key.find(delimiter, len(prefix))) >= 0:
+                if (common := key[:end] + delimiter) > last_key:
+                    yield common, None
+                at = bisect.bisect_left(self.all_keys, common + '\U0010ffff')
+            else:
+                yield from ((key, each) for each in self.versions[key] if key != last_key or each.id < last_id)
+                at += 1
 
     def list_versions(self, query):
-        rest = self.versions_after(*(query.get(name, '') for name in ('prefix', 'key-marker', 'version-id-marker')))
-        head, rows = tags(IsTruncated=False), []
+        """Versions, delete markers and common prefixes each take one of the entries of a page."""
+        names = 'prefix', 'delimiter', 'key-marker', 'version-id-marker'
+        rest, head, rows = self.versions_after(*(query.get(name, '') for name in names)), tags(IsTruncated=False), []
         for key, version in itertools.islice(rest, min(PAGE, int(query.get('max-keys', PAGE)))):
+            if not version:
+                rows.append(tags(CommonPrefixes=tags(Prefix=escape(key))))
+                continue
             row = version.row + tags(VersionId=version.id, IsLatest=version is self.versions[key][0])
             rows.append(tags(DeleteMarker=row) if version.data is None else tags(Version=row))
         if rows and next(rest, None):
-            head = tags(IsTruncated=True, NextKeyMarker=escape(key), NextVersionIdMarker=version.id)
+            head = tags(IsTruncated=True, NextKeyMarker=escape(key), NextVersionIdMarker=version and version.id)
         return document(ListVersionsResult=head + ''.join(rows))

@@ -1,10 +1,13 @@
 """What one cluster with the defaults of `import --to s3://` costs."""
+import segments
 from clock import HOUR, MINUTE
 from lab import LOG_INTERVAL, LONG_STEP
 from oracles import check_time
 
 MOST_LISTINGS, MOST_REQUESTS, MOST_RESTORE_REQUESTS, MOST_DOWNLOADED = 30, 1800, 30, 0.35
 SEGMENTS = HOUR // LOG_INTERVAL
+# The checks list so many of the older segments in an hour, for each listing.
+WEEK_SEGMENTS, MOST_WEEK_LISTINGS, SEGMENTS_IN_TURN = 168 * SEGMENTS, 60, 10_000
 
 
 def grow_old(lab, hours=24):
@@ -82,3 +85,33 @@ def story_budget_locked(lab, hours=24):
     lab.protect(has_locks=True)
     grow_old(lab, hours)
     check_hour(lab)
+
+
+def record_for(lab, count):
+    segments.record(lab, count)
+    lab.restart_as_recorder()
+    lab.next_backup(1)
+
+
+def story_budget_week(lab, count=WEEK_SEGMENTS):
+    """Counts the listings of an hour with a whole locked log, whose oldest hour expires. NUMBER: its segments."""
+    hours, lab.deadline = count // SEGMENTS, HOUR  # A debug build needs minutes for a listing.
+    lab.protect('--drill=false', '--keep-last', 1, '--keep-daily', 0, '--log-retention', f'{hours}h', has_locks=True,
+                lock_seconds=hours * HOUR)
+    # Retention deletes the first seventh, whose versions stay until a lifecycle rule of one day removes them.
+    for part in count // 7, SEGMENTS, SEGMENTS, SEGMENTS, count - 3 * SEGMENTS:
+        record_for(lab, part)
+    for _ in range(hours - 4):
+        lab.require('backup', 'prod')
+    lab.live(20 * MINUTE, LONG_STEP)
+    first = lab.segments()[0][0]
+    lab.say(f'the log is old: {len(lab.objects("manifest"))} backups, {len(lab.segments()):,} segments, '
+            f'{len(lab.bucket.all_keys) - len(lab.bucket.live_keys):,} deleted objects')
+    with lab.server.billing('controller') as bill:
+        lab.live(HOUR)
+    lab.say(f'a steady hour:\n{bill}')
+    lab.expect(bill.requests['PUT', 'manifest'], 'the hour has no backup')
+    lab.expect(lab.segments()[0][0] > first, 'retention removes no segment in the hour')
+    # A shorter log must leave room for the turns of the pages that it lacks.
+    lacking = (WEEK_SEGMENTS - count) * 8 / 7 / SEGMENTS_IN_TURN
+    lab.at_most(MOST_WEEK_LISTINGS - round(lacking), bill.count('LIST'), 'LIST in an hour')

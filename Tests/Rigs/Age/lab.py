@@ -12,7 +12,7 @@ import time
 from pathlib import Path
 
 from bucket import Bucket
-from clock import DAY, HOUR, MINUTE, Clock
+from clock import DAY, HOUR, MINUTE, WEEK, Clock
 from cluster import TLS_URL, Cluster
 from records import dig, seconds_of, time_text
 from server import ENDPOINT, Server, kind_of
@@ -80,12 +80,13 @@ class Lab:
         if code:
             raise Failure(f'lodestone {words[0]}: {said}')
 
-    def protect(self, *options, has_versions=False, has_locks=False):
+    def protect(self, *options, has_versions=False, has_locks=False, lock_seconds=WEEK):
+        self.lock_seconds = lock_seconds
         self.bucket = Bucket(self.now, has_versions, has_locks)
         self.server = Server(self.bucket)
         self.require(*IMPORT, '--to', 's3://vault', '--s3-endpoint', ENDPOINT, *options)
         if has_locks:
-            self.patch_backup(storage={'s3': {'lock': {'duration': '168h'}}})
+            self.patch_backup(storage={'s3': {'lock': {'duration': f'{lock_seconds}s'}}})
         self.await_log()
 
     def patch_backup(self, **fields):
@@ -95,6 +96,20 @@ class Lab:
         self.cluster.issue_certificate('client')
         self.require(*IMPORT)
 
+    def restart_as_recorder(self):
+        """Starts the controller as if it had stored the segments itself, so that it does not read them all."""
+        self.bucket.is_down = True
+        self.restart_controller()
+        maps = self.field('status.backup.maps')
+        maps[0]['checkedTime'] = time_text(self.now() + 1)
+        maps[0]['checks']['readThrough'] = self.cluster.ledger[-1].revision
+        if not self.try_to_read(f'{RECORDS}/etcdclusters/prod/status', {'status': {'backup': {'maps': maps}}}):
+            raise Failure('the controller refuses a patch of the status')
+        self.controller.kill()
+        self.clock.skip_to(self.now() + 2)
+        self.bucket.is_down = False
+        self.restart_controller()
+
     def restart_controller(self):
         self.controller.kill()
         self.controller.start()
@@ -102,13 +117,14 @@ class Lab:
 
     # What a user sees
 
-    def try_to_read(self, path):
+    def try_to_read(self, path, patch=None):
         with contextlib.suppress(OSError, http.client.HTTPException):
             context = ssl.create_default_context(cafile='data/api/ca.crt')
             context.verify_flags |= X509_V_FLAG_NO_CHECK_TIME
             token = Path('data/api/admin.token').read_text().strip()
             with contextlib.closing(http.client.HTTPSConnection('127.0.0.1', 7420, context=context, timeout=60)) as api:
-                api.request('GET', path, headers={'Authorization': f'Bearer {token}'})
+                headers = {'Authorization': f'Bearer {token}', 'Content-Type': 'application/merge-patch+json'}
+                api.request('PATCH' if patch else 'GET', path, patch and json.dumps(patch), headers)
                 answer = api.getresponse()
                 return json.load(answer) if answer.status == 200 else None
 

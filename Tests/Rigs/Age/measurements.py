@@ -2,6 +2,7 @@
 import os
 import time
 
+import segments
 from budget import check_restore
 from clock import DAY, HOUR
 from lab import LONG_STEP
@@ -9,7 +10,6 @@ from oracles import check_time
 
 
 def record_segments(lab, count):
-    import segments  # Only these stories need python3-cryptography.
     segments.record(lab, count)
     lab.say(f'the bucket has {len(lab.segments()):,} segments')
 
