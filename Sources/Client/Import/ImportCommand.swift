@@ -376,10 +376,10 @@ struct ImportCommand: Command {
     private func follow(
         _ stored: EtcdCluster, after writer: ImportWriter, with follower: ImportFollower, in session: Session
     ) async throws {
-        let hasFailed: Bool = try await follower.hasFailedBefore(stored)
+        let hasFormer: Bool = try await follower.meetsFormerBackups(stored)
         let reached: EtcdCluster = try await follower.reach(stored)
         let needsRequest: Bool =
-            hasFailed || ImportFollower.needsRequest(stored, after: writer.formerPolicy)
+            hasFormer || ImportFollower.needsRequest(stored, after: writer.formerPolicy)
             || writer.hasNewNodeFiles && stored.status.backup?.lastSuccessTime != nil
         if needsRequest || reached.status.backup?.lastSuccessTime == nil {
             try session.console.note("waiting for the backup")

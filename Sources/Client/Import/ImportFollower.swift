@@ -82,11 +82,17 @@ struct ImportFollower: Sendable {
             || former?.nodeFiles == nil && policy?.nodeFiles != nil
     }
 
-    /// Whether a new record meets failed backups, such as those of an import that was undone; they delay the schedule.
-    func hasFailedBefore(_ stored: EtcdCluster) async throws -> Bool {
+    /// Whether a new record meets the backups of a former one.
+    ///
+    /// Failed ones delay the schedule. Good ones may be of another cluster with the same ID, which only a new one shows.
+    func meetsFormerBackups(_ stored: EtcdCluster) async throws -> Bool {
         guard stored.status.backup == nil else { return false }
+        let created: Timestamp = stored.metadata.creationTimestamp ?? .now
         let backups: [EtcdBackup] = try await connection.client.visible(in: connection.namespace)
-        return backups.contains { $0.spec.clusterRef.name == stored.metadata.name && $0.status.phase == .failed }
+        return backups.contains {
+            $0.spec.clusterRef.name == stored.metadata.name
+                && ($0.status.phase == .failed || $0.metadata.creationTimestamp ?? created < created)
+        }
     }
 
     /// Waits for the first scheduled backup, and returns the newest good one.

@@ -221,7 +221,7 @@ public struct ControllerAssembly: Sendable {
                 store: store, access: access, renewals: renewals, archives: archives, origins: origins,
                 jobs: storageChecks, merges: merges, backups: jobs, logs: logs, installed: installedEtcd),
             copies: CopyKeeper(
-                store: store, access: access, renewals: renewals, archives: archives, jobs: copies,
+                store: store, access: access, renewals: renewals, archives: archives, origins: origins, jobs: copies,
                 logs: probes.logs, turns: copyTurns, wakeups: wakeups),
             sealing: sealing,
             certificates: CertificateKeeper(
@@ -493,7 +493,7 @@ public struct ControllerAssembly: Sendable {
 
     /// Creates a restorer of keys, which reads the past through a browser.
     package func makeKeyRestorer(_ browser: KeyBrowser) -> KeyRestorer {
-        let undo = UndoArchives(store: store, access: access, archives: archives)
+        let undo = UndoArchives(store: store, access: access, archives: archives, origins: origins)
         return KeyRestorer(store: store, browser: browser, events: events) {
             try await undo.archive(of: $0)
         } formerArchives: {

@@ -22,6 +22,9 @@ public struct BackupArchives: Sendable {
     let directories: SharedDirectories
     /// The turns of change logs that are merged.
     let mergeTurns: Limiter = Limiter(limit: 4)
+    /// Whose the folders of Imported clusters are, and the turns in which `FolderGuard` finds that out.
+    let standings: FolderStandings = FolderStandings()
+    let judgements: Limiter = Limiter()
     private let rewrites: Limiter = Limiter()
     private let memory: StorageMemory = StorageMemory()
 

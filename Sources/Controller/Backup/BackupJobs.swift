@@ -15,6 +15,7 @@ struct BackupTransfer: Job {
         let archive: BackupArchive
         let pipeline: BackupPipeline
         let encryption: BackupEncryption?
+        let folder: FolderGuard
     }
 
     /// Collects what a cluster passes on to a restore, with the client and the URL of a member.
@@ -54,19 +55,23 @@ struct BackupTransfer: Job {
     }
 
     private func make(_ handle: JobHandle<TransferProgress>) async throws -> BackupManifest {
-        try await choices.keep(of: to.cluster, in: to.archive.storage, encryption: to.encryption)
-        if id.cluster.incarnation == to.cluster.acceptedIncarnation {
+        if id.cluster.incarnation == to.cluster.acceptedIncarnation, !to.cluster.status.doubtedMembers.isEmpty {
+            try await to.folder.require(.backUp, in: to.archive.storage)
             // A backup matters more; the check of the storage tries again, and reports a failure.
             _ = try? await origins.withdraw(id.cluster, of: to.cluster, in: to.archive.storage)
         }
         // Later revisions that are stored before the snapshot is taken belong to data that was replaced.
         let stored = try await to.archive.precedents(of: id.cluster, hint: to.cluster.status.backup?.revision ?? 0)
+        let standing: FolderStanding? = try await to.folder.require(.backUp, in: to.archive.storage, stored.folder)
+        try await choices.keep(of: to.cluster, in: to.archive.storage, encryption: to.encryption)
         let origin = try await origins.find(
             for: to.cluster, incarnation: to.cluster.status.incarnation, forSnapshot: true, wanted: member)
         try origins.requireHistory(of: id.cluster.incarnation, at: origin, to.cluster)
         var description = origin.description
         description.stored = stored.revisions
         description.marks = stored.marks
+        description.stamp = standing?.stamp
+        description.isFirst = standing?.state == .empty(isClaimed: false)
         description.witness = origins.comparer(of: to.cluster, origin.description)
         description.settings = try await settings(to.cluster, origin.client, description.endpoint)
         if let policy = to.cluster.spec.backup, let name = policy.nodeFiles?.secretRef.name {
@@ -150,6 +155,8 @@ struct RetentionSurvey: Job {
     let secrets: RecordSecrets
     /// The ends of the locks that the records show, by the stored name.
     var locks: [String: Timestamp] = [:]
+    /// The records of backups can be those of another cluster, which had the same name and ID.
+    var folder: FolderGuard?
 
     var name: String { Self.name }
     var retries: Backoff { .chores }
@@ -164,6 +171,7 @@ struct RetentionSurvey: Job {
     @concurrent func listing() async throws -> RetentionListing {
         let archive = try await archives.archive(present, with: secrets)
         try await archive.requireOwnership(of: incarnation, by: clusterID)
+        try await folder?.require(.backUp, in: archive.storage)
         var all = [archive]
         for place in former {
             // Its credentials may be gone; then its backups stay.

@@ -80,7 +80,8 @@ struct BackupReconciler: StageReconciler {
             let archive: BackupArchive = archives.archive(in: storage, keys: keyring)
             let destination: BackupTransfer.Destination = BackupTransfer.Destination(
                 cluster: cluster, place: spec.place, archive: archive,
-                pipeline: archives.pipeline(into: storage, form: form), encryption: backup.status.encryption)
+                pipeline: archives.pipeline(into: storage, form: form), encryption: backup.status.encryption,
+                folder: FolderGuard(of: cluster, backup.status.incarnation, in: spec, origins, archives))
             return BackupTransfer(
                 id: backup.storedID, to: destination, origins: origins, settings: settings,
                 choices: ChoiceKeeper(store: origins.store, events: events),

@@ -22,7 +22,11 @@ struct BackupScheduler: Sendable {
     func facts(of cluster: EtcdCluster, at now: Timestamp) async throws -> ScheduleFacts {
         let backups = try await store.list(
             EtcdBackup.self, in: cluster.metadata.namespace, labels: [EtcdCluster.label: cluster.metadata.name])
-        var facts = ScheduleFacts(backups, of: cluster, defaultDirectory: archives.defaultDirectory, at: now)
+        let folder: FolderFact? = cluster.spec.backup.flatMap {
+            self.folder(of: cluster, cluster.backupIncarnation, in: $0.storage).fact
+        }
+        var facts = ScheduleFacts(
+            backups, of: cluster, defaultDirectory: archives.defaultDirectory, folder: folder, at: now)
         facts.lacking = archives.directories.controllers(without: facts.plan.good.first?.status.storage, of: cluster)
         if !facts.lacking.isEmpty { facts.lackingMessage = UnsharedBackups.message(missingAt: facts.lacking) }
         if cluster.spec.backup?.log != nil {
@@ -67,7 +71,8 @@ struct BackupScheduler: Sendable {
             let pruning = ChangeLogPruning(
                 cluster: cluster, store: store,
                 id: Self.id(incarnation, of: cluster), place: place, revision: revision, delay: delay,
-                archives: archives, secrets: access.secrets(of: cluster))
+                archives: archives, secrets: access.secrets(of: cluster),
+                folder: folder(of: cluster, incarnation, in: place))
             await logs.start(try await renewals.bound(pruning, to: .upkeep(of: cluster)), for: cluster)
         case .retain(let actions):
             do {
@@ -87,6 +92,7 @@ struct BackupScheduler: Sendable {
                 present: present, former: former, names: names, policy: RetentionPolicy(retention),
                 inUse: BackupsInUse(of: cluster, by: try await store.list(EtcdCluster.self)), archives: archives,
                 secrets: access.secrets(of: cluster))
+            survey.folder = folder(of: cluster, cluster.backupIncarnation, in: present)
             for backup in try await store.list(
                 EtcdBackup.self, in: cluster.metadata.namespace, labels: [EtcdCluster.label: cluster.metadata.name])
             {
@@ -102,6 +108,10 @@ struct BackupScheduler: Sendable {
             try await store.delete(try await store.update(record))
             events.normal(cluster, "BackupPruned", news)
         }
+    }
+
+    func folder(of cluster: EtcdCluster, _ incarnation: String, in place: BackupStorageSpec) -> FolderGuard {
+        FolderGuard(of: cluster, incarnation, in: place, origins, archives)
     }
 
     private static func id(_ incarnation: String, of cluster: EtcdCluster) -> ClusterIncarnation {

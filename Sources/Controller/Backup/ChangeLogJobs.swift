@@ -68,6 +68,8 @@ struct ChangeLogRecording: Job {
     /// The name of the log in `idleTimes`.
     private var key: String { "\(cluster.metadata.uid)/\(id.incarnation)" }
 
+    private var folder: FolderGuard { FolderGuard(of: cluster, id.incarnation, in: place, origins, archives) }
+
     /// The inputs of a recorder.
     private var settings: JobSource<EtcdCluster> {
         JobSource(record: cluster, keepsSecrets: true) { $0.spec.backup?.encoded ?? .null }
@@ -83,6 +85,10 @@ struct ChangeLogRecording: Job {
             // The controller may be stopping, and its next start shows the status that was written last. Shared
             // records are written often, and their etcd must not delay a stop. After a failure, the last write counts.
             try? await store.writeFresh(RecordID(of: cluster))
+            throw error
+        } catch let error as ArchiveError where error.code == .fenced {
+            // The recorder may have met a segment of another cluster, and has marked the folder then.
+            _ = try? await folder.require(.record, in: try await archives.storage(place, with: secrets), isFresh: true)
             throw error
         }
     }
@@ -115,6 +121,8 @@ struct ChangeLogRecording: Job {
                 let log: ChangeLog = try await open(policy)
                 try await course.unstored.store(in: log)
                 return log
+            } catch let error as ArchiveError where error.code == .fenced {
+                throw error
             } catch  where !Task.isCancelled && course.unstored.through != nil {
                 if let last = course.live.progress { report(last.interrupted(by: "\(error)"), course, handle) }
             }
@@ -283,6 +291,7 @@ struct ChangeLogRecording: Job {
         let storage: any BackupStorage = try await archives.storage(policy.storage, with: secrets)
         var log: ChangeLog = ChangeLog(of: id, in: storage, form: form, keys: keys)
         log.memory = archives.memory(of: storage)
+        log.stamp = try await folder.require(.record, in: storage)
         return log
     }
 

@@ -16,6 +16,7 @@ struct ChangeLogPruning: Job {
     let delay: Duration
     let archives: BackupArchives
     let secrets: RecordSecrets
+    let folder: FolderGuard
 
     var name: String { Self.name }
 
@@ -30,6 +31,7 @@ struct ChangeLogPruning: Job {
                 try await handle.clock.sleep(for: .seconds(10))
             }
         }
+        try await folder.require(.remove, in: changes.storage)
         do {
             try await changes.remove(through: revision)
         } catch let error as ArchiveError where error.code == .locked {

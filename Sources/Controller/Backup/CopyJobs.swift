@@ -14,6 +14,7 @@ struct CopyEnds: Sendable {
     let store: RecordStore
     let access: ClusterAccess
     let archives: BackupArchives
+    let origins: BackupOrigins
 
     var id: ClusterIncarnation {
         ClusterIncarnation(
@@ -25,6 +26,17 @@ struct CopyEnds: Sendable {
         return try await archives.storage(storage, with: access.secrets(of: cluster), recall: LogRecall())
     }
 
+    func folder(in place: BackupStorageSpec) -> FolderGuard {
+        FolderGuard(of: cluster, route.incarnation, in: place, origins, archives)
+    }
+
+    /// Opens a storage whose folder is not that of another cluster.
+    private func open(_ place: BackupStorageSpec, for work: FolderGuard.Work) async throws -> any BackupStorage {
+        let storage: any BackupStorage = try await open(place)
+        try await folder(in: place).require(work, in: storage)
+        return storage
+    }
+
     /// The keys of the change log; a missing key must not stop the copy.
     func keys() async -> BackupKeyring? {
         try? await BackupKeys(store: store).keyring(cluster.spec.backup?.encryption, in: cluster.metadata.namespace)
@@ -32,14 +44,14 @@ struct CopyEnds: Sendable {
 
     func backups() async throws -> BackupCopier {
         var copier: BackupCopier = try await BackupCopier(
-            of: id, from: open(route.source), to: open(route.target), writer: archives.writer)
+            of: id, from: open(route.source, for: .backUp), to: open(route.target), writer: archives.writer)
         copier.keys = await keys()
         return copier
     }
 
     func log() async throws -> LogCopier {
         var copier: LogCopier = try await LogCopier(
-            of: id, from: open(route.source), to: open(route.target), keys: keys(),
+            of: id, from: open(route.source, for: .record), to: open(route.target, for: .record), keys: keys(),
             isEncrypted: cluster.spec.backup?.encryption != nil)
         guard cluster.spec.backup?.encryption != nil else { return copier }
         let store: RecordStore = store
@@ -82,6 +94,8 @@ struct BackupCopying: Job {
         switch action {
         case .list:
             let inventory: CopyInventory = try await CopyInventory(of: ends.id, in: target, keys: ends.keys())
+            // The retention of a copy removes what this listing shows.
+            try await ends.folder(in: order.route.target).require(.remove, in: target, inventory.folder)
             return .listed(inventory.manifests.map(\.figures), damaged: inventory.damaged)
         case .compare(let names):
             let copier: BackupCopier = try await ends.backups()

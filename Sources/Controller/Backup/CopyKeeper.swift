@@ -10,6 +10,7 @@ struct CopyKeeper: Sendable {
     let access: ClusterAccess
     let renewals: JobRenewals
     let archives: BackupArchives
+    let origins: BackupOrigins
     let jobs: JobBoard<Never, CopyResult>
     let logs: LiveLogs
     let turns: Limiter
@@ -33,7 +34,7 @@ struct CopyKeeper: Sendable {
 
     func perform(_ effect: BackupCopyEffect, for cluster: EtcdCluster) async throws {
         func ends(_ route: CopyRoute) -> CopyEnds {
-            CopyEnds(route: route, cluster: cluster, store: store, access: access, archives: archives)
+            CopyEnds(route: route, cluster: cluster, store: store, access: access, archives: archives, origins: origins)
         }
         switch effect {
         case .copy(let order):

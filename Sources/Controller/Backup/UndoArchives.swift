@@ -8,6 +8,7 @@ struct UndoArchives: Sendable {
     let store: RecordStore
     let access: ClusterAccess
     let archives: BackupArchives
+    let origins: BackupOrigins
 
     /// The records by the cluster's backup policy; without one, by its newest backup.
     ///
@@ -19,6 +20,8 @@ struct UndoArchives: Sendable {
         if let policy = cluster.spec.backup {
             _ = try await access.reach.require(cluster)
             storage = try await archives.storage(policy.storage, with: access.secrets(of: cluster))
+            try await FolderGuard(of: cluster, cluster.backupIncarnation, in: policy.storage, origins, archives)
+                .require(.backUp, in: storage)
             encryption = policy.encryption
         } else {
             let backups = try await store.list(EtcdBackup.self, in: namespace).filter {

@@ -50,6 +50,8 @@ struct LogMerging: Job {
         let storage: any BackupStorage = try await keeper.archives.storage(
             map.storage, with: keeper.access.secrets(of: cluster), recall: LogRecall())
         try await BackupArchive(storage: storage).requireOwnership(of: id, by: cluster.status.clusterID)
+        try await FolderGuard(of: cluster, map.incarnation, in: map.storage, keeper.origins, keeper.archives)
+            .require(.remove, in: storage)
         return LogMerger(
             of: id, in: storage, keys: try await ClusterKeyring(store: keeper.store).all(of: id.name, in: id.namespace))
     }

@@ -33,6 +33,10 @@ struct StorageChecking: Job {
             namespace: cluster.metadata.namespace, name: cluster.metadata.name, incarnation: order.former.incarnation)
     }
 
+    private var folder: FolderGuard {
+        FolderGuard(of: cluster, id.incarnation, in: order.former.storage, keeper.origins, keeper.archives)
+    }
+
     @concurrent func run(_ handle: JobHandle<Never>) async throws -> StorageCheck {
         var check: StorageCheck = StorageCheck(order)
         var opened: Place?
@@ -77,7 +81,7 @@ struct StorageChecking: Job {
             try await keeper.origins.withdraw(id, of: cluster, in: try await storage(check.donor(index)))
             let ends: CopyEnds = CopyEnds(
                 route: CopyRoute(from: check.donor(index), to: order.former), cluster: cluster, store: keeper.store,
-                access: keeper.access, archives: keeper.archives)
+                access: keeper.access, archives: keeper.archives, origins: keeper.origins)
             let isFilled: Bool = try await ends.log().fill(after: hole.after, through: hole.through)
             guard isFilled else { return .bad(.missing, "the other storage lacks these revisions too") }
             // The other storage may have the revisions under other names, so that a damaged segment is not replaced.
@@ -88,8 +92,10 @@ struct StorageChecking: Job {
             try await refill(hole, in: place)
             return .done
         case .list:
+            if !cluster.status.doubtedMembers.isEmpty { try await folder.require(.backUp, in: place.storage) }
             try await keeper.origins.withdraw(id, of: cluster, in: place.storage)
             let listing: BackupListing = try await archive.backups(of: id)
+            try await folder.review(listing, in: place.storage)
             (place.manifests, place.segments) = (listing.backups, listing.log(of: id).segments)
             var found: StorageCheck.Listing = StorageCheck.Listing(
                 listing, place.segments, keys: place.keys, for: order)
@@ -125,7 +131,9 @@ struct StorageChecking: Job {
             let log: ChangeLog = place.log
             let listed: ObjectKey? = place.segments.object(of: name)?.key
             return try await judging("the segment \(name)") {
-                .read(StorageCheck.Reading(try await log.times(in: name, listedAs: listed)))
+                let times: LogSegment = try await log.times(in: name, listedAs: listed)
+                await folder.review(times, at: listed, in: log)
+                return .read(StorageCheck.Reading(times))
             }
         }
     }
@@ -151,9 +159,10 @@ struct StorageChecking: Job {
         }
         let current: BackupKeyring? = try await BackupKeys(store: keeper.store).keyring(
             policy.encryption, in: id.namespace)
-        let log: ChangeLog = ChangeLog(
+        var log: ChangeLog = ChangeLog(
             of: id, in: place.storage, form: StoredForm(compression: policy.compression, key: try current?.current()),
             keys: place.keys)
+        log.stamp = try await folder.require(.record, in: place.storage)
         try await log.setAsideDamaged(after: hole.after, through: hole.through)
         let names: [LogSegmentName] = try await log.segments()
         var (notBefore, notAfter): (Timestamp?, Timestamp?) = (nil, nil)

@@ -19,6 +19,7 @@ struct SealingJob: Job {
 
     let cluster: EtcdCluster
     let keeper: SealingKeeper
+    @Box var origins: BackupOrigins
 
     var name: String { Self.name }
     private var store: RecordStore { keeper.access.store }
@@ -63,6 +64,10 @@ struct SealingJob: Job {
             do {
                 let objects: ClusterObjects = try await open(place, of: cluster, with: backups)
                 if let request {
+                    try await FolderGuard(
+                        of: cluster, cluster.backupIncarnation, in: place.spec, origins, keeper.archives
+                    )
+                    .require(.remove, in: objects.storage)
                     try await awaitRestores(of: cluster, clock)
                     tally = try await seal(objects, of: cluster, in: place.spec, by: policy, request, backups)
                 }

@@ -27,7 +27,9 @@ extension SealingStage: WorkedStage {
         async
     {
         switch effect {
-        case .start: await parts.sealing.jobs.start(SealingJob(cluster: cluster, keeper: parts.sealing), for: cluster)
+        case .start:
+            await parts.sealing.jobs.start(
+                SealingJob(cluster: cluster, keeper: parts.sealing, origins: parts.backups.origins), for: cluster)
         case .end: _ = await parts.sealing.jobs.forget(cluster)
         }
     }

@@ -58,9 +58,11 @@ package enum ChangeLogPlan {
     private static let pruningDelay = Duration.seconds(3600)
 
     /// Takes the next step; `recording` is the state of the job, and `place` the storage of the policy.
+    ///
+    /// `conflict` says why the folder takes no changes of this cluster; nil if it does.
     static func advance(
         _ step: inout Step<EtcdCluster, ScheduleEffect>, _ backups: BackupSchedulePlan, _ policy: BackupPolicy,
-        _ recording: JobState<Progress, Int64>, in place: BackupStorageSpec, at now: Timestamp
+        _ recording: JobState<Progress, Int64>, in place: BackupStorageSpec, conflict: String? = nil, at now: Timestamp
     ) -> Need {
         let (generation, incarnation) = (step.record.metadata.generation, step.record.acceptedIncarnation)
         guard let wanted = policy.log, !policy.suspend, step.record.metadata.deletionTimestamp == nil else {
@@ -69,9 +71,9 @@ package enum ChangeLogPlan {
             step.record.status.conditions.removeAll { $0.type == .logged }
             return .settled
         }
-        guard step.record.backupIncarnation == incarnation else {
+        guard step.record.backupIncarnation == incarnation, conflict == nil else {
             step.effects.append(.endLog)
-            let message = "no changes are recorded until a user accepts that the revision went back"
+            let message = conflict ?? "no changes are recorded until a user accepts that the revision went back"
             step.record.status.conditions.set(
                 Condition(.logged, .false, reason: "LogBehind", message: message), at: now, generation: generation)
             return .settled

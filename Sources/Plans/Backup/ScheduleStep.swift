@@ -10,15 +10,22 @@ package struct ScheduleFacts: Sendable {
     package let plan: BackupSchedulePlan
     /// The directory for backups whose settings name no storage.
     let defaultDirectory: String
+    /// Whose the folder of the backups is; nil if that is not known yet.
+    let folder: FolderFact?
     /// The controllers that are not known to have the storage of the newest good backup.
     package var lacking: [String] = []
     /// What the report says about them.
     package var lackingMessage: String = ""
     package var recording: JobState<ChangeLogPlan.Progress, Int64> = .absent
 
-    package init(_ backups: [EtcdBackup], of cluster: EtcdCluster, defaultDirectory: String, at now: Timestamp) {
+    package init(
+        _ backups: [EtcdBackup], of cluster: EtcdCluster, defaultDirectory: String, folder: FolderFact? = nil,
+        at now: Timestamp
+    ) {
         var cluster = cluster
         ClusterIdentity.recallAcceptance(&cluster, from: backups)
+        if case .succeeded(let time)? = folder { cluster.status.history?.acceptedTime = time }
+        self.folder = folder
         plan = BackupSchedulePlan(backups, incarnation: cluster.acceptedIncarnation, at: now)
         for backup in backups
         where !cluster.status.doubtedMembers.isEmpty && backup.status.completionTime == cluster.history?.seenTime {
@@ -93,11 +100,13 @@ package struct ScheduleStep {
         step.record.status.backup?.maps = cluster.status.backup?.maps ?? []
         step.record.status.backup?.copies = copies
         let place = policy.storage.resolved(in: facts.defaultDirectory)
-        let need = ChangeLogPlan.advance(&step, plan, policy, facts.recording, in: place, at: now)
+        let conflict: Condition? = facts.folder?.condition
+        let need = ChangeLogPlan.advance(
+            &step, plan, policy, facts.recording, in: place, conflict: conflict?.message, at: now)
         let recoverable = plan.recoverableTo(log: step.record.status.backup?.log)
         step.record.status.backup?.recoverableTo = recoverable
         step.record.status.backup?.notSharedWith = facts.lacking
-        var ready = current.condition(by: policy, at: now)
+        var ready = conflict ?? unjudgedConflict(of: cluster, facts) ?? current.condition(by: policy, at: now)
         if ready.status == .true, !facts.lacking.isEmpty {
             ready = Condition(.backupReady, .unknown, reason: "StorageNotShared", message: facts.lackingMessage)
         }
@@ -121,11 +130,18 @@ package struct ScheduleStep {
         // While the cluster is paused, or its record may have an outdated retention, nothing is removed.
         return ScheduleStep(
             step: step, nextTime: need == .again ? min(later ?? restart, restart) : later,
-            retention: cluster.spec.paused || cluster.isUnconfirmed
+            retention: cluster.spec.paused || cluster.isUnconfirmed || conflict?.reason == FolderFact.takenReason
                 ? nil
                 : RetentionFacts(
                     plan: current, retention: policy.retention, place: place,
-                    prunesLog: !wentBack && cluster.status.doubtedMembers.allSatisfy(\.followed.isEmpty)))
+                    prunesLog: !wentBack && conflict == nil
+                        && cluster.status.doubtedMembers.allSatisfy(\.followed.isEmpty)))
+    }
+
+    /// The conflict about the folder that a former controller has found, until this one has judged the folder.
+    private static func unjudgedConflict(of cluster: EtcdCluster, _ facts: ScheduleFacts) -> Condition? {
+        guard facts.folder == nil, let former = FolderFact.problem(of: cluster) else { return nil }
+        return former.observedGeneration == cluster.metadata.generation ? former : nil
     }
 
     /// When a backup is due for the files that a node has changed; nil if a backup has them.

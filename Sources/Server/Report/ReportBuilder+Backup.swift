@@ -51,7 +51,8 @@ extension ReportBuilder {
         return (
             report,
             findings(cluster, report, backups) + unshared + RefusedDeletions.findings(among: backups)
-                + HiddenBackups.findings(among: backups) + PlainBackups.findings(of: cluster)
+                + SharedFolder.findings(of: cluster) + HiddenBackups.findings(among: backups)
+                + PlainBackups.findings(of: cluster)
                 + EndedBackups.findings(of: cluster, report, among: backups) + ofCopies + ofMaps.all
         )
     }

@@ -105,14 +105,14 @@ public struct BackupArchive: Sendable {
         return Set(found.map(\.name))
     }
 
-    /// The newest revisions that the storage has of one incarnation of a cluster, and the marks that count there.
+    /// The newest revisions that the storage has of one incarnation of a cluster, the marks that count, and its writers.
     ///
     /// Read them before a snapshot is taken. If its revision is lower, the data was replaced by an older state.
     /// The log is listed from the revision `hint` on, and whole only if it ends before.
     ///
     /// - Throws: `ArchiveError` if the storage cannot be listed.
     package func precedents(of cluster: ClusterIncarnation, hint: Int64 = 0) async throws -> (
-        revisions: BackupManifest.Replaced, marks: [String]
+        revisions: BackupManifest.Replaced, marks: [String], folder: FolderContents
     ) {
         try await BlockingTask.run {
             var newest = BackupManifest.Replaced()
@@ -122,7 +122,7 @@ public struct BackupArchive: Sendable {
             newest.log = listing.log(of: cluster).segments.end
             if newest.log == nil, hint > 0 { newest.log = try await segments(of: cluster).end }
             newest.backups = listing.manifests.map(\.reached).max()
-            return (newest, listing.proof.marks[cluster] ?? [])
+            return (newest, listing.proof.marks[cluster] ?? [], FolderContents(of: cluster, in: listing))
         }
     }
 

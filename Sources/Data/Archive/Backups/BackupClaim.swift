@@ -109,8 +109,14 @@ struct BackupClaim: Structure {
         try await storage.delete(each: found[...])
     }
 
-    /// The location as messages name it.
-    static func subject(_ cluster: ClusterIncarnation, _ storage: any BackupStorage) -> String {
+    /// The error for the second of two records that have found a location empty.
+    static func contested(_ cluster: ClusterIncarnation, _ storage: any BackupStorage) -> ArchiveError {
+        ArchiveError(
+            .incomplete, subject(cluster, storage), "another record has just claimed it",
+            remedy: "nothing was stored; the next attempt compares the data there with this cluster")
+    }
+
+    private static func subject(_ cluster: ClusterIncarnation, _ storage: any BackupStorage) -> String {
         "the backup location of \(cluster) in \(storage.location)"
     }
 

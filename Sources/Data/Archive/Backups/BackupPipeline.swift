@@ -229,10 +229,7 @@ public struct BackupPipeline: Sendable {
     private func claim(_ cluster: ClusterIncarnation, for origin: Origin) async throws {
         let claim: BackupClaim? = try await BackupClaim.take(
             origin.clusterID.text, of: cluster, in: storage, writer: writer, stamp: origin.stamp)
-        guard origin.isFirst, claim?.token != origin.stamp?.writer else { return }
-        throw ArchiveError(
-            .incomplete, BackupClaim.subject(cluster, storage), "another record has just claimed it",
-            remedy: "nothing was stored; the next attempt compares its data with this cluster")
+        if origin.isFirst, claim?.token != origin.stamp?.writer { throw BackupClaim.contested(cluster, storage) }
     }
 
     /// Publishes the snapshot, then the manifest.

@@ -6,6 +6,8 @@ package struct CopyInventory: Sendable {
     package private(set) var manifests: [BackupManifest] = []
     /// What is wrong with backups, by their names.
     package private(set) var damaged: [String: String] = [:]
+    /// What the listing shows about the writers of the copy.
+    package let folder: FolderContents
 
     /// Reads the manifests, and compares the sizes of the data with them.
     ///
@@ -14,6 +16,7 @@ package struct CopyInventory: Sendable {
     {
         let trust: StorageTrust = StorageTrust(keys: keys, allowsUnencrypted: true)
         let listing: BackupListing = try await BackupArchive(storage: storage, trust: trust).backupsAlone(of: cluster)
+        folder = FolderContents(of: cluster, in: listing)
         // A withdrawn backup takes the place of no other one.
         manifests = listing.manifests.sorted { $0.name < $1.name }
         for backup in listing.unusable {

@@ -49,6 +49,11 @@ package struct WriterStamp: Sendable, Hashable, CustomStringConvertible {
         !Set([writer] + predecessors).subtracting([Self.unknown]).isDisjoint(with: [other.writer] + other.predecessors)
     }
 
+    /// The stamp with the predecessors that the same record has in other storages.
+    package func inheriting(from others: [WriterStamp]) -> WriterStamp {
+        others.reduce(self) { $0.continuing([$1], through: $1.provenThrough) }
+    }
+
     /// The stamp after the data of other writers was found to be its own, up to a revision.
     package func continuing(_ others: [WriterStamp?], through revision: Int64) -> WriterStamp {
         let named: [String] = others.map { $0?.writer ?? Self.unknown } + others.flatMap { $0?.predecessors ?? [] }

@@ -3,7 +3,7 @@ import Threads
 
 /// The objects with data of one cluster in one storage: databases, node files, segments of the log and undo records.
 package struct ClusterObjects: Sendable {
-    let storage: any BackupStorage
+    package let storage: any BackupStorage
     private let namespace: String
     private let name: String
     /// The etcd cluster ID of each incarnation.

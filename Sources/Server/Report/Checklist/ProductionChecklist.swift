@@ -71,7 +71,9 @@ package struct ProductionChecklist: Sendable {
                 item, .open, "no backups are scheduled",
                 cluster.spec.backup == nil ? option("--to", or: "backup") : setting(field))
         }
-        let codes: [FindingCode] = [.backupFailing, .backupFailed, .backupOverdue, .backupLost, .backupInDoubt]
+        let codes: [FindingCode] = [
+            .backupFolderShared, .backupFailing, .backupFailed, .backupOverdue, .backupLost, .backupInDoubt,
+        ]
         if let found = problem(item, codes) { return found }
         guard let age = report.backup.age else { return ChecklistItem(item, .pending, "no backup exists yet") }
         return ChecklistItem(item, .done, "the newest is \(age.ageText) old")

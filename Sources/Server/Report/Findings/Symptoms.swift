@@ -28,6 +28,9 @@ package enum Symptoms {
         .hashesDiffer: [.revisionsDiffer, .revisionOutOfBracket, .keyCountsDiffer],
         .revisionsDiffer: [.revisionOutOfBracket, .keyCountsDiffer],
         .fleetRolloutStopped: [.workStopped],
+        .backupFolderShared: [
+            .backupFailing, .backupFailed, .backupOverdue, .logBehind, .noBackup, .storageNotChecked,
+        ],
         .backupFailing: [.backupFailed, .backupOverdue],
         .backupFailed: [.backupOverdue, .noBackup],
         .backupLost: [.noBackup],
