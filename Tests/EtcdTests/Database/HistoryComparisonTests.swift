@@ -26,10 +26,15 @@ struct HistoryComparisonTests {
             let client = try etcd.client()
             defer { client.close() }
             try await body(client)
+            // etcd serves before it handles SIGTERM, and can so end without its last commit. A snapshot commits.
+            for try await _ in try await client.snapshot() {}
+            let revision = try await client.latestRevision()
             try await etcd.stop(0)
             try File.makeDirectory("\(etcd.scratchDirectory)/\(name)")
             try writeFile(try readFile("\(member)/snap/db"), to: path(name, "db"))
             try writeFile(try #require(try File.read(log, upTo: 1 << 20)), to: path(name, "wal"))
+            let saved = try file(name).summary().revision
+            try #require(saved == revision, "the database of \(name)")
         }
 
         private let first = "0000000000000000-0000000000000000"
@@ -113,7 +118,8 @@ struct HistoryComparisonTests {
                 var content = try SystemContent(of: try lines.file(name))
                 if isNoted { content.raise(from: 3, to: 1_000_000_003) } else { content.compact(at: 1_000_000_003) }
                 try content.write(into: lines.path(name, "db"))
-                #expect(try lines.counts(of: "former", notIn: name) == [2, 0])
+                let lost = try lines.counts(of: "former", notIn: name)
+                #expect(lost == [2, 0])
                 #expect(try lines.writes(of: name, notIn: "former").isNone)
                 try await lines.write("\(name) later", after: name) { client in
                     try await put("e", at: client)
