@@ -38,10 +38,10 @@ package struct MemberDifferences {
 
     func newestCount(of member: MemberStatus) -> KeyCount? { Self.newestCount(of: member, evidence) }
 
-    /// The count of the probes, or that of a comparison at a later revision.
+    /// The count of the probes, or that of a later comparison if it has a later revision or the count has none.
     private static func newestCount(of member: MemberStatus, _ evidence: [MemberEvidence]) -> KeyCount? {
         guard let probed = member.keyCount, let figures = evidence.first(where: { [$0].includes(member) })?.figures,
-            let revision = figures["comparedRevision"].flatMap({ Int64($0) }), revision > probed.revision ?? .max,
+            let revision = figures["comparedRevision"].flatMap({ Int64($0) }), revision > probed.revision ?? 0,
             let keys = figures["keys"].flatMap({ Int64($0) }),
             let time = figures["comparedAt"].flatMap({ Timestamp($0) }), time >= probed.time
         else { return member.keyCount }

@@ -49,6 +49,14 @@ struct MemberTableTests {
         #expect(text.contains(age == 2 ? "counted 2s ago at revision 80" : "counted 10s ago at revision 1"), "\(text)")
     }
 
+    @Test("A later comparison also replaces a number that was read during writes")
+    func inexactCount() {
+        let counts = Array(repeating: KeyCount(400, at: nil, time: F.ago(10)), count: 3)
+        let text = table(
+            counts, compared: ["keys": "777", "comparedRevision": "80", "comparedAt": F.ago(2).description])
+        #expect(text.contains("777") && text.contains("counted 2s ago at revision 80: equal on 3 members"), "\(text)")
+    }
+
     @Test("Counts at different revisions are no difference, and an old count is shown as old")
     func noDifference() {
         let text = table([
