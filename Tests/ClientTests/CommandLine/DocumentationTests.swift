@@ -11,6 +11,7 @@ struct DocumentationTests {
         for page in pages {
             var isCode = false
             let text = try #require(readTextFile("\(Project.root)/\(page)")).replacing("\\\n", with: "")
+                .replacing("\"$before\"", with: "2026-11-21T14:00:00Z")
             // Blocks in lists are indented.
             for line in text.split(separator: "\n").map({ $0.drop { $0 == " " } }) {
                 if line.hasPrefix("```") { isCode.toggle() }

@@ -130,19 +130,37 @@ after_restore_restore_into_a_new_cluster() {
     lodestone delete ec prod2 --unprotect
 }
 
-after_tutorial_create_a_cluster() { shows 3/3 lodestone get ec shop; }
+# Replaces what differs between two runs of the tutorial: ages, the leader and the version.
+masked() { sed -E 's/ +/ /g; s/ ([0-9]+[hms])+\b/ AGE/g; s/shop-[0-2] 3\.[0-9.]+/LEADER VERSION/'; }
 
-after_tutorial_inspect_it() { shows shop-often lodestone get ei; }
+# Whether a command prints each line of the tutorial's example output that begins with these words.
+prints_example() { # PATTERN COMMAND...
+    local example output
+    example=$(awk -v first="^$1" '/^```/ { on = 0; start = 1; next } start { on = $0 ~ first; start = 0 } on' \
+        "$project/docs/tutorial.md" | masked)
+    output=$("${@:2}" | masked)
+    [ -n "$example" ] && ! grep -vxFf <(echo "$output") <<<"$example"
+}
+
+after_tutorial_create_a_cluster() { eventually prints_example 'NAME +PHASE' lodestone get ec shop; }
+
+after_tutorial_inspect_it() { eventually prints_example ' +Health' lodestone inspect shop; }
 
 after_tutorial_back_it_up() { shows Succeeded lodestone get eb shop-first; }
 
 after_tutorial_get_a_key_back() { shows 3 etcdctl get /prices/tea --print-value-only; }
 
-after_tutorial_move_it() { shows Ready lodestone get em move-shop; }
+after_tutorial_move_it() { eventually prints_example 'NAME +SOURCE' lodestone get em move-shop; }
 
 after_tutorial_cut_over() { shows 3 lodestone value shop2 /prices/tea && shows 4 lodestone value shop2 /prices/coffee; }
 
-after_tutorial_clean_up() { [ -z "$(lodestone get ec -o name)" ]; }
+leaves_nothing() {
+    local kind
+    for kind in ec ei eb em secrets; do [ -z "$(lodestone get "$kind" -o name)" ] || return 1; done
+    ! find "$HOME" /var/lib/lodestone -name '*shop*' | grep .
+}
+
+after_tutorial_clean_up() { eventually leaves_nothing; }
 
 after_clusters_create_and_change_a_cluster() { eventually shows 100 lodestone value orders /app/limits; }
 
