@@ -1,27 +1,8 @@
-# A cluster of three members on this machine. The controller probes them every 10 seconds, compares their data every 30
-# seconds, makes a backup every hour, and stores every change between backups within seconds.
+# Three members on this machine, with hourly backups, and a change log for point-in-time recovery.
 apiVersion: lodestone.dev/v1alpha1
 kind: EtcdCluster
-metadata:
-  name: orders
-  labels:
-    app: quickstart
+metadata: {name: orders}
 spec:
-  provider: Local
-  version: "3.4.23"
+  version: "3.5.30"
   size: 3
-  storage:
-    quota: 2Gi
-  backup:
-    interval: 1h
-    storage:
-      type: Directory
-    retention:
-      keepLast: 24
-    log:
-      interval: 5s
-  inspections:
-    health:
-      interval: 10s
-    consistency:
-      interval: 30s
+  backup: {interval: 1h, log: {interval: 5s}}

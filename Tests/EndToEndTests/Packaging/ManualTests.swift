@@ -9,8 +9,6 @@ import Testing
             && RealEtcd.isAvailable(.v3_5_30),
         "run scripts/fetch-companions"))
 struct ManualTests {
-    private static let script = "\(Project.root)/Tests/Rigs/Manual/run"
-
     @Test("A reader can follow the task pages with an Imported cluster")
     func imported() async throws { try await follow("imported") }
 
@@ -25,18 +23,24 @@ struct ManualTests {
         .enabled(if: access("/usr/bin/patronictl", X_OK) == 0, "run scripts/setup"))
     func patroni() async throws { try await follow("patroni") }
 
-    private func follow(_ part: String) async throws {
+    @Test("The README shows the manifests of the quickstart, and the report that it prints")
+    func quickstart() async throws { try await run("Quickstart", [], ending: "the quickstart is as in README.md") }
+
+    private func follow(_ part: String) async throws { try await run("Manual", [part], ending: "all pages passed") }
+
+    private func run(_ rig: String, _ arguments: [String], ending: Substring) async throws {
         try await withTemporaryDirectory { directory in
             let log = "\(directory)/log"
             let run = try await ChildProcess.start(
-                Self.script, [ControllerFixture.executable, directory, part], output: log)
+                "\(Project.root)/Tests/Rigs/\(rig)/run", [ControllerFixture.executable, directory] + arguments,
+                output: log)
             defer { run.signal(SIGKILL) }
             let status = try await run.waitForExit(timeout: .seconds(1000))
             let lines = (readTextFile(log) ?? "").split(separator: "\n")
             // The runner of the suites shows only the last lines.
             let step = lines.last { $0.hasPrefix("== ") } ?? ""
             #expect(status == 0, "\(step)\n\(lines.suffix(45).joined(separator: "\n"))")
-            #expect(lines.last == "all pages passed")
+            #expect(lines.last == ending)
         }
     }
 }

@@ -174,7 +174,7 @@ install_controller() {
     on 1 ./install controller "${controller_options[@]}"
 }
 
-# The two commands of the README, on cp1, with a directory in place of the bucket.
+# The two commands of docs/import.md, on cp1, with a directory in place of the bucket.
 protect() { # [OPTION OF THE IMPORT]...
     install_controller
     on 1 install -d -o lodestone -m 700 /mnt/vault

@@ -8,10 +8,10 @@ role='node-role.kubernetes.io/control-plane'
 
 before_first_day() { start_bucket; }
 
-# The two commands of the README, and the printed one on each further node. Renewed certificates follow by themselves.
+# The two commands of docs/import.md, and the printed one on each further node. Renewed certificates follow by themselves.
 story_first_day() {
     local n
-    follow README.md 'Start with the etcd that you have' 1
+    follow docs/import.md 'Import a kubeadm cluster'
     paste_invitations output
     storage=(--from s3://vault --s3-endpoint https://s3.example.com --key-file keys.yaml)
     for n in 1 2 3; do eventually has_current_files "$n"; done

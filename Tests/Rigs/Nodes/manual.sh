@@ -2,10 +2,10 @@
 # The commands of the manual on the machines of machines.sh, and the bucket that they name.
 
 # Runs the shell blocks of one section on cp1, as they are written.
-follow() { # PAGE HEADING [NUMBER OF BLOCKS]
+follow() { # PAGE HEADING
     local commands
-    commands=$(awk -v heading="## $2" -v most="${3:-99}" '/^## / { here = $0 == heading }
-        /^```/ { block = $0 == "```sh"; count += here && block; next } here && block && count <= most' "$project/$1")
+    commands=$(awk -v heading="## $2" '/^## / { here = $0 == heading }
+        /^```/ { block = $0 == "```sh"; next } here && block' "$project/$1")
     printf '\n== %d s, %s\n%s\n' "$SECONDS" "$2" "${commands:?the section has no commands}"
     on 1 bash -ec "$commands" </dev/null 2>&1 | tee "$scratch/output"
 }
