@@ -39,7 +39,9 @@ struct WithdrawalTests {
             member.id = id.text
             for _ in 0..<2 { #expect(try await withdraw() == base) }
             var plan = try await states.plan(at: PastPoint()).plan
-            #expect(plan.backup == good && plan.revision == base + 1 && plan.warning?.contains("withdrawn") == true)
+            #expect(
+                plan.backup == good && plan.revision == base + 1
+                    && plan.warnings.count { $0.contains("withdrawn") } == 2)
             member.isCleared = true
             _ = try await withdraw()
             #expect(try await source.log.reach(behind: base) == base + 2)
@@ -48,11 +50,11 @@ struct WithdrawalTests {
             var point = PastPoint()
             point.backup = wrong.name
             plan = try await states.plan(at: point).plan
-            #expect(plan.revision == base + 2 && plan.warning?.contains("different data") == true)
+            #expect(plan.revision == base + 2 && plan.warnings.contains { $0.contains("different data") })
 
             try await source.record(after: base + 1, through: base + 2)
             plan = try await states.plan(at: PastPoint()).plan
-            #expect(plan.backup == good && plan.revision == base + 2 && plan.warning == nil)
+            #expect(plan.backup == good && plan.revision == base + 2 && plan.warnings.isEmpty)
             point.revision = base + 2
             let joined = point
             await #expect(throws: ArchiveError.self) { try await states.plan(at: joined) }

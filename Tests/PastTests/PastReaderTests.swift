@@ -60,8 +60,8 @@ struct PastReaderTests {
             let points = [PastPoint(revision: revision), PastPoint(time: RecordedCluster.time(of: revision))]
             // This reader keeps the listing with the parts.
             _ = try await reader.content(of: [.all], at: points[0], in: place, limit: 1 << 20) { _ in true }
-            let merger = LogMerger(of: place.cluster, in: place.storage, keys: place.keys)
-            let states = StoredStates(of: "orders", namespace: "default", in: place.storage, keys: place.keys)
+            let merger = LogMerger(of: place.cluster, in: place.storage, keys: place.trust.keys)
+            let states = StoredStates(of: "orders", namespace: "default", in: place.storage, keys: place.trust.keys)
             let before = try await StateFile.write(
                 states.feed(at: points[1]), to: "\(cluster.directory)/before", isSnapshot: false)
             var received = 0
@@ -219,14 +219,12 @@ struct PastReaderTests {
             let refused: [(PastPoint, String)] = [
                 (PastPoint(revision: 8), "revisions 3 to 6, 9 to 10, not revision 8"),
                 (PastPoint(revision: 9, backup: "first"), "revisions 3 to 6, not 9"),
-                (
-                    PastPoint(time: time(7)),
-                    "continues at revision 10 after a gap; use revision 6, or the backup second"
-                ),
+                (PastPoint(time: time(7)), "continues at revision 10 after a gap"),
+                (PastPoint(time: time(7)), "use revision 6, or the backup second"),
                 (PastPoint(time: time(11)), "the change log ends at revision 10"),
-                (PastPoint(time: time(3)), "is before the oldest backup first"),
+                (PastPoint(time: time(3)), "the oldest one has revision 4"),
                 (PastPoint(time: .now + .seconds(86_400)), "is in the future"),
-                (PastPoint(backup: "third"), "no usable backup \"third\""),
+                (PastPoint(backup: "third"), "no backup \"third\""),
             ]
             for (point, words) in refused { await expectRefusal(words) { try await value(point) } }
             var changes = ChangeQuery()
@@ -330,8 +328,7 @@ struct PastReaderTests {
             for point in points {
                 let content = try await read(point)
                 #expect(content.keys.map(\.value) == [Array("new".utf8)] && content.source.backup == older)
-                // Without its manifest, the backup is not known to be the one before a revision or a time.
-                #expect(content.source.warning.contains(newest) || harm == "bad manifest" && point != points[0])
+                #expect(content.source.warnings.contains { $0.contains(newest) })
             }
             await expectRefusal("does not exist at revision 5") {
                 try await cluster.reader().value(RecordedCluster.query("c"), at: PastPoint(), in: cluster.place)

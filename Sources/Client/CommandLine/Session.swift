@@ -110,6 +110,11 @@ public struct Session: Sendable {
         try console.note("\(label) \(ErrorLimit.shortened(warning))")
     }
 
+    /// Prints what a restored state leaves out, and what limits its proof, with one line for each sentence.
+    func warn(ofState sentences: [String]) throws {
+        for sentence in sentences { try warnOnce(sentence) }
+    }
+
     /// Returns an absolute path; a relative one begins at the working directory.
     package func path(_ path: String) -> String {
         path.hasPrefix("/") ? path : "\(workingDirectory)/\(path)"

@@ -106,6 +106,7 @@ struct ChangesCommand: Command {
             (query.since, query.until) = (page.since.point, page.until.point)
             guard !page.hasMore || rest == 0 || page.changes.isEmpty else { continue }
             try text.finish(from: whole.since, to: whole.until, hasMore: page.hasMore)
+            try session.warn(ofState: whole.since.warnings + whole.until.warnings)
             return .success
         }
     }

@@ -46,9 +46,6 @@ struct ChangesText {
         let text = totals.isEmpty ? "no changes" : totals.joined(separator: ", ")
         try console.note("\(text) between \(since.moment) and \(until.moment)")
         if hasMore { try console.note("more keys follow; list all with --limit 0, or give a prefix") }
-        for warning in Set([since.warning, until.warning]).sorted() where !warning.isEmpty {
-            try console.note("warning: \(warning)")
-        }
         if isMasked { try console.note("the values of Secrets are masked; see --reveal") }
         if output == .table, !hasDiffs, !totals.isEmpty { try console.note("--diff shows how the values changed") }
     }

@@ -70,7 +70,7 @@ struct KeysCommand: Command {
                 of: query, prefix: EtcdKey(argument: prefix ?? ""), after: last, revision: revision,
                 limit: min(rest, 200), past: point)
             if point != nil, page.source == nil { throw PastOptions.unsupported }
-            if isFirst { try page.source?.announce(on: session.console) }
+            if isFirst { try page.source?.announce(in: session) }
             (isFirst, point) = (false, page.source?.point)
             try show(page, &widths, session.console)
             (last, revision) = (page.keys.last?.key ?? last, point == nil ? page.revision : nil)

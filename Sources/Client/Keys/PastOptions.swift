@@ -60,8 +60,8 @@ extension PastSource {
     var moment: String { "revision \(revision)" + (time.map { " (\($0.wholeSeconds))" } ?? "") }
 
     /// Says on standard error which state is shown.
-    func announce(on console: Console) throws {
-        try console.note("the state at \(sentence)")
-        if !warning.isEmpty { try console.note("warning: \(warning)") }
+    func announce(in session: Session) throws {
+        try session.console.note("the state at \(sentence)")
+        try session.warn(ofState: warnings)
     }
 }

@@ -81,8 +81,8 @@ struct ValueCommand: Command {
             of: key, in: query, as: showsHistory ? nil : output?.format, revision: revision.map { Int64($0) },
             history: showsHistory ? 50 : 0, isRevealed: isRevealed, past: point)
         if point != nil, part.source == nil { throw PastOptions.unsupported }
-        if showsHistory { return try showHistory(part, session.console) }
-        try part.source?.announce(on: session.console)
+        if showsHistory { return try showHistory(part, in: session) }
+        try part.source?.announce(in: session)
         guard !part.isMasked || part.text != nil || part.bytes != nil else {
             throw CommandFailure("the value of \(key.argument) is masked because it is a Secret; show it with --reveal")
         }
@@ -114,7 +114,8 @@ struct ValueCommand: Command {
         return .success
     }
 
-    private func showHistory(_ content: KeyContent, _ console: Console) throws -> ExitCode {
+    private func showHistory(_ content: KeyContent, in session: Session) throws -> ExitCode {
+        let console: Console = session.console
         var versions = content.history
         if let deleted = content.deleteRevision, versions.first?.modRevision != deleted {
             var deletion = KeyVersion(version: 0, modRevision: deleted)
@@ -135,7 +136,7 @@ struct ValueCommand: Command {
             for line in table.lines(console.paint) { try console.print(line) }
         }
         if !content.historyEnd.isEmpty { try console.note(content.historyEnd) }
-        if let warning = content.source?.warning, !warning.isEmpty { try console.note("warning: \(warning)") }
+        try session.warn(ofState: content.source?.warnings ?? [])
         return .success
     }
 }

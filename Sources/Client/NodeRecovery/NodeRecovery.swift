@@ -257,6 +257,7 @@ struct NodeRecovery {
     }
 
     private func show(_ rows: [NodeRecoveryText.Row]) throws {
+        defer { try? session.warn(ofState: evidence.storage?.plan.warnings ?? []) }
         guard !command.output.isDocument else {
             var document: Value = [:]
             for row in rows { document[row.title.lowercased()] = row.lines.encoded }

@@ -85,7 +85,8 @@ struct NodeRecoveryText {
         return [
             ("Node", ["\(name), described by \(node.file)"]), ("Members", members),
             ("Disk", ["\(node.dataDirectory ?? ""): \(facts.disk.text)"]),
-            ("Storage", [stored] + [evidence.storage?.plan.warning].compactMap(\.self)), ("Findings", findings),
+            ("Storage", [stored] + (command.output.isDocument ? evidence.storage?.plan.warnings ?? [] : [])),
+            ("Findings", findings),
         ]
     }
 

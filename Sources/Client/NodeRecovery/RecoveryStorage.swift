@@ -23,7 +23,9 @@ final class RecoveryStorage: RepairStorage, StoredLine {
     private(set) var members: [EtcdMember] = []
 
     private var options: StateOptions
-    private let feed: (StateOptions, _ isPlanOnly: Bool) -> StatePart.Feed
+    private let feed: (StateOptions, StoredStates?, _ isPlanOnly: Bool) -> StatePart.Feed
+    /// The last listing, in which all plans are made; nil if the controller reads the storage.
+    private var states: StoredStates?
     /// Nil if the controller reads the storage.
     private let place: (location: BackupLocation, keys: BackupKeyring?)?
     var isWritable: Bool { place != nil }
@@ -35,24 +37,26 @@ final class RecoveryStorage: RepairStorage, StoredLine {
         async throws
     {
         let location: BackupLocation = try await given.location(text, cluster: cluster, engine, in: session)
-        let keys: BackupKeyring? = try given.reading.keys(in: session)
-        (options, place, self.session) = (given, (location, keys), session)
-        feed = { $0.feed(at: location, keys: keys, isPlanOnly: $1) }
-        let backups: [BackupManifest] = try await BackupArchive(storage: location.storage).backupsAlone(
-            namespace: location.namespace, cluster: location.cluster
-        ).manifests
-        abandoned = try await HistoryChoice.abandoned(at: location, keys: keys)
+        var listed: StoredStates = try given.states(at: location, in: session)
+        try await listed.list(for: PastPoint())
+        options = given
+        place = (location, listed.trust.keys)
+        self.session = session
+        states = listed
+        feed = { [listed] in $0.feed(of: $1 ?? listed, at: location, isPlanOnly: $2) }
+        let backups: [BackupManifest] = listed.reader.catalog.listing.manifests
+        abandoned = listed.reader.catalog.abandoned
         options.past.incarnation =
             given.past.incarnation ?? location.point.incarnation
             ?? BackupChoice.lastIncarnation(among: backups, abandoned: abandoned ?? [])
         history = Set(backups.compactMap { ClusterID(text: $0.cluster.id) })
-        try await refresh()
+        try await readPlan()
     }
 
     init(of cluster: String, through connection: Connection, _ given: StateOptions, in session: Session) async throws {
         (options, place, self.session) = (given, nil, session)
-        feed = { $0.feed(of: cluster, connection, isPlanOnly: $1) }
-        try await refresh()
+        feed = { $0.feed(of: cluster, connection, isPlanOnly: $2) }
+        try await readPlan()
     }
 
     deinit { for descriptor in descriptors { close(descriptor) } }
@@ -65,10 +69,18 @@ final class RecoveryStorage: RepairStorage, StoredLine {
 
     /// Reads the newest state and the notes again.
     func refresh() async throws {
+        if var listed = states {
+            try await listed.list(for: PastPoint())
+            states = listed
+        }
+        try await readPlan()
+    }
+
+    private func readPlan() async throws {
         var latest: StateOptions = options
         latest.isLatest = true
         var (found, files): (StatePlan, [NodeFileSet]) = (plan, sets)
-        let parts: StatePart.Feed = feed(latest, true)
+        let parts: StatePart.Feed = feed(latest, states, true)
         try await parts { part in
             if case .failure(let error) = part { throw error }
             if case .plan(let plan) = part { found = plan }
@@ -98,6 +110,7 @@ final class RecoveryStorage: RepairStorage, StoredLine {
         latest.isLatest = true
         let (path, file): (String, StateFile) = try await write(latest)
         fetched = (path, file.summary)
+        try session.warn(ofState: file.plan.warnings)
         members = BackupMembers(of: file).candidates.filter(\.isWellFormed)
         // A member is at most one minor release ahead of its cluster.
         if let named = EtcdVersion(file.plan.backup.etcdVersion),
@@ -129,7 +142,7 @@ final class RecoveryStorage: RepairStorage, StoredLine {
     private func write(_ state: StateOptions) async throws -> (String, StateFile) {
         let path: String =
             "\(session.path(options.reading.scratch))/lodestone-recover-\(Hex.encode(RandomBytes.make(count: 8))).db"
-        let file: StateFile = try await StateFile.write(feed(state, false), to: path, isSnapshot: false)
+        let file: StateFile = try await StateFile.write(feed(state, states, false), to: path, isSnapshot: false)
         defer { unlink(path) }
         let descriptor: Int32 = try Files<FileError>.open(path, O_RDONLY)
         descriptors.append(descriptor)
@@ -140,7 +153,7 @@ final class RecoveryStorage: RepairStorage, StoredLine {
     func fetchBackup(to path: String) async throws {
         var only: StateOptions = options
         only.past.backup = plan.backup.name
-        _ = try await StateFile.write(feed(only, false), to: path, isSnapshot: false)
+        _ = try await StateFile.write(feed(only, states, false), to: path, isSnapshot: false)
     }
 
     /// Notes a new cluster before it starts.

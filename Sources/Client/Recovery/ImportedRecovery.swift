@@ -87,7 +87,7 @@ struct ImportedRecovery {
             let own: ShellCommand = "--member \(member) \(place)"
             return (member, record.metadata.command("restore member \(name) \(own) \(plan.arguments(bump: bump))").line)
         }
-        if let warning = plan.warning { try session.warnOnce(warning) }
+        try session.warn(ofState: plan.warnings)
         guard !command.output.isDocument else {
             let documents = steps.map { member, line -> Value in ["member": .string(member), "command": .string(line)] }
             return try session.console.write(command.output.text(of: .array(documents)))

@@ -42,7 +42,7 @@ struct MemberRestoreReport {
         for (name, text) in rows where !text.isEmpty {
             try console.print(console.paint(.dim, name + String(repeating: " ", count: 13 - name.count)) + text.inert)
         }
-        if let warning = plan.warning { try session.warnOnce(warning) }
+        try session.warn(ofState: plan.warnings)
         if let tokenProblem { try session.warnOnce(tokenProblem) }
         if let warning = server?.erasedWarning { try session.warnOnce(warning) }
         try files?.warn(in: session)

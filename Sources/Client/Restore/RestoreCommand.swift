@@ -186,7 +186,7 @@ struct RestoreCommand: Command {
             )
         }
         for line in RestoreFigures(finished).lines(session.console.paint) { try session.console.print(line) }
-        for warning in await choiceWarnings(of: finished, connection) { try session.warnOnce(warning) }
+        try session.warn(ofState: await choiceWarnings(of: finished, connection))
         for line in CopyNotes(cluster: finished).lines { try session.console.note(line) }
         if finished.spec.backup == nil {
             try session.console.note(
@@ -196,8 +196,9 @@ struct RestoreCommand: Command {
         return .success
     }
 
-    /// What the controller has said about its choice of the backup; nothing for a user who may not read events.
+    /// What the controller has said about its choice of the backup; an earlier release says it only in events.
     private func choiceWarnings(of record: EtcdCluster, _ connection: Connection) async -> [String] {
+        if let warnings = record.status.restore?.warnings, !warnings.isEmpty { return warnings }
         var query: RecordQuery = RecordQuery.events(about: EtcdCluster.kind, named: cluster, in: connection.namespace)
         query.fieldSelector? += ",involvedObject.uid=\(record.metadata.uid)"
         let events: [Event] = (try? await connection.client.records(query)) ?? []

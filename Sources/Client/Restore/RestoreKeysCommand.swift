@@ -168,7 +168,7 @@ struct RestoreKeysCommand: Command {
         let text = KeyRestoreText(console: session.console, isComplete: output == .wide, file: file.path)
         if output == .yaml {
             for note in notes { try session.console.note(note) }
-            return try await printManifests(request, query, connection, text)
+            return try await printManifests(request, query, connection, text, in: session)
         }
         var plan = try await connection.client.restore(request, in: query)
         plan.notes += notes
@@ -181,6 +181,7 @@ struct RestoreKeysCommand: Command {
         } else if !isApproved {
             for line in text.lines(of: plan) { try session.console.note(line) }
         }
+        try session.warn(ofState: plan.source?.warnings ?? [])
         guard plan.obstacle.isEmpty else { throw CommandFailure("nothing was changed: \(plan.obstacle)") }
         guard !isFinal else {
             try session.console.note(writes == 0 ? "there is nothing to write" : "nothing was changed (dry run)")
@@ -228,10 +229,12 @@ struct RestoreKeysCommand: Command {
     }
 
     private func printManifests(
-        _ request: KeyRestoreRequest, _ query: RecordQuery, _ connection: Connection, _ text: KeyRestoreText
+        _ request: KeyRestoreRequest, _ query: RecordQuery, _ connection: Connection, _ text: KeyRestoreText,
+        in session: Session
     ) async throws -> ExitCode {
         let (objects, rest) = try await connection.client.manifests(request, in: query, isRevealed: reveals)
         try text.console.write(objects.map(OutputFormat.yaml.text(of:)).joined(separator: "---\n"))
+        try session.warn(ofState: rest.source?.warnings ?? [])
         for line in text.omissions(in: rest, printed: objects.count) { try text.console.note(line) }
         return Self.code(of: rest.entries)
     }

@@ -467,7 +467,7 @@ struct RestoreMemberCommand: Command {
         try report?.list(isDryRun: true, in: session)
         try report?.warn(in: session)
         try await look(as: listed.first { $0.name == member }, among: [], plan, restored: nil, session)
-        if let warning = plan.warning { try session.warnOnce(warning) }
+        try session.warn(ofState: plan.warnings)
     }
 
     private func bump(for plan: StatePlan) -> Int64 {

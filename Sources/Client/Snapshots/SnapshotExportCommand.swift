@@ -94,7 +94,7 @@ struct SnapshotExportCommand: Command {
             session.result?.add(["lockedUntil": end.encoded])
             try session.console.print("Object lock protects this state until \(end).")
         }
-        if let warning = state.plan.warning { try session.warnOnce(warning) }
+        try session.warn(ofState: state.plan.warnings)
     }
 
     private func unpack(_ session: Session) async throws {

@@ -66,27 +66,37 @@ struct StateOptions: Sendable {
         at text: String, cluster: String?, _ engine: HTTPEngine, in session: Session, isPlanOnly: Bool = false
     ) async throws -> StatePart.Feed {
         let location: BackupLocation = try await location(text, cluster: cluster, engine, in: session)
-        return feed(at: location, keys: try reading.keys(in: session), isPlanOnly: isPlanOnly)
+        return feed(of: try states(at: location, in: session), at: location, isPlanOnly: isPlanOnly)
     }
 
-    /// The state from a location that is open.
-    func feed(at location: BackupLocation, keys: BackupKeyring?, isPlanOnly: Bool) -> StatePart.Feed {
+    /// The states at a location that is open.
+    func states(at location: BackupLocation, in session: Session) throws -> StoredStates {
+        var states: StoredStates = StoredStates(
+            of: location.cluster, namespace: location.namespace, in: location.storage,
+            keys: try reading.keys(in: session))
+        states.trust.allowsUnencrypted = allowsUnencrypted
+        states.readsTime = true
+        return states
+    }
+
+    /// The state from the states at a location.
+    func feed(of given: StoredStates, at location: BackupLocation, isPlanOnly: Bool) -> StatePart.Feed {
         var point = point
         point.incarnation = point.incarnation ?? location.point.incarnation
         point.backup = point.backup ?? location.point.backup
-        var states: StoredStates = StoredStates(
-            of: location.cluster, namespace: location.namespace, in: location.storage, keys: keys)
-        (states.sendsNodeFiles, states.continuesBackup, states.readsTime) = (wantsNodeFiles, isLatest, true)
-        states.trust.allowsUnencrypted = allowsUnencrypted
-        let feed: StatePart.Feed = StatePart.verifyingRepeats { [states, point] verifies in
-            var states: StoredStates = states
+        let feed: StatePart.Feed = StatePart.verifyingRepeats { [point] verifies in
+            var states: StoredStates = given
+            states.sendsNodeFiles = wantsNodeFiles
+            states.continuesBackup = isLatest
             states.verifiesFirst = verifies && !isPlanOnly
+            // Retention may have deleted what the listing names.
+            if verifies { states.isListed = false }
             return states.feed(at: point, isPlanOnly: isPlanOnly)
         }
         return { take in
             do {
                 try await feed(take)
-            } catch let error as ArchiveError where error.code == .keyMissing && keys == nil {
+            } catch let error as ArchiveError where error.code == .keyMissing && given.trust.keys == nil {
                 throw ArchiveError(
                     .keyMissing, error.subject, error.detail, remedy: "name their Secret's file with --key-file")
             }

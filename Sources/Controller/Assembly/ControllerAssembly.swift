@@ -42,6 +42,7 @@ public struct ControllerAssembly: Sendable {
     let archives: BackupArchives
     let jobs: JobBoard<TransferProgress, StoredBackup>
     let restores: JobBoard<RestoreProgress, RestoreResult>
+    let looks: JobBoard<Never, RestoreLook>
     let changes: JobBoard<Never, ChangeResult>
     let presence: JobBoard<Never, BackupPresence.Found>
     let chores: JobBoard<Never, RetentionListing>
@@ -125,6 +126,7 @@ public struct ControllerAssembly: Sendable {
         self.spools = spools
         jobs = JobBoard("backups", limit: backupsAtOnce, wakeups: wakeups, logger: logger)
         restores = JobBoard("restores", limit: 2, wakeups: wakeups, logger: logger)
+        looks = JobBoard("plans of restores", limit: 64, wakeups: wakeups, logger: logger)
         changes = JobBoard("changes of members", limit: 1000, wakeups: wakeups, logger: logger)
         presence = JobBoard("checks of backups", limit: 8, wakeups: wakeups, logger: logger)
         chores = JobBoard("removals of backups", limit: 8, wakeups: wakeups, logger: logger)
@@ -209,7 +211,7 @@ public struct ControllerAssembly: Sendable {
             store: store, events: events, access: access, renewals: renewals, local: local,
             installed: installedEtcd, finder: members, membership: membership, observer: observing, probes: probes,
             budget: budget,
-            restores: restores, changes: changes, logs: logs, actuator: { actuator(for: $0, $1) },
+            restores: restores, looks: looks, changes: changes, logs: logs, actuator: { actuator(for: $0, $1) },
             checker: {
                 RolloutChecker(
                     cluster: $0, before: $1, versions: $2, access: access, consistency: consistency, finder: members,
@@ -340,8 +342,8 @@ public struct ControllerAssembly: Sendable {
 
     package var kubernetesProbe: KubernetesProbe { KubernetesProbe(access: access) }
 
-    private var restoreSources: RestoreSources {
-        RestoreSources(store: store, access: access, reach: reach, archives: archives, events: events)
+    var restoreSources: RestoreSources {
+        RestoreSources(store: store, access: access, reach: reach, archives: archives, events: events, looks: looks)
     }
 
     // MARK: Backups
@@ -482,7 +484,7 @@ public struct ControllerAssembly: Sendable {
         } keyring: { [store] in
             try await BackupKeys(store: store).keyring($0, in: $1)
         }
-        past.allKeys = { [store] in try await ClusterKeyring(store: store).all(of: $0, in: $1) }
+        past.trust = { [store] in try await ClusterKeyring(store: store).trust(of: $0, in: $1) }
         return KeyBrowser(
             store: store, finder: members, archives: past, scratch: archives.scratchDirectory,
             landmarks: witness.landmarks

@@ -21,6 +21,7 @@ struct ClusterParts: Sendable {
     let budget: DisruptionKeeper
 
     let restores: JobBoard<RestoreProgress, RestoreResult>
+    let looks: JobBoard<Never, RestoreLook>
     let changes: JobBoard<Never, ChangeResult>
     let logs: JobBoard<ChangeLogPlan.Progress, Int64>
     let actuator: @Sendable (EtcdCluster, ClusterAction) -> ClusterActuator

@@ -36,7 +36,9 @@ extension ShutdownEffect: SharedEffect {
     func perform(for cluster: EtcdCluster, with parts: ClusterParts) async throws {
         switch self {
         case .members(let effect): try await parts.local.executor.perform(effect, for: cluster)
-        case .cancelJobs: if await parts.restores.forget(cluster) { _ = await parts.changes.forget(cluster) }
+        case .cancelJobs:
+            _ = await parts.looks.forget(cluster)
+            if await parts.restores.forget(cluster) { _ = await parts.changes.forget(cluster) }
         case .endChangeLog: _ = await parts.logs.forget(cluster)
         case .keepUsers:
             try await parts.users.keepUnfinishedChange(of: cluster)

@@ -88,7 +88,7 @@ struct RecoveryJob: Job {
             var tried = evidence
             tried.add(candidates, of: cluster, served: served, at: clock.now)
             guard let backup = backups.first(where: { $0.metadata.name == tried.backupName }),
-                let reach = try? await RestoreFallback(sources: sources, cluster: cluster).lastRevision(of: backup)
+                let reach = try? await sources.lastRevision(of: backup, for: cluster)
             else { continue }
             tried.noteLog(reaching: reach)
             evidence = tried

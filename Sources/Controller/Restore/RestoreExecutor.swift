@@ -46,8 +46,8 @@ struct RestoreExecutor: Sendable {
         case .replan: facts.members = try await local.planner.replan(unformed)?.members
         case .choose(let plansFence):
             do {
-                facts.backup = try await reader.checkedBackup(of: cluster)
-                if plansFence { facts.fence = try await local.planner.planFence(of: cluster) }
+                try await reader.choose(for: cluster, noting: &facts)
+                if plansFence, !facts.isLooking { facts.fence = try await local.planner.planFence(of: cluster) }
             } catch  where !(error is CancellationError) {
                 facts.failure = RestoreFailure(error)
             }

@@ -15,6 +15,33 @@ extension RestoreFailure {
         }
     }
 
+    /// Classifies the refusal of a plan; `canGetKey` says whether the record names a Secret to which a key can be added.
+    init(ofPlan error: ArchiveError, canGetKey: Bool) {
+        let problem: String = "\(error.subject): \(error.detail)"
+        switch error.code {
+        case _ where error.needsIncarnation:
+            self.init(
+                "IncarnationUnclear",
+                "\(problem); \(error.remedy), which sets spec.restore.cluster.incarnation of a new EtcdCluster", .over)
+        case .incomplete: self.init("NotRecoverable", error.description, .over)
+        case .contradiction where error.segment != nil: self.init(damagedLog: error)
+        case .unsupportedForm:
+            self.init(
+                "VersionTooOld", "\(error.detail); create a new EtcdCluster with the version of that backup or newer",
+                .over)
+        case .keyMissing where !canGetKey:
+            self.init(
+                "KeyMissing",
+                "\(problem). spec.restore cannot be changed, so restore into a new EtcdCluster, and name the Secret with "
+                    + "the key in --key-secret or spec.restore.encryption.secretRef", .over)
+        default: self.init(error)
+        }
+    }
+
+    init(damagedLog error: ArchiveError) {
+        self.init("LogDamaged", "\(error) Restore an earlier point in time into a new EtcdCluster", .over)
+    }
+
     private init(_ error: ArchiveError) {
         switch error.code {
         case .notFound: self.init("BackupMissing", error.description, .over)

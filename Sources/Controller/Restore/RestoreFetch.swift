@@ -28,120 +28,100 @@ struct RestoreFetch {
         if cluster.recoveredChoice?.isEmpty == true { return try await stageEmpty() }
         if let choice = cluster.recoveredChoice, !choice.isBackup { return try await extract(choice, report) }
         if let snapshot = cluster.spec.restore?.snapshot { return try await takeSnapshot(snapshot, report) }
-        return try await RestoreFallback(sources: sources, cluster: cluster).fetch(restore) { attempt in
-            try await RestoreFetch(cluster: cluster, restore: attempt, local: local, sources: sources, origins: origins)
-                .fetch(report)
-        }
+        let first: RestoreLook? = await sources.takeLook(for: cluster)
+        return try await sources.read(for: cluster, following: restore, first) { try await fetch($0, report) }
     }
 
-    private func fetch(_ report: @escaping Report) async throws -> RestoreResult {
-        guard let storage = restore.storage, let owner = restore.cluster, let namespace = owner.namespace,
-            let incarnation = owner.incarnation
-        else { throw RestoreFailure("BackupUnusable", "the status does not name the chosen backup", .over) }
-        let id = BackupID(
-            cluster: ClusterIncarnation(namespace: namespace, name: owner.name, incarnation: incarnation),
-            name: restore.backup)
-        var source = RestoreSource(storage: storage, id: id, encryption: restore.encryption, copy: restore.copy)
-        let keys = try await sources.keys(of: source, for: cluster)
-        let place = try await sources.archives.place(storage, with: sources.access.secrets(of: cluster))
-        guard var search = try await RestoreSearch(for: cluster, in: source, sources) else {
-            return try await fetch(source, upTo: nil, in: place, keys, report)
-        }
+    /// Stages the state of a plan, and makes another plan if a backup or a segment turns out to be bad.
+    private func fetch(_ first: RestoreLook, _ report: @escaping Report) async throws -> RestoreResult {
+        var look: RestoreLook = first
+        let place: StoragePlace = try await sources.archives.place(
+            look.source.storage, with: sources.access.secrets(of: cluster))
         while true {
-            let choice: StateSearch.Choice = try await search.find()
-            source.id = choice.backup.id
+            var staged: StagedSnapshot?
             do {
-                var result: RestoreResult = try await fetch(source, upTo: choice.revision, in: place, keys, report)
-                if source.id != id { result.choice = source.chosen(with: DataFigures()) }
-                // The records follow the log with a delay, so they do not show every change that a copy lacks.
-                let mayLag: Bool = !source.copy.isEmpty && cluster.spec.restore?.latest == true
-                let lag: String? = mayLag ? "the copy \(source.copy) is read, which may lack the last changes" : nil
-                let notes: [String] = [lag, choice.note].compactMap(\.self)
-                if !notes.isEmpty { sources.events.warning(cluster, "BackupChosen", notes.joined(separator: "; ")) }
+                let fetched: StagedSnapshot = try await fetchBackup(of: look, in: place, report)
+                staged = fetched
+                let result: RestoreResult = try await replay(look, on: fetched, in: place, report)
+                for (index, warning) in (result.choice?.warnings ?? []).enumerated() {
+                    let isDoubt: Bool = index == 0 && look.choice.backup.isInDoubt
+                    sources.events.warning(cluster, isDoubt ? "BackupInDoubt" : "BackupChosen", warning)
+                }
                 return result
-            } catch let bad as BadBackup {
-                try search.passBy(choice.backup, because: bad.error)
+            } catch let error as ArchiveError {
+                look =
+                    try await staged == nil ? look.passingBackup(because: error) : look.passingSegment(because: error)
             }
         }
     }
 
-    /// The bytes of a backup cannot be fetched.
-    private struct BadBackup: Error {
-        let error: ArchiveError
-    }
+    /// The part of the phase that fetches the backup.
+    private var share: Double { cluster.spec.restore?.isRewritten ?? false ? 0.4 : 0.7 }
 
-    /// Stages a backup, with the changes up to a revision; nil for exactly the backup.
-    private func fetch(
-        _ source: RestoreSource, upTo target: Int64?, in place: StoragePlace, _ keys: BackupKeyring?,
-        _ report: @escaping Report
-    ) async throws -> RestoreResult {
-        let id: BackupID = source.id
-        let share = cluster.spec.restore?.isRewritten ?? false ? 0.4 : 0.7
-        let staged: StagedSnapshot
-        do {
-            staged = try await local.staging.stage(.backup(id, in: place, keys: keys), for: cluster) {
-                received, expected in
-                report(
-                    share * Double(received) / Double(max(1, expected)),
-                    received >= expected ? "verifying \(id.name)" : "fetching \(id.name)")
-            }
-        } catch let error as ArchiveError where target != nil {
-            throw BadBackup(error: error)
+    private func fetchBackup(of look: RestoreLook, in place: StoragePlace, _ report: @escaping Report) async throws
+        -> StagedSnapshot
+    {
+        let id: BackupID = look.choice.backup.id
+        let staged: StagedSnapshot = try await local.staging.stage(
+            .backup(id, in: place, keys: look.keys), for: cluster
+        ) {
+            [share] received, expected in
+            report(
+                share * Double(received) / Double(max(1, expected)),
+                received >= expected ? "verifying \(id.name)" : "fetching \(id.name)")
         }
         try requireLogin(staged.users, of: id.name)
-        guard let manifest = staged.manifest else { return RestoreResult() }
-        if !manifest.doubt.isEmpty {
-            sources.events.warning(cluster, "BackupInDoubt", "the backup \(manifest.name) was \(manifest.doubt)")
-        }
-        var replayed = try await replay(manifest, upTo: target, in: place, keys) { part in
-            report(share + (1 - share) * part, "replaying the change log")
-        }
-        // The changes are replayed first: they can bring the first keys of Kubernetes, and a raise would compact the
-        // versions by which changes of another history are recognized.
-        let revision = replayed?.content.revision ?? manifest.content.revision
-        let isKubernetes = replayed.map(\.isKubernetes) ?? staged.isKubernetes
-        guard let bump = await defaultBump(of: source, at: revision, isKubernetes: isKubernetes) else {
-            return RestoreResult(backup: DataFigures(manifest), replayed: DataFigures(replayed))
-        }
-        report(0.9, "raising the revision by \(bump)")
-        replayed = try await local.staging.replay(
-            SnapshotChanges(
-                of: id.cluster, in: place, keys: keys, to: .revision(revision), etcdVersion: manifest.etcdVersion,
-                revisionBump: bump, base: revision), for: cluster
-        ) { _ in }
-        return RestoreResult(backup: DataFigures(manifest), replayed: DataFigures(replayed), revisionBump: bump)
+        return staged
     }
 
-    /// Replays the change log on the fetched backup, up to a revision.
+    /// Replays the segments of a plan on its fetched backup, and raises the revision.
     private func replay(
-        _ manifest: BackupManifest, upTo target: Int64?, in place: StoragePlace, _ keys: BackupKeyring?,
-        _ report: @escaping @Sendable (Double) -> Void
-    ) async throws -> SnapshotFigures? {
-        guard let wish = cluster.spec.restore, wish.isRewritten else { return nil }
-        let own = manifest.content.revision
-        if wish.latest, target == own, wish.revisionBump ?? 0 == 0 { return nil }
-        do {
-            return try await local.staging.replay(
-                SnapshotChanges(
-                    of: manifest.id.cluster, in: place, keys: keys, to: .revision(target ?? own),
-                    etcdVersion: manifest.etcdVersion, revisionBump: wish.revisionBump ?? 0, base: own),
-                for: cluster, progress: report)
-        } catch let error as ArchiveError where error.code == .incomplete {
-            throw RestoreFailure("NotRecoverable", "\(error)", .over)
-        } catch let error as ArchiveError where error.code == .contradiction {
-            throw RestoreFailure.damagedLog(error)
+        _ look: RestoreLook, on staged: StagedSnapshot, in place: StoragePlace, _ report: @escaping Report
+    )
+        async throws -> RestoreResult
+    {
+        guard let manifest = staged.manifest, let wish = cluster.spec.restore else { return RestoreResult() }
+        let revision: Int64 = look.choice.revision
+        var changes: SnapshotChanges = SnapshotChanges(
+            of: manifest.id.cluster, in: place, keys: look.keys, to: .revision(revision),
+            etcdVersion: manifest.etcdVersion, revisionBump: wish.revisionBump ?? 0)
+        changes.segments = Dictionary(
+            look.choice.route.objects.map { ($0.key.components.last ?? "", $0.byteCount) }, uniquingKeysWith: max)
+        changes.backup = look.choice.backup
+        changes.kept = look.found.reader.kept
+        var replayed: SnapshotFigures?
+        let isUnchanged: Bool = wish.latest && revision == manifest.content.revision && changes.revisionBump == 0
+        if wish.isRewritten, !isUnchanged {
+            replayed = try await local.staging.replay(changes, for: cluster) { [share] part in
+                report(share + (1 - share) * part, "replaying the change log")
+            }
         }
+        var chosen: ChosenBackup = look.chosen
+        if let doubt = replayed?.doubt { chosen.warnings.append(doubt) }
+        // The changes are replayed first: they can bring the first keys of Kubernetes, and a raise would compact the
+        // versions by which changes of another history are recognized.
+        let isKubernetes: Bool? = replayed.map(\.isKubernetes) ?? staged.isKubernetes
+        let bump: Int64? = await defaultBump(of: manifest.id.cluster, at: revision, isKubernetes: isKubernetes)
+        if let bump {
+            report(0.9, "raising the revision by \(bump)")
+            changes.revisionBump = bump
+            changes.segments = [:]
+            replayed = try await local.staging.replay(changes, for: cluster) { _ in }
+        }
+        var result: RestoreResult = RestoreResult(
+            backup: DataFigures(manifest), replayed: DataFigures(replayed), revisionBump: bump)
+        result.choice = chosen
+        return result
     }
 
     /// By how much to raise a restored revision if the record does not say it; nil to keep it.
     ///
     /// The source can have served later revisions at any time since. A trial restore has no clients, and a recovery makes
     /// the decision itself. An agent of an earlier release does not say whether the data is that of Kubernetes.
-    private func defaultBump(of source: RestoreSource, at revision: Int64, isKubernetes: Bool?) async -> Int64? {
+    private func defaultBump(of owner: ClusterIncarnation, at revision: Int64, isKubernetes: Bool?) async -> Int64? {
         guard cluster.spec.restore?.revisionBump == nil, !cluster.isDrill, cluster.recoveredChoice == nil else {
             return nil
         }
-        let owner = source.id.cluster
         let record = try? await store.get(EtcdCluster.self, named: owner.name, in: owner.namespace)
         return RevisionRaise(
             mayBeBehind: true, keepsEndpoints: false, isKubernetes: isKubernetes ?? true,

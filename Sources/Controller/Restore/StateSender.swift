@@ -99,22 +99,21 @@ package struct StateSender: Sendable {
         }
         var states = StoredStates(
             of: query.cluster, namespace: query.namespace,
-            in: try await archives.storage(place, with: access.secrets(of: cluster)),
-            keys: try await ClusterKeyring(store: store).all(
-                of: query.cluster, in: query.namespace, and: named?.status.encryption))
+            in: try await archives.storage(place, with: access.secrets(of: cluster)), keys: nil)
+        states.trust = try await ClusterKeyring(store: store).trust(
+            of: query.cluster, in: query.namespace, and: named?.status.encryption)
+        states.reader.catalog.record = cluster.metadata.uid
         (states.sendsNodeFiles, states.sendsNotes) = (query.includesNodeFiles, query.includesWarnings)
         states.verifiesFirst = query.verifiesFirst
-        states.recorded = { [cluster] in
+        states.reader.catalog.recorded = { [cluster] in
             RecordedHistory(of: cluster, $0, in: place, isCopy: copy != nil, among: records)
         }
-        if let copy {
-            states.origin = "the first storage does not give this state, so the copy \(copy.name) is read"
-        }
+        states.reader.catalog.copy = copy?.name
         states.seenRevision = max(cluster.status.revision ?? 0, cluster.history?.highestRevision ?? 0)
 
         // The backups of an Imported cluster follow whatever answers at its endpoints, also a member that started empty.
         if cluster.spec.provider == .imported { cluster.status.incarnation = cluster.status.clusterID }
-        states.present = cluster.status.incarnation.isEmpty ? nil : cluster.acceptedIncarnation
+        states.reader.catalog.present = cluster.status.incarnation.isEmpty ? nil : cluster.acceptedIncarnation
         return states
     }
 }

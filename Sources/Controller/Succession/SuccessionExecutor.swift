@@ -16,7 +16,7 @@ struct SuccessionExecutor: Sendable {
         do {
             switch effect {
             case .findSource:
-                facts.source = try await reader.source(of: cluster)
+                try await reader.findSource(of: cluster, noting: &facts)
                 guard cluster.spec.restore?.inherit == true else { return }
                 facts.untrusted = facts.source?.untrustedFields(for: cluster) ?? []
             case .readHeritage(let source): facts.heritage = try await reader.heritage(of: source, for: cluster)

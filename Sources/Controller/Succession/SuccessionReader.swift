@@ -11,33 +11,42 @@ struct SuccessionReader: Sendable {
     let sources: RestoreSources
     let hosts: HostBoard
 
-    /// The source of a cluster; nil if neither a restore nor a migration fills it.
+    /// Finds the source of a cluster; it has none if neither a restore nor a migration fills it.
     ///
     /// - Throws: `RestoreFailure`, `ArchiveError`, `StoreError`.
-    func source(of cluster: EtcdCluster) async throws -> CopySource? {
+    func findSource(of cluster: EtcdCluster, noting facts: inout SuccessionFacts) async throws {
+        guard let wish = cluster.spec.restore, wish.snapshot == nil, wish.migrationRef == nil else {
+            facts.source = try await sourceWithoutBackup(of: cluster)
+            return
+        }
+        guard let look = try await sources.firstLook(for: cluster) else {
+            facts.isLooking = true
+            return
+        }
+        let manifest: BackupManifest = look.choice.backup
+        let owner: ClusterIncarnation = manifest.id.cluster
+        let isNear: Bool = owner.namespace == cluster.metadata.namespace
+        let record: EtcdCluster? =
+            isNear ? try await store.find(EtcdCluster.self, named: owner.name, in: owner.namespace) : nil
+        var source: CopySource = CopySource(
+            manifest, record: record?.metadata.uid == cluster.metadata.uid ? nil : record)
+        source.sharesSecrets = isNear
+        source.storage = look.source.storage
+        facts.source = source
+    }
+
+    private func sourceWithoutBackup(of cluster: EtcdCluster) async throws -> CopySource? {
         let namespace = cluster.metadata.namespace
         if let snapshot = cluster.spec.restore?.snapshot {
             var settings = SourceSettings()
             settings.makeRoom(for: snapshot.size)
             return CopySource(name: snapshot.title, settings: settings)
         }
-        guard cluster.spec.restore != nil, cluster.spec.restore?.migrationRef == nil else {
-            let migrations = try await store.list(EtcdMigration.self, in: namespace)
-            guard let migration = CopySource.migration(to: cluster, among: migrations) else { return nil }
-            let record = try await store.find(EtcdCluster.self, named: migration.spec.sourceRef.name, in: namespace)
-            let gateways = record?.networkEndpoint == nil ? [] : try await store.list(EtcdGateway.self, in: namespace)
-            return CopySource(of: migration, record: record, gateways: gateways)
-        }
-        let (backup, manifest) = try await RestoreFallback(sources: sources, cluster: cluster).read { backup in
-            let archive = try await sources.archives.archive(backup.storage, with: sources.access.secrets(of: cluster))
-            return (backup, try await archive.manifest(of: backup.id))
-        }
-        let owner = backup.id.cluster
-        let isNear = owner.namespace == namespace
-        let record = isNear ? try await store.find(EtcdCluster.self, named: owner.name, in: namespace) : nil
-        var source = CopySource(manifest, record: record?.metadata.uid == cluster.metadata.uid ? nil : record)
-        (source.sharesSecrets, source.storage) = (isNear, backup.storage)
-        return source
+        let migrations = try await store.list(EtcdMigration.self, in: namespace)
+        guard let migration = CopySource.migration(to: cluster, among: migrations) else { return nil }
+        let record = try await store.find(EtcdCluster.self, named: migration.spec.sourceRef.name, in: namespace)
+        let gateways = record?.networkEndpoint == nil ? [] : try await store.list(EtcdGateway.self, in: namespace)
+        return CopySource(of: migration, record: record, gateways: gateways)
     }
 
     func heritage(of source: CopySource, for cluster: EtcdCluster) async throws -> Heritage {

@@ -58,8 +58,10 @@ public struct ArchiveError: RetryAdvice, Sendable, Equatable, CustomStringConver
     public let remedy: String
     /// The pause that the storage has asked for; nil if it has named none.
     public internal(set) var retryAfter: Duration?
-    /// Whether a segment of the change log could not be read.
-    package internal(set) var isOfLog: Bool = false
+    /// The segment of the change log that could not be read; nil if the error has another cause.
+    package internal(set) var segment: LogSegmentName?
+    /// Whether a person must choose the incarnation.
+    package internal(set) var needsIncarnation: Bool = false
     /// Whether a server has answered that it will not serve this request, so that it is not just down or busy.
     var isRefusal: Bool = false
 

@@ -42,7 +42,8 @@ struct PastChanges {
         let found = try await KeyIndex.page(from: keys.firstKey ?? [], limit: keys.limit, of: subject, in: &index) {
             var window = KeyWindow<Item>(from: $0, budget: budget)
             try await session.replay(
-                segments, .keys(with: prefix, from: window.start), after: since.revision, through: until.revision
+                segments, .keys(with: prefix, from: window.start), of: since, after: since.revision,
+                through: until.revision
             ) { event in
                 guard query.isSingleKey ? event.isOf(prefix) : event.key.begins(with: prefix),
                     isWanted?(Array(event.key)) ?? true
@@ -52,7 +53,9 @@ struct PastChanges {
             return KeyIndex(window, of: subject) { $0 }
         }
         var answer = StoredChanges()
-        (answer.page.since, answer.page.until, answer.page.hasMore) = (since.source, until.source, found.hasMore)
+        (answer.page.since, answer.page.until, answer.page.hasMore) = (
+            session.source(of: since), until.source, found.hasMore
+        )
         answer.page.changes = found.items.map { key, item in
             var change = ChangedKey()
             (change.key, change.change, change.writes) = (EtcdKey(key), item.change, item.writes)
@@ -107,7 +110,9 @@ struct PastChanges {
         let last = segments.filter { name in
             present.contains { name.after < $0.revision && $0.revision <= name.through }
         }
-        try await session.replay(last, after.selection, after: since.revision, through: answer.page.until.revision) {
+        try await session.replay(
+            last, after.selection, of: since, after: since.revision, through: answer.page.until.revision
+        ) {
             after.add($0)
         }
         if !former.isEmpty { try await session.replay(since, before.selection) { before.add($0) } }

@@ -39,15 +39,13 @@ struct PastHistory {
         try await addTimes()
         let end = try await search()
         let missing = gaps.isEmpty ? "" : "the changes of \(PastCatalog.text(of: gaps.reversed())) are not stored"
-        let passed: [String] = session.rejected.map {
-            "the backup \($0.backup.name) cannot be used (\($0.error.detail))"
-        }
+        let passed: [String] = session.informed.catalog.leftOut(of: session.place.cluster)
         answer.historyEnd = (doubts + passed + [missing, end]).filter { !$0.isEmpty }.joined(separator: "; ")
         answer.history = Array(versions.prefix(limit + 1))
         guard known.history.isEmpty else { return answer }
         guard let first = versions.first else {
             // The key may be in that backup.
-            if let error = session.rejected.first?.error { throw error }
+            if let error = session.reader.catalog.badBackups.values.first { throw error }
             let rest = answer.historyEnd.isEmpty ? "" : "; \(answer.historyEnd)"
             throw KeyReadingError(
                 .notFound, "the key \(EtcdKey(key)) was not found up to revision \(revision)\(rest)", isKeyAbsent: true)

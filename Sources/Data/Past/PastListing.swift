@@ -49,6 +49,7 @@ struct PastListing {
                 page.directories.append(directory)
             }
         }
+        page.source = session.source(of: state)
         page.hasMore = found.hasMore
         if found.hasMore, query.delimiter != nil { page.next = found.items.last.map { EtcdKey($0.key) } }
         return page
@@ -107,7 +108,7 @@ struct PastListing {
         }
         let keys = window.sorted.map(\.value)
         let used = Set(keys.map(\.lease)).subtracting([0])
-        guard !used.isEmpty else { return PastContent(source: state.source, keys: keys, leases: [:]) }
+        guard !used.isEmpty else { return PastContent(source: session.source(of: state), keys: keys, leases: [:]) }
         if let name = trail.next(among: session.index), let next = try? await session.queue([name]).next() {
             noted += trail.notes(in: next)
         }
@@ -115,7 +116,8 @@ struct PastListing {
         for note in noted where note.revision <= state.revision || leases[note.id] == nil {
             leases[note.id] = note.timeToLive ?? leases[note.id]
         }
-        return PastContent(source: state.source, keys: keys, leases: leases.filter { used.contains($0.key) })
+        return PastContent(
+            source: session.source(of: state), keys: keys, leases: leases.filter { used.contains($0.key) })
     }
 }
 

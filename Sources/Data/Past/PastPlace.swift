@@ -6,10 +6,10 @@ package struct PastPlace: Sendable {
     package let cluster: ClusterIncarnation
     /// The storage with its backups and its change log.
     package let storage: any BackupStorage
-    /// The keys of the change log, and of backups without keys of their own.
-    package let keys: BackupKeyring?
-    /// The keys of all Secrets that the cluster has used, if they are known.
-    package var allKeys: BackupKeyring?
+    /// What the objects must prove, with the keys of the change log and of backups without keys of their own.
+    package var trust: StorageTrust
+    /// The uid of the cluster's record; nil without one.
+    package var record: String?
     /// Reads the keys that the record of a backup names, by the stored name of the backup.
     package var keysOfBackup: @Sendable (String) async throws -> BackupKeyring? = { _ in nil }
     /// The names of the records of backups, by their stored names.
@@ -18,6 +18,8 @@ package struct PastPlace: Sendable {
     package var copy: String?
     /// Whether another storage can be asked if this one has no backup.
     package var hasAlternative: Bool = false
+    /// Whether the incarnation is only that of a record which may be older than a choice in the storage.
+    package var isImplied: Bool = false
     package var recorded: RecordedHistory = RecordedHistory()
     /// How long the recorder needs to store a change; zero if no changes are recorded.
     package var patience: Duration = .zero
@@ -26,10 +28,27 @@ package struct PastPlace: Sendable {
 
     /// Creates the place of a cluster that does not answer.
     package init(_ cluster: ClusterIncarnation, in storage: any BackupStorage, keys: BackupKeyring?) {
-        (self.cluster, self.storage, self.keys) = (cluster, storage, keys)
+        self.cluster = cluster
+        self.storage = storage
+        trust = StorageTrust(keys: keys)
     }
 
-    var log: ChangeLog { ChangeLog(of: cluster, in: storage, keys: allKeys ?? keys) }
+    /// A reader that has not listed the storage yet.
+    var reader: StateReader {
+        var reader: StateReader = StateReader(of: cluster.name, namespace: cluster.namespace, in: storage, trust: trust)
+        reader.catalog.record = record
+        return reader
+    }
+
+    /// The wish for a point in this incarnation; a named backup is the only one that is read.
+    func wish(for point: PastPoint) -> StateWish {
+        var wish: StateWish = StateWish(point)
+        wish.point.incarnation = cluster.incarnation
+        wish.point.backup = recordNames.first { $0.value == point.backup }?.key ?? point.backup
+        wish.insists = true
+        wish.isImplied = isImplied
+        return wish
+    }
 
     /// The name of a backup for people: that of its record, if it has one.
     func name(of backup: BackupManifest) -> String { recordNames[backup.name] ?? backup.name }

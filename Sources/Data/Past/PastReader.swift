@@ -39,6 +39,7 @@ package final class PastReader: Sendable {
     }
 
     private static let places: Int = 2
+    private static let mostAttempts: Int = 6
 
     private let scratch: Scratch
     private let limits: Limits
@@ -70,9 +71,7 @@ package final class PastReader: Sendable {
     {
         try await reading(place) { [limits] session in
             try await session.list()
-            if place.hasAlternative, session.catalog.backups.isEmpty {
-                throw KeyReadingError(.notFound, "\(place.storage.location) has no backup of \(place.cluster)")
-            }
+            try StateFinder(session: session).requireIncarnation(mayBeEmpty: !place.hasAlternative)
             let end: Int64 = session.settledEnd
             if live?.history.last.map({ $0.modRevision - 1 > end }) ?? true { try await session.catchUp() }
             var known = live ?? StoredKey()
@@ -131,26 +130,27 @@ package final class PastReader: Sendable {
                 if error is ArchiveError { session.memory.listed = nil }
                 result = .failure(error)
             }
-            // The next request must see the backups that this one has passed by.
-            if !session.rejected.isEmpty { session.memory.listed = nil }
+            // The next request must see the objects that this one has passed by.
+            if session.reader.catalog.hasFaults { session.memory.listed = nil }
+            session.memory.reader = session.reader
             await session.finish()
             self.keep(session.memory, as: name)
             return try result.get()
         }
     }
 
-    /// Reads again without a backup that cannot be opened, because an older one and the log may give the same state.
+    /// Reads again without a bad backup or segment, because other objects may give the same state.
     @concurrent private static func passingDamage<Answer: Sendable>(
         _ session: PastSession, _ read: @concurrent @Sendable (PastSession) async throws -> Answer
     ) async throws -> Answer {
-        while true {
-            let known: Int = session.rejected.count
+        for _ in 1..<mostAttempts {
             do {
                 return try await read(session)
-            } catch  where !(error is CancellationError) {
-                guard session.rejected.count > known, known < 3 else { throw error }
+            } catch let error as ArchiveError {
+                try session.passBy(error)
             }
         }
+        return try await read(session)
     }
 
     private func take(_ name: String) -> PastMemory {

@@ -6,29 +6,25 @@ import Threads
 /// What is kept of one incarnation between requests, so that further pages and values are quick.
 struct PastMemory: Sendable {
     var catalog: PastCatalog = PastCatalog(backups: [], segments: [])
-    /// The backups that are read only by their names.
-    var withdrawn: [BackupManifest] = []
-    /// The search in the last listing; nil if there was none.
-    var search: StateSearch?
-    /// When the storage was listed; nil if it was not.
+    /// The reader of the last listing; nil if there was none.
+    var reader: StateReader?
+    /// When the storage was listed; nil if the listing must not be used again.
     var listed: ContinuousClock.Instant?
-    /// The backups that the listing could not use.
-    var unreadable: [BackupListing.Unusable] = []
     var backup: OpenBackup?
-    /// The times of the segments that were read; a segment never changes.
-    var times: [LogSegmentName: SegmentTimes] = [:]
     var keys: KeyIndex<PastListing.Item>?
     var changes: KeyIndex<PastChanges.Item>?
+    /// Why the changes of a state may be those of another cluster, because an index answers without reading them again.
+    var doubt: (subject: [String], sentence: String)?
     /// The last key that was read, because a long value is sent in parts.
     var value: (subject: [String], write: KeyValue)?
 }
 
-/// A state of a cluster: a backup, and the segments that lead from it to a revision.
+/// A state of a cluster: its plan, and what the answer says about it.
 struct PastState: Sendable {
-    let backup: BackupManifest
-    let segments: [LogSegmentName]
+    let choice: StateChoice
     var source: PastSource
 
+    var backup: BackupManifest { choice.backup }
     var revision: Int64 { source.revision }
     /// What distinguishes this state from others of the incarnation.
     var subject: [String] { [backup.stored.sha256, "\(revision)"] }
@@ -44,16 +40,21 @@ final class PastSession {
     private var opening: (backup: BackupManifest, task: Task<OpenBackup, any Error>)?
     private(set) var isListed: Bool = false
     private var isAsked: Bool = false
-    /// The backups that could not be opened during this request.
-    private(set) var rejected: [(backup: BackupManifest, error: ArchiveError)] = []
+    /// The backup that could not be opened last.
+    private var unopened: BackupManifest?
+    private(set) var reader: StateReader
+    private(set) var index: SegmentIndex = SegmentIndex()
 
     var catalog: PastCatalog { memory.catalog }
-    var index: SegmentIndex { memory.search?.segments ?? SegmentIndex() }
     /// The revision after which the recorder may still bring changes.
     var settledEnd: Int64 { catalog.end(settledAt: .now - place.patience) }
 
     init(_ place: PastPlace, _ memory: PastMemory, scratch: PastReader.Scratch) {
-        (self.place, self.memory, self.scratch) = (place, memory, scratch)
+        self.place = place
+        self.memory = memory
+        self.scratch = scratch
+        reader = memory.reader ?? place.reader
+        index = reader.catalog.segments(of: place.cluster)
     }
 
     // MARK: Listing
@@ -61,29 +62,63 @@ final class PastSession {
     /// Lists the storage, once in a request.
     func list() async throws {
         guard !isListed else { return }
-        let listing = try await BackupArchive(storage: place.storage).backups(of: place.cluster)
-        (memory.unreadable, memory.withdrawn) = (listing.unusable, listing.withdrawn)
-        var search: StateSearch = StateSearch(in: listing, place.log, subject: place.storage.location)
-        for (backup, error) in rejected { try search.reject(backup, because: error) }
-        memory.search = search
-        take(search.segments, beside: listing.backups.filter { backup in !rejected.contains { $0.backup == backup } })
-        (isListed, memory.listed) = (true, .now)
+        var fresh: StateReader = place.reader
+        var wish: StateWish = place.wish(for: PastPoint())
+        // The listing also serves later requests, whose incarnation may be implied.
+        wish.isImplied = true
+        try await fresh.list(for: wish)
+        fresh.takeTimes(from: reader, of: place.cluster)
+        reader = fresh
+        takeListing()
+        isListed = true
+        memory.listed = .now
     }
 
-    /// The search that restores use too, with what is known about the end of the log.
-    var search: StateSearch {
-        var search: StateSearch =
-            memory.search ?? StateSearch(in: BackupListing(), place.log, subject: place.storage.location)
-        search.recorded = place.recorded
-        if let present, present.revision <= catalog.end { search.recorded.progress = present }
-        return search
+    /// Makes the plan that restores use too, with what is known about the end of the log.
+    func find(_ wish: StateWish, with search: TimeSearch = TimeSearch()) async throws -> StateChoice {
+        var next: StateReader = informed
+        defer {
+            reader = next
+            if next.catalog.hasFaults { takeListing() }
+        }
+        return try await next.find(wish, with: search)
     }
 
-    private func take(_ objects: SegmentIndex, beside backups: [BackupManifest]) {
-        let unusable: [BackupManifest] = rejected.map(\.backup) + memory.unreadable.compactMap(\.manifest)
-        memory.search?.segments = objects
-        memory.catalog = PastCatalog(backups: backups, unusable: unusable, segments: objects.names)
-        memory.times = memory.times.filter { objects.object(of: $0.key) != nil }
+    /// The reader with the knowledge of this request.
+    var informed: StateReader {
+        var known: RecordedHistory = place.recorded
+        if let present, present.revision <= catalog.end { known.progress = present }
+        var informed: StateReader = reader
+        informed.catalog.recorded = { [known] _ in known }
+        informed.catalog.present = place.cluster.incarnation
+        informed.catalog.copy = place.copy
+        return informed
+    }
+
+    /// Notes the backup or the segment that has failed, so that the next plan passes it by.
+    ///
+    /// - Throws: The error, if no other object can help.
+    func passBy(_ error: ArchiveError) throws(ArchiveError) {
+        let backup: BackupManifest? = unopened.take()
+        memory.listed = nil
+        // Retention may have deleted what an earlier listing names.
+        guard isListed || backup == nil && error.segment == nil else { return }
+        if let backup {
+            try reader.catalog.reject(backup.id, because: error)
+        } else {
+            try reader.catalog.rejectSegment(of: place.cluster, because: error)
+        }
+        takeListing()
+    }
+
+    private func takeListing() {
+        let known: StateCatalog = reader.catalog
+        let whole: Set<BackupID> = Set(known.listing.backups.map(\.id)).subtracting(known.badBackups.keys)
+        let all: [BackupManifest] = known.manifests(of: place.cluster)
+        index = known.segments(of: place.cluster)
+        memory.catalog = PastCatalog(
+            backups: all.filter { whole.contains($0.id) }, unusable: all.filter { !whole.contains($0.id) },
+            segments: index.names)
     }
 
     /// Waits until the log has the changes that the cluster has now, if the cluster answers and is recorded.
@@ -96,7 +131,10 @@ final class PastSession {
         let deadline = ContinuousClock.now + place.patience
         while settledEnd < revision, ContinuousClock.now < deadline {
             try await Task.sleep(for: .milliseconds(500))
-            take(try await place.log.index(), beside: catalog.backups)
+            var next: StateReader = reader
+            try await next.listLog(of: place.cluster)
+            reader = next
+            takeListing()
         }
     }
 
@@ -104,7 +142,7 @@ final class PastSession {
 
     /// Reads segments in the given order.
     func queue(_ names: some Sequence<LogSegmentName>, _ selection: LogSegment.Selection = .times) -> SegmentReader {
-        SegmentReader(names, in: index, of: place.log, selecting: selection)
+        reader.segments(names, in: index, of: place.cluster, selecting: selection)
     }
 
     /// Begins to open a backup while the log is read.
@@ -116,7 +154,7 @@ final class PastSession {
         let task = Task { [place, scratch] in
             let keys =
                 backup.stored.encryption == nil
-                ? nil : try await place.keysOfBackup(backup.name) ?? place.allKeys ?? place.keys
+                ? nil : try await place.keysOfBackup(backup.name) ?? place.trust.keys
             return try await BlockingTask.run {
                 try await OpenBackup(
                     backup, in: place.storage, keys: keys, scratch: scratch.directory, requireRoom: scratch.requireRoom)
@@ -136,8 +174,7 @@ final class PastSession {
                     task.cancel()
                 }
             } catch let error as ArchiveError where error.mayBeOfOneObject {
-                rejected.append((backup, error))
-                (isListed, memory.listed) = (false, nil)
+                unopened = backup
                 throw error
             }
         }
@@ -154,6 +191,19 @@ final class PastSession {
         memory.backup = try? await task.value
     }
 
+    /// Checks that a segment is of the same cluster as the backup of a state.
+    func check(_ segment: LogSegment, of state: PastState, by writers: inout WriterTrail) throws(ArchiveError) {
+        try writers.add(segment)
+        if let doubt = writers.doubt { memory.doubt = (state.subject, doubt) }
+    }
+
+    /// What an answer says about a state, once its segments are read.
+    func source(of state: PastState) -> PastSource {
+        var source: PastSource = state.source
+        if let doubt = memory.doubt, doubt.subject == state.subject { source.warnings.append(doubt.sentence) }
+        return source
+    }
+
     /// Calls `body` with the events that lead to a state, in the order of their revisions.
     ///
     /// The selection saves copies of the log; `body` also gets the other events of the backup.
@@ -165,18 +215,22 @@ final class PastSession {
             if record.revision.main <= state.revision { body(PastEvent(record)) }
         }
         try await replay(
-            state.segments, selection, after: state.backup.content.revision, through: state.revision, notes: notes, body
+            state.choice.route.segments, selection, of: state, after: state.backup.content.revision,
+            through: state.revision, notes: notes, body
         )
     }
 
     /// Calls `body` with the events of some revisions of the log, each once, although segments can overlap.
     func replay(
-        _ segments: [LogSegmentName], _ selection: LogSegment.Selection, after start: Int64, through end: Int64,
+        _ segments: [LogSegmentName], _ selection: LogSegment.Selection, of state: PastState, after start: Int64,
+        through end: Int64,
         notes: (LogSegment) -> Void = { _ in }, _ body: (PastEvent) -> Void
     ) async throws {
         let queue = queue(segments, selection)
         var reached = start
+        var writers: WriterTrail = WriterTrail(after: state.backup)
         while let segment = try await queue.next() {
+            try check(segment, of: state, by: &writers)
             for entry in segment.entries where entry.change.revision > reached && entry.change.revision <= end {
                 PastEvent.forEach(in: entry, body)
             }

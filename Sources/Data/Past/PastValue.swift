@@ -14,14 +14,15 @@ struct PastValue {
         var without: Set<LogSegmentName> = []
         var finder = StateFinder(session: session)
         finder.opensBackup = session.memory.value?.write.key != key
-        finder.selection = .key(key, keepsValues: false)
-        finder.observe = { segment in
+        finder.search.selection = .key(key, keepsValues: false)
+        finder.search.observe = { segment in
             if segment.entries.allSatisfy({ $0.change.events.isEmpty }) { without.insert(segment.name) }
         }
         let state = try await finder.state(at: point)
         var answer = StoredKey()
-        (answer.revision, answer.source) = (state.revision, state.source)
         let write = try await write(of: key, in: state, skipping: without)
+        answer.revision = state.revision
+        answer.source = session.source(of: state)
         var history = PastHistory(of: key, limit: query.limit, in: session, patience: patience)
         if let write {
             (answer.entry, answer.value) = (KeyEntry(write), write.value)
@@ -44,8 +45,11 @@ struct PastValue {
         func note(_ event: PastEvent) {
             if event.revision <= state.revision, event.isOf(key) { (found, isFound) = (event.write, true) }
         }
-        let queue = session.queue(state.segments.reversed().filter { !without.contains($0) }, .key(key))
+        let queue = session.queue(state.choice.route.segments.reversed().filter { !without.contains($0) }, .key(key))
         while !isFound, let segment = try await queue.next() {
+            // The segments are read backwards, so each is compared with the backup alone.
+            var writers: WriterTrail = WriterTrail(after: state.backup)
+            try session.check(segment, of: state, by: &writers)
             for entry in segment.entries { PastEvent.forEach(in: entry, note) }
         }
         if !isFound { try await session.open(state.backup).forEachRecord { note(PastEvent($0)) } }

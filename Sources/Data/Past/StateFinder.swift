@@ -2,23 +2,18 @@ import Archive
 import Etcd
 import Model
 
-/// Finds the backup, the revision and the segments of a point in the past, or says why it is not stored.
+/// Gets the plan for a point in the past, and adds what only a reader of keys can do.
 ///
-/// `StateSearch` chooses the backup, as it does for restores, unless the point names one.
+/// It waits for the latest changes of a cluster that answers, and reads earlier revisions from a later backup.
 struct StateFinder {
-    /// A backup to read, and what the user must know about its choice.
-    private typealias Base = (backup: BackupManifest, note: String?)
-
     /// How long a listing of the storage serves requests that name a revision.
     private static let listingAge: Duration = .seconds(60)
 
     let session: PastSession
     /// Whether the caller needs the backup, so that it is opened while the log is read.
     var opensBackup: Bool = true
-    /// The events that `observe` gets.
-    var selection: LogSegment.Selection = .times
-    /// Receives each segment that is read in the search for a time.
-    var observe: (LogSegment) -> Void = { _ in }
+    /// Reads the segments in the search for a time.
+    var search: TimeSearch = TimeSearch()
 
     private var catalog: PastCatalog { session.catalog }
     private var place: PastPlace { session.place }
@@ -27,216 +22,125 @@ struct StateFinder {
     ///
     /// - Throws: `KeyReadingError`, `ArchiveError`.
     func state(at point: PastPoint) async throws -> PastState {
-        if let revision = point.revision, let listed = session.memory.listed, .now - listed < Self.listingAge,
-            let base = try? await base(forRevision: revision, named: point.backup)
-        {
-            return try await state(from: base, at: revision, of: point)
+        let choice: StateChoice
+        do {
+            choice = try await choose(place.wish(for: point))
+        } catch let error as ArchiveError {
+            throw refusal(error)
         }
-        try await session.list()
-        guard !catalog.backups.isEmpty || point.backup != nil && !session.memory.withdrawn.isEmpty else {
-            if let error = session.rejected.first?.error { throw error }
-            let other = await otherIncarnations()
-            throw KeyReadingError(
-                .notFound, "\(place.storage.location) has no backup of \(place.cluster)\(unusable)\(other)")
-        }
-        if let revision = point.revision {
-            if revision > catalog.end { try await session.catchUp() }
-            return try await state(
-                from: try await base(forRevision: revision, named: point.backup), at: revision, of: point)
-        }
-        let named = try point.backup.map(backup(named:))
-        if let time = point.time {
-            do {
-                return try await state(at: time, from: named)
-            } catch let error as KeyReadingError where error.reason == .compacted {
-                let backups: [BackupManifest] = named.map { [$0] } ?? catalog.backups
-                guard let shown = BackupChoice.shown(at: time, among: backups) else { throw error }
-                return try await state(
-                    from: (shown, BackupChoice.note(onTaking: shown, for: time)), at: shown.content.revision)
-            }
-        }
-        guard let named else { return try await latest() }
-        return try await state(from: (named, nil), at: named.content.revision)
-    }
-
-    private func backup(named name: String) throws -> BackupManifest {
-        func isNamed(_ backup: BackupManifest) -> Bool { place.name(of: backup) == name || backup.name == name }
-        if let found = catalog.backups.last(where: isNamed) { return found }
-        if let bad = session.rejected.first(where: { isNamed($0.backup) }) { throw bad.error }
-        if let found = session.memory.withdrawn.last(where: isNamed) { return found }
-        let unusable = session.memory.unreadable.first { $0.id.name.contains(name) }.map { ": \($0.error)" } ?? ""
-        throw KeyReadingError(.notFound, "\(place.storage.location) has no usable backup \"\(name)\"\(unusable)")
-    }
-
-    private func state(from chosen: Base, at revision: Int64, time: Timestamp? = nil) async throws -> PastState {
-        let base: BackupManifest = chosen.backup
-        guard !base.isWithdrawn || revision <= base.content.revision else {
-            throw KeyReadingError(
-                .compacted,
-                "the change log does not continue the backup \(place.name(of: base)), which was \(base.doubt)")
-        }
-        if opensBackup { await session.prepare(base) }
-        guard let segments = LogRoute(from: base.content.revision, to: revision, in: session.index)?.segments else {
-            throw KeyReadingError(.compacted, "the change log does not reach revision \(revision)")
-        }
-        var source = PastSource()
-        (source.backup, source.incarnation) = (place.name(of: base), place.cluster.incarnation)
-        (source.revision, source.time) = (revision, time)
-        if !base.doubt.isEmpty { source.warning = "the backup \(source.backup) was \(base.doubt)" }
-        if let note = chosen.note { source.warn(note) }
-        if let copy = place.copy {
-            source.warn("the first storage does not give this state, so the copy \(copy) is read")
-        }
-        if time == nil, let last = try await session.queue(segments.suffix(1)).next() {
+        if opensBackup { await session.prepare(choice.backup) }
+        var source: PastSource = PastSource()
+        source.backup = place.name(of: choice.backup)
+        source.incarnation = place.cluster.incarnation
+        source.revision = choice.revision
+        source.time = point.time
+        source.warnings = choice.warnings + doubts(about: choice, at: point)
+        if point.time == nil {
             // A change that was caught up happened at an unknown earlier time.
-            source.time = last.entries.first { $0.change.revision == revision }?.knownTime
+            let changed: Timestamp? = try await session.reader.lastChange(of: choice)?.knownTime
+            source.time = [changed, choice.idleTime].compactMap(\.self).max()
         }
-        return PastState(backup: base, segments: segments, source: source)
+        return PastState(choice: choice, source: source)
     }
 
-    // MARK: Revisions
-
-    /// The state at a revision, with a warning if the number alone does not say which state is meant.
-    private func state(from base: Base, at revision: Int64, of point: PastPoint) async throws -> PastState {
-        var state = try await state(from: base, at: revision)
-        if point.backup == nil, revision <= catalog.usedTwice {
-            state.source.warn(
-                "revision \(revision) may have been used twice, because the data was replaced; choose with --at-time or "
-                    + "--from-backup")
+    /// Checks that the listed incarnation may be read, and has a backup unless it `mayBeEmpty`.
+    func requireIncarnation(mayBeEmpty: Bool = false) throws {
+        do {
+            _ = try session.informed.catalog.incarnation(for: place.wish(for: PastPoint()))
+        } catch {
+            if error.needsIncarnation || !mayBeEmpty { throw refusal(error) }
         }
-        return state
     }
 
-    private func base(forRevision revision: Int64, named name: String?) async throws -> Base {
-        if let name {
-            let named = try backup(named: name)
-            let range = catalog.revisions(from: named)
-            guard !range.contains(revision) else { return (named, nil) }
+    private func choose(_ wish: StateWish) async throws -> StateChoice {
+        let isFresh: Bool = session.memory.listed.map { .now - $0 < Self.listingAge } ?? false
+        if let revision = wish.point.revision, isFresh, let choice = try? await choose(revision, wish) { return choice }
+        try await session.list()
+        switch wish.target {
+        case .revision(let revision):
+            if revision > catalog.end { try await session.catchUp() }
+            return try await choose(revision, wish)
+        case .time(let time): return try await choose(time, wish)
+        case .latest:
+            try await session.catchUp()
+            return try await session.find(wish)
+        case nil: return try await session.find(wish)
+        }
+    }
+
+    private func choose(_ revision: Int64, _ wish: StateWish) async throws -> StateChoice {
+        let known: StateCatalog = session.informed.catalog
+        if let named = try known.backup(namedIn: wish.point) {
+            if let error = known.badBackups[named.id] { throw error }
+            let range: ClosedRange<Int64> = catalog.revisions(from: named)
+            guard !range.contains(revision) else { return try known.choice(of: named, at: revision) }
             throw KeyReadingError(
                 .compacted,
-                "the backup \(name) and the change log after it have \(PastCatalog.text(of: [range])), not \(revision)")
+                "the backup \(place.name(of: named)) and the change log after it have "
+                    + "\(PastCatalog.text(of: [range])), not \(revision)")
         }
+        try requireIncarnation()
         let holder: BackupManifest? = catalog.holder(of: revision)
         do {
-            let choice: StateSearch.Choice = try await session.search.find(.revision(revision))
-            if let holder, holder.doubt.isEmpty, !choice.backup.doubt.isEmpty { return (holder, nil) }
-            return (choice.backup, choice.note)
+            let choice: StateChoice = try await session.find(wish)
+            guard let holder, !holder.isInDoubt, choice.backup.isInDoubt else { return choice }
+            return try known.choice(of: holder, at: revision)
         } catch let error as ArchiveError {
-            if let holder { return (holder, nil) }
+            if let holder { return try known.choice(of: holder, at: revision) }
             guard error.code == .incomplete else { throw error }
             throw KeyReadingError(
                 .compacted,
-                "the backups and the change log have \(catalog.coverage), not revision \(revision)\(unusable)")
+                known.explaining(
+                    "the backups and the change log have \(catalog.coverage), not revision \(revision)",
+                    in: place.cluster))
         }
     }
 
-    private func latest() async throws -> PastState {
-        try await session.catchUp()
-        let choice: StateSearch.Choice
-        do {
-            choice = try await session.search.find(.latest)
-        } catch let error as ArchiveError where error.code == .incomplete {
-            throw KeyReadingError(.compacted, "the latest state is not stored in \(error.subject): \(error.detail)")
-        }
-        let (base, end): (BackupManifest, Int64) = (choice.backup, choice.revision)
-        var state = try await state(from: (base, choice.note), at: end, time: try await covered(behind: base))
-        if session.present.map({ $0.revision > end }) ?? true {
-            let now = session.present.map { "has revision \($0.revision)" } ?? "does not confirm its revision"
-            let missing = "the stored changes end at revision \(end), and the cluster \(now)"
-            state.source.warn(missing)
-        }
-        return state
-    }
-
-    // MARK: Times
-
-    private func state(at time: Timestamp, from named: BackupManifest?) async throws -> PastState {
+    private func choose(_ time: Timestamp, _ wish: StateWish) async throws -> StateChoice {
         guard time <= .now else {
             throw KeyReadingError(.invalid, "\(time) is in the future; the controller's clock shows \(Timestamp.now)")
         }
-        // The member took the snapshot at an unknown time between the start and the end of the backup.
-        guard let base = named ?? session.search.newest(before: time), base.finished <= time else {
-            let first = named ?? catalog.backups[0]
-            let other = named == nil ? await otherIncarnations() : ""
-            throw KeyReadingError(
-                .compacted,
-                "\(time) is before the \(named == nil ? "oldest " : "")backup \(place.name(of: first)); use "
-                    + "\(first.finished.wholeSeconds + .seconds(1)) or later, or its revision \(first.content.revision)"
-                    + unusable + other)
+        if opensBackup, wish.point.backup == nil, let likely = catalog.backups.last(where: { $0.finished <= time }) {
+            await session.prepare(likely)
         }
-        func choose(_ revision: Int64) throws -> Base {
-            if let named { return (named, nil) }
-            let choice: StateSearch.Choice = try session.search.find(revision, behind: base)
-            return (choice.backup, choice.note)
+        do {
+            let choice: StateChoice = try await session.find(wish, with: search)
+            if !isAfterLog { return choice }
+        } catch is ArchiveError where isAfterLog {
+            // The recorder may not have stored the time yet.
         }
-        if opensBackup { await session.prepare(try choose(base.content.revision).backup) }
-        let isLast = catalog.reach(behind: base) >= session.settledEnd
-        // An earlier time does not need the last segment, which may be damaged.
-        if isLast, (try? await covered(behind: base)).map({ $0 < time }) ?? true { try await session.catchUp() }
-        var search: TimeSearch = TimeSearch()
-        (search.times, search.selection, search.observe) = (session.memory.times, selection, observe)
-        let answer: TimeSearch.Answer = try await session.search.place(time, behind: base, with: &search)
-        session.memory.times = search.times
-        switch answer {
-        case .revision(let revision): return try await state(from: try choose(revision), at: revision, time: time)
-        case .doubt(let doubt): throw KeyReadingError(.compacted, "\(doubt); use one of these revisions")
-        case .beyond:
-            throw KeyReadingError(
-                .compacted, "the state at \(time) is not stored: \(try await ending(behind: base))\(unusable)")
-        }
+        try await session.catchUp()
+        return try await session.find(wish, with: search)
     }
 
-    /// The time up to which no change followed the last revision that the log gives from a backup; nil if unknown.
-    private func covered(behind base: BackupManifest) async throws -> Timestamp? {
-        let end = catalog.reach(behind: base)
-        var times: [Timestamp] = [session.search.idleTime(behind: base)].compactMap(\.self)
-        if end > base.content.revision, let last = catalog.segments.last(where: { $0.through == end }) {
-            if session.memory.times[last] == nil {
-                session.memory.times[last] = try await session.queue([last]).next().map(SegmentTimes.init)
-            }
-            times += session.memory.times[last]?.covered.map { [$0] } ?? []
+    /// Whether the last time that was searched follows all stored changes.
+    private var isAfterLog: Bool {
+        guard case .beyond(let end, _) = session.reader.catalog.placement else { return false }
+        return end >= session.settledEnd
+    }
+
+    /// The warnings that need more than the plan knows.
+    private func doubts(about choice: StateChoice, at point: PastPoint) -> [String] {
+        guard point.backup == nil, point.time == nil else { return [] }
+        if let revision = point.revision {
+            guard revision <= catalog.usedTwice else { return [] }
+            return [
+                "revision \(revision) may have been used twice, because the data was replaced; choose with --at-time or "
+                    + "--from-backup"
+            ]
         }
-        return times.max()
+        guard session.present.map({ $0.revision > choice.revision }) ?? true else { return [] }
+        let now: String = session.present.map { "has revision \($0.revision)" } ?? "does not confirm its revision"
+        return ["the stored changes end at revision \(choice.revision), and the cluster \(now)"]
     }
 
-    // MARK: Reasons
-
-    /// A clause about a backup that may have what seems not to be stored; empty if all can be used.
-    private var unusable: String {
-        let error: ArchiveError? = session.rejected.first?.error ?? session.memory.unreadable.last?.error
-        return error.map { "; an unusable backup was found: \($0)" } ?? ""
+    /// The error of a plan as a reader of keys reports it; an error of reading stays as it is.
+    private func refusal(_ error: ArchiveError) -> any Error {
+        guard error.segment == nil, [.incomplete, .notFound].contains(error.code) else { return error }
+        let isUnrecorded: Bool = error.code == .incomplete && catalog.segments.isEmpty && place.patience == .zero
+        return KeyReadingError(
+            error.code == .notFound ? .notFound : .compacted,
+            "\(error.subject): \(error.detail); \(error.remedy)\(isUnrecorded ? "; spec.backup.log records changes" : "")"
+        )
     }
-
-    /// Where the log after a backup ends, and what can be read instead.
-    private func ending(behind base: BackupManifest) async throws -> String {
-        let end = catalog.reach(behind: base)
-        let time = try await covered(behind: base).map { " (\($0.wholeSeconds))" } ?? ""
-        var text =
-            end == base.content.revision
-            ? "no change log follows the backup \(place.name(of: base)) of revision \(end)\(time)"
-            : "the change log ends at revision \(end)\(time)"
-        if let next = catalog.resumption(after: end) { text += ", and continues at revision \(next) after a gap" }
-        text += "; use revision \(end)"
-        if let next = catalog.backups.first(where: { base.isEarlier(than: $0) && $0.content.revision > end }) {
-            text += ", or the backup \(place.name(of: next)) of \(next.finished.wholeSeconds)"
-        }
-        return text + (catalog.segments.isEmpty && place.patience == .zero ? "; spec.backup.log records changes" : "")
-    }
-
-    /// Names the other incarnations that have backups, because a guess could show the wrong cluster.
-    private func otherIncarnations() async -> String {
-        // The hint is optional.
-        let all = try? await BackupArchive(storage: place.storage).backupsAlone(
-            namespace: place.cluster.namespace, cluster: place.cluster.name)
-        let others = Dictionary(grouping: all?.backups ?? []) { $0.cluster.incarnation }
-            .filter { $0.key != place.cluster.incarnation }
-            .compactMap { name, backups in backups.map(\.finished).min().map { (name: name, since: $0) } }
-            .sorted { $0.since > $1.since }.prefix(3).map { "\($0.name) (since \($0.since.wholeSeconds))" }
-        guard !others.isEmpty else { return "" }
-        return "; other incarnations have backups, which --incarnation selects: \(others.joined(separator: ", "))"
-    }
-}
-
-extension PastSource {
-    fileprivate mutating func warn(_ clause: String) { warning += (warning.isEmpty ? "" : "; ") + clause }
 }

@@ -22,10 +22,16 @@ public struct PastSource: Structure {
     public var revision: Int64 = 0
     /// A time at which the cluster had this state; nil if none is known.
     public var time: Timestamp?
-    /// Why the data is in doubt; empty if it is not.
+    /// Why the data is in doubt and what the state leaves out, as `StateWarnings` joins it; empty if all is well.
     public var warning: String = ""
 
     public init() {}
+
+    /// The sentences of the warning.
+    package var warnings: [String] {
+        get { StateWarnings.sentences(in: warning) }
+        set { warning = StateWarnings.text(of: newValue) }
+    }
 
     /// The point that names exactly this state again.
     public var point: PastPoint {

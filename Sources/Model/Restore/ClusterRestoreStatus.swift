@@ -29,6 +29,7 @@ public struct ClusterRestoreStatus: Structure {
     public var copy: String = ""
     public var cluster: BackedUpCluster?
     public var backup = ""
+    public var warnings: [String] = []
     /// The Secret with the encryption keys, if the backup is encrypted.
     public var encryption: BackupEncryption?
     /// The temporary client URLs by member, which only the controller uses until the restore is verified.
@@ -65,6 +66,9 @@ public struct ClusterRestoreStatus: Structure {
         Field("copy", \.copy, "The name of that storage among the copies, if the restore fell back to one."),
         Field("cluster", \.cluster, "The cluster that the backup was made of."),
         Field("backup", \.backup, "The name of the backup in the storage."),
+        Field(
+            "warnings", \.warnings,
+            "What looks newer in the storage but is not used, and what limits the proof of the state."),
         Field("encryption", \.encryption, "The Secret with the encryption keys, if the backup is encrypted."),
         Field(
             "fence", \.fence,

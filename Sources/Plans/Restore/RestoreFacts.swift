@@ -49,6 +49,8 @@ package struct RestoreFacts: RoundFacts {
     /// False while a change of a member is still stopping.
     package var isUpkeepOver: Bool = false
     package var backup: ChosenBackup?
+    /// Whether a job still reads the storage, so that no backup is chosen yet.
+    package var isLooking: Bool = false
     /// Why the source of the data could not be chosen.
     package var failure: RestoreFailure?
     package var fence: [String: String] = [:]
@@ -71,6 +73,8 @@ package struct ChosenBackup: Sendable {
     package var copy: String = ""
     package var encryption: BackupEncryption?
     package var figures: DataFigures
+    /// What the plan leaves out, and what limits its proof.
+    package var warnings: [String] = []
 
     package init(
         name: String, owner: BackedUpCluster, storage: BackupStorageSpec, encryption: BackupEncryption?,

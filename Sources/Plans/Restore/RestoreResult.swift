@@ -29,7 +29,7 @@ package struct DataFigures: Sendable {
 package struct RestoreResult: Sendable {
     /// The figures in the manifest of the backup, after it is fetched and verified.
     package var backup: DataFigures?
-    /// The backup in another storage that was fetched instead of the chosen one.
+    /// The backup that was fetched, which can be another one than the chosen one, or in another storage.
     package var choice: ChosenBackup?
     /// The figures of a snapshot that is no backup, such as the one that starts a migration.
     package var seed: DataFigures?
@@ -62,6 +62,7 @@ extension ClusterRestoreStatus {
     package mutating func take(_ choice: ChosenBackup) {
         (storage, copy, cluster) = (choice.storage, choice.copy, choice.owner)
         (backup, encryption) = (choice.name, choice.encryption)
+        warnings = choice.warnings
     }
 
     /// Copies the figures that the work has found; `wish` is the raise of the revision that the record asks for.

@@ -120,7 +120,13 @@ package enum RestoreStep {
         let (facts, phase) = (draft.facts, draft.restore.phase)
         switch action {
         case .choose:
-            if let failure = try choose(&draft) {
+            let failure: RestoreFailure? = try choose(&draft)
+            if facts.isLooking {
+                // After a failure, its reason stays until the next attempt has ended.
+                if draft.restore.failures == 0 { draft.show("Fetching", "reading the storage") }
+                return .again(after: pollInterval, because: "the storage is being read")
+            }
+            if let failure {
                 return try perform(
                     RestorePlan.next(in: phase, .failed(failure), failures: draft.restore.failures), &draft)
             }
@@ -152,6 +158,7 @@ package enum RestoreStep {
         let facts = draft.facts
         try facts.after(.choose(plansFence: draft.restore.fence.isEmpty))
         draft.restore.startTime = draft.restore.startTime ?? draft.now.wholeSeconds
+        guard !facts.isLooking else { return nil }
         if let backup = facts.backup {
             draft.restore.take(backup)
             draft.restore.take(RestoreResult(backup: backup.figures), bumpedBy: nil)

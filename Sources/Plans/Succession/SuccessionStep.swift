@@ -20,6 +20,8 @@ package indirect enum SuccessionEffect: Equatable, Sendable {
 package struct SuccessionFacts: RoundFacts {
     package var done: [SuccessionEffect] = []
     @Box package var source: CopySource?
+    /// Whether a job still reads the storage of a restore, so that its source is not known yet.
+    package var isLooking: Bool = false
     /// The settings that the copy asks to inherit but does not get, as `backup` or `args.NAME`.
     package var untrusted: [String] = []
     package var heritage: Heritage?
@@ -70,6 +72,7 @@ package enum SuccessionStep {
         }
         do {
             try facts.after(.findSource)
+            if facts.isLooking { step.next = .again(after: .seconds(1), because: "the storage is being read") }
             guard let source = facts.source else { return step }
             try inherit(from: source, &step, facts, isLate: false)
             guard step.next == nil else { return step }

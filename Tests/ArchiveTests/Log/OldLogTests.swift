@@ -27,10 +27,10 @@ struct OldLogTests {
     private func place(_ second: Int64, known untimed: [RestoreGap] = []) async throws -> TimeSearch.Answer {
         let index = try await log.index()
         var (search, stretch) = (
-            TimeSearch(), TimeSearch.Stretch(log: log, index: index, start: 101, end: index.end ?? 0)
+            TimeSearch(), TimeSearch.Stretch(index: index, start: 101, end: index.end ?? 0)
         )
         stretch.recorded.untimed = untimed
-        return try await search.find(Timestamp(secondsSinceEpoch: second) + .milliseconds(200), in: stretch)
+        return try await search.find(Timestamp(secondsSinceEpoch: second) + .milliseconds(200), in: stretch, of: log)
     }
 
     @Test("An early time is found without the later segments")

@@ -39,6 +39,22 @@ import Testing
     }
 
     @Test(
+        "While a job reads the storage, the pass ends without a choice, and the reason of a failure stays",
+        arguments: [0, 1])
+    func looking(failures: Int64) {
+        var cluster = Self.destination(.pending)
+        cluster.spec.restore = ClusterRestore()
+        cluster.spec.restore?.latest = true
+        cluster.status.restore?.failures = failures
+        cluster.status.phase = .failed
+        var facts = RestoreFacts(ownHost: HostName.own)
+        facts.isLooking = true
+        let (effects, record) = Self.rounds(cluster, facts)
+        #expect(effects.last == .choose(plansFence: false) && record.status.restore?.phase == .pending)
+        #expect(record.status.phase == (failures == 0 ? .restoring : .failed))
+    }
+
+    @Test(
         "A refill that interrupts an opening starts only after the jobs of the former copy are gone",
         arguments: [true, false])
     func refill(areJobsGone: Bool) {

@@ -3,14 +3,6 @@ package import Model
 
 /// Chooses the backup from which a state of a cluster is built.
 package enum BackupChoice {
-    /// The newest backup of one incarnation that is not later than a revision or a time; nil if all are later.
-    ///
-    /// A backup in doubt is the last choice, because replaying changes does not correct its data.
-    package static func base(revision: Int64?, time: Timestamp?, among backups: [BackupManifest]) -> BackupManifest? {
-        let earlier = earlier(revision: revision, time: time, among: backups)
-        return earlier.last { $0.doubt.isEmpty } ?? earlier.last ?? time.flatMap { shown(at: $0, among: backups) }
-    }
-
     /// The backups of one incarnation that are not later than a revision or a time, oldest first.
     static func earlier(revision: Int64?, time: Timestamp?, among backups: [BackupManifest]) -> [BackupManifest] {
         // If the data was replaced by an older state, revisions were used twice, and the log behind the first backups
@@ -28,17 +20,11 @@ package enum BackupChoice {
     }
 
     /// The backup whose start or end a report shows as this time, in whole seconds; the newest one of several.
-    package static func shown(at time: Timestamp, among backups: [BackupManifest]) -> BackupManifest? {
+    static func shown(at time: Timestamp, among backups: [BackupManifest]) -> BackupManifest? {
         backups.filter {
             [$0.started.wholeSeconds, $0.finished.wholeSeconds, $0.finished.nextWholeSecond].contains(time)
         }
         .max { $0.isEarlier(than: $1) }
-    }
-
-    /// What a user must know who gets a backup for a time that only ``shown(at:among:)`` places.
-    package static func note(onTaking backup: BackupManifest, for time: Timestamp) -> String {
-        "no change log places \(time) exactly, so the backup of that second is used, with revision "
-            + "\(backup.content.revision)"
     }
 
     /// The backup with a name, which is that in the storage or that of its record; the newest one of several.
@@ -80,7 +66,7 @@ package enum BackupChoice {
     }
 
     /// An unusable backup of another accepted incarnation than the chosen one.
-    package static func rival(of chosen: String, among unusable: [BackupListing.Unusable], abandoned: Set<ClusterID>)
+    static func rival(of chosen: String, among unusable: [BackupListing.Unusable], abandoned: Set<ClusterID>)
         -> BackupListing.Unusable?
     {
         unusable.last {
@@ -90,12 +76,12 @@ package enum BackupChoice {
     }
 
     /// Whether an incarnation is of an abandoned cluster; that of an Imported cluster begins with the cluster's ID.
-    package static func isAbandoned(_ incarnation: String, _ abandoned: Set<ClusterID>) -> Bool {
+    static func isAbandoned(_ incarnation: String, _ abandoned: Set<ClusterID>) -> Bool {
         abandoned.contains { $0.text == incarnation.prefix { $0 != "-" } }
     }
 
     /// The backups that a default choice may take.
-    package static func kept(among backups: [BackupManifest], abandoned: Set<ClusterID>) -> [BackupManifest] {
+    static func kept(among backups: [BackupManifest], abandoned: Set<ClusterID>) -> [BackupManifest] {
         backups.filter { ClusterID(text: $0.cluster.id).map { !abandoned.contains($0) } ?? true }
     }
 

@@ -68,11 +68,6 @@ public struct BackupListing: Sendable, Equatable {
         }
     }
 
-    /// What follows "has no backup" if there are only withdrawn ones.
-    package var withdrawalNote: String {
-        withdrawn.last.map { " that is trusted; \($0.name) was \($0.doubt), and is restored only by its name" } ?? ""
-    }
-
     /// The objects of each backup, by its name.
     package var objectsByBackup: [String: [StoredObject]] {
         Dictionary(grouping: objects) {

@@ -170,6 +170,9 @@ extension BackupManifest: Retainable {
 }
 
 extension BackupManifest {
+    /// The warning for a user of its data; nil if that is not in doubt.
+    var doubtSentence: String? { doubt.isEmpty ? nil : "the backup \(name) was \(doubt)" }
+
     /// Notes that a mark takes the backup out of the history.
     mutating func noteWithdrawal() {
         isWithdrawn = true

@@ -19,13 +19,14 @@ extension ChangeLog {
     ///   - etcdVersion: the version of the member that sent the backup. It determines how HashKV is computed.
     ///   - bump: how much higher the revision of the new database is. All earlier revisions are compacted.
     ///   - known: the progress of the recorder, which shows up to when no change followed the end of the log.
+    ///   - backup: the manifest of that backup, whose writer the segments must have.
     ///   - progress: receives the replayed part of the log, from 0 to 1.
     /// - Returns: the figures of the new file.
     /// - Throws: `ArchiveError`, with the code `incomplete` if the log does not reach the point or does not continue
     ///   the backup, and `contradiction` if a segment is damaged.
     public func replay(
         _ point: PointInTime, onto path: String, etcdVersion: String, bumpedBy bump: Int64 = 0,
-        knownThrough known: ChangeLogRecorder.Progress? = nil,
+        knownThrough known: ChangeLogRecorder.Progress? = nil, after backup: BackupManifest? = nil,
         progress: @escaping @Sendable (Double) -> Void = { _ in }
     ) async throws -> SnapshotFigures {
         try await BlockingTask.run {
@@ -37,9 +38,11 @@ extension ChangeLog {
             do {
                 let snapshot = try DatabaseFile(path: path)
                 let former = try snapshot.summary()
+                var writers: WriterTrail? = backup.map(WriterTrail.init)
                 _ = try await rebuild(
                     point, from: snapshot, at: former.revision, to: new, bumpedBy: bump, knownThrough: known,
-                    progress: progress)
+                    progress: progress
+                ) { try writers?.add($0) }
                 let summary = try DatabaseFile(path: new).summary(tombstones: TombstoneRule(etcdVersion: etcdVersion))
                 let foreign = summary.versionGaps - former.versionGaps
                 guard foreign <= 0 else {
@@ -51,7 +54,9 @@ extension ChangeLog {
                 }
                 try FileTree.perform("renaming the replayed database", path, try File.move(new, to: path))
                 isDone = true
-                return SnapshotFigures(summary)
+                var figures: SnapshotFigures = SnapshotFigures(summary)
+                figures.doubt = writers?.doubt
+                return figures
             } catch let error as DatabaseError {
                 if error.code == .cancelled { throw CancellationError() }
                 throw ArchiveError(error, "the replay of the change log of \(cluster)")

@@ -24,7 +24,9 @@ public struct ChangeLog: Sendable {
     /// The writer that new segments name.
     package var stamp: WriterStamp?
     /// Keeps segments that are read twice: for their times, and for their changes.
-    var kept: KeptSegments?
+    package var kept: KeptSegments?
+    /// The segments that a plan has chosen; without them, a replay lists the log.
+    private(set) var planned: SegmentIndex?
 
     /// Opens the log of one incarnation of a cluster in a storage.
     ///
@@ -37,6 +39,17 @@ public struct ChangeLog: Sendable {
         self.storage = storage
         self.form = form
         self.keys = keys
+    }
+
+    /// Restricts a replay to the objects of a plan, given with their sizes by their names.
+    package mutating func follow(_ sizes: [String: Int]) throws(ArchiveError) {
+        var index: SegmentIndex = SegmentIndex()
+        for (object, size) in sizes {
+            guard let name = LogSegmentName(objectName: object) else { continue }
+            index.add(name, StoredObject(key: try place().appending(object), byteCount: size, modified: .now))
+        }
+        index.sort()
+        planned = index
     }
 
     /// All stored segments, in order.
@@ -142,12 +155,7 @@ public struct ChangeLog: Sendable {
 
     /// The plain bytes of a segment, also if it was merged or sealed since it was listed.
     func plainBytes(of name: LogSegmentName, listedAt key: ObjectKey) async throws -> [UInt8] {
-        do {
-            return try await plainBytes(at: key)
-        } catch let error as ArchiveError where error.code == .notFound {
-            guard let bytes = try await moved.bytes(of: name, formerlyAt: key, in: self) else { throw error }
-            return bytes
-        }
+        try await SegmentReader.fetch(name, at: key, from: self).plain(in: self)
     }
 
     /// The bytes of an object, decrypted and decompressed; `LogSegment` verifies them.

@@ -9,7 +9,7 @@ package struct LogListing: Sendable, Equatable {
 
     package typealias Segment = SegmentIndex.Element
 
-    package private(set) var segments: SegmentIndex = SegmentIndex()
+    package internal(set) var segments: SegmentIndex = SegmentIndex()
     package private(set) var withdrawn: SegmentIndex = SegmentIndex()
     /// The revisions of the marks that count, also of those whose segments are not listed.
     private(set) var countingMarks: [LogSegmentName] = []

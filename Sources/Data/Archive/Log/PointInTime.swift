@@ -48,9 +48,10 @@ extension ChangeLog {
     /// Creates the database from a snapshot whose revision is known.
     func rebuild(
         _ point: PointInTime, from snapshot: DatabaseFile, at base: Int64, to path: String, bumpedBy bump: Int64,
-        knownThrough known: ChangeLogRecorder.Progress?, progress: @Sendable (Double) -> Void
+        knownThrough known: ChangeLogRecorder.Progress?, progress: @Sendable (Double) -> Void,
+        check: (LogSegment) throws -> Void = { _ in }
     ) async throws -> Int64 {
-        let index: SegmentIndex = try await index()
+        let index: SegmentIndex = if let planned { planned } else { try await index() }
         let end = try await revision(at: point, base, index, knownThrough: known)
         guard end >= base else {
             throw ArchiveError(
@@ -70,6 +71,7 @@ extension ChangeLog {
         let reader: SegmentReader = SegmentReader(route.segments, in: index, of: self)
         while let segment = try await reader.next() {
             defer { progress(Double(min(segment.name.through, end) - base) / Double(end - base)) }
+            try check(segment)
             for entry in segment.entries { try replay.add(entry.change) }
             for note in trail.notes(in: segment) { leases.take(note, at: end) }
         }
@@ -93,33 +95,13 @@ extension ChangeLog {
             return end
         case .time(let time):
             var stretch: TimeSearch.Stretch = TimeSearch.Stretch(
-                log: self, index: index, start: base, end: LogSegmentName.reach(names, from: base))
+                index: index, start: base, end: LogSegmentName.reach(names, from: base))
             stretch.recorded.progress = known
-            return try await revision(at: time, in: stretch)
-        }
-    }
-
-    /// The revision of a time, or the error with which a restore refuses it.
-    func revision(at time: Timestamp, in stretch: TimeSearch.Stretch) async throws -> Int64 {
-        let answer: TimeSearch.Answer = try await BlockingTask.run {
-            var search: TimeSearch = TimeSearch()
-            return try await search.find(time, in: stretch)
-        }
-        switch answer {
-        case .revision(let revision): return revision
-        case .doubt(let doubt):
-            throw ArchiveError(
-                .incomplete, "the change log of \(cluster)", doubt,
-                remedy: "restore one of these revisions instead of a time")
-        case .beyond(let end, let covered):
-            let at: String = covered.map { " at \($0)" } ?? ""
-            let next: String? = stretch.backups.map(\.content.revision).filter { $0 > end }.min().map {
-                "restore revision \(end) or revision \($0) instead of a time"
+            let answer: TimeSearch.Answer = try await BlockingTask.run { [stretch] in
+                var search: TimeSearch = TimeSearch()
+                return try await search.find(time, in: stretch, of: self)
             }
-            throw ArchiveError(
-                .incomplete, "the change log of \(cluster)",
-                "it ends with revision \(end)\(at), so the changes from then to \(time) are missing",
-                remedy: next ?? "use an earlier time, or restore the latest state")
+            return try stretch.revision(at: time, by: answer, subject: "the change log of \(cluster)")
         }
     }
 

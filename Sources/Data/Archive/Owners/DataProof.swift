@@ -96,7 +96,7 @@ package struct DataProof: Sendable {
         do {
             return try await read(
                 states.feed(at: PastPoint(backup: isLatest ? nil : backup.name, incarnation: cluster.incarnation)))
-        } catch let error as ArchiveError where isLatest && (error.isOfLog || error.code == .incomplete) {
+        } catch let error as ArchiveError where isLatest && (error.segment != nil || error.code == .incomplete) {
             // A damaged log must not keep a cluster from its folder.
             guard error.code != .storageUnavailable else { throw error }
             return try await read(backup, isLatest: false)

@@ -46,7 +46,7 @@ package struct WriterTrail: Sendable {
         var error: ArchiveError = ArchiveError(
             .contradiction, "segment \(segment.name) of the change log", detail,
             remedy: "restore the backup \(backup) without later changes")
-        error.isOfLog = true
+        error.segment = segment.name
         return error
     }
 }

@@ -1,16 +1,20 @@
 /// The part of a change log that a state needs after its backup.
 package struct LogRoute: Sendable, Equatable {
     /// The segments with its changes, in order.
-    package private(set) var segments: [LogSegmentName] = []
+    package let segments: [LogSegmentName]
     /// The next segment, which notes a lease that was granted just before; the state does not fail without it.
-    private(set) var following: LogSegmentName?
-
-    /// The route of a state that is exactly its backup.
-    init() {}
+    let following: LogSegmentName?
+    /// The listing that has their objects.
+    let index: SegmentIndex
 
     /// Finds the route from the revision of a backup to another one; nil if the log has a gap between them.
-    package init?(from base: Int64, to revision: Int64, in index: SegmentIndex) {
+    init?(from base: Int64, to revision: Int64, in index: SegmentIndex) {
         guard let chain = index.chain(from: base, through: revision) else { return nil }
-        (segments, following) = (chain, chain.last.flatMap { index.holder(of: $0.through + 1) })
+        segments = chain
+        following = chain.last.flatMap { index.holder(of: $0.through + 1) }
+        self.index = index
     }
+
+    /// The objects that a reader of the route needs.
+    package var objects: [StoredObject] { (segments + [following].compactMap(\.self)).compactMap(index.object(of:)) }
 }

@@ -12,6 +12,8 @@ package struct RecordedHistory: Sendable {
     package var overallRevision: Int64 = 0
     /// The backups whose bytes were wrong or out of reach at their last check, by their names in the storage.
     var suspects: Set<String> = []
+    /// The changes that a check has found to be unusable; an unreadable segment may be delivered at the next attempt.
+    var lostChanges: [RestoreGap] = []
     /// The changes whose times a check has found to be unknown.
     var untimed: [RestoreGap] = []
     /// The periods whose changes the log has with later times.
@@ -42,6 +44,7 @@ package struct RecordedHistory: Sendable {
         suspects = Set(
             faults.filter { [.damaged, .archived].contains($0.cause) }.map(\.backup)
                 + damaged.compactMap { $0.status.location.split(separator: "/").last.map(String.init) })
+        lostChanges = faults.filter { $0.backup.isEmpty && [.damaged, .archived, .keyMissing].contains($0.cause) }
         interludes = cluster.status.interludes
         untimed = faults.filter { $0.cause == .timesUnknown }
     }

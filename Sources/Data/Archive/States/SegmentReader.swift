@@ -6,10 +6,18 @@ import Threads
 /// Only stored bytes wait, whose size the listing shows, so the memory depends neither on the length of the log nor on the
 /// rate of writes. The caller's thread unpacks them, and must be one that may block.
 package final class SegmentReader {
-    private enum Fetched: Sendable {
-        case stored([UInt8])
+    enum Fetched: Sendable {
+        case stored([UInt8], ObjectKey)
         /// The plain bytes of a segment that was merged or sealed since the listing.
         case moved([UInt8])
+
+        func plain(in log: ChangeLog) throws -> [UInt8] {
+            switch self {
+            case .moved(let plain): plain
+            case .stored(let bytes, let key):
+                try LogSegment.plain(bytes, of: key, keys: log.keys, limit: ChangeLog.segmentLimit)
+            }
+        }
     }
 
     private static let mostAhead: Int = 16
@@ -57,17 +65,14 @@ package final class SegmentReader {
         let (name, object, task): (LogSegmentName, StoredObject, Task<Fetched, any Error>) = running.removeFirst()
         taken += 1
         do {
-            switch try await withTaskCancellationHandler(
+            let fetched: Fetched = try await withTaskCancellationHandler(
                 operation: { try await task.value }, onCancel: { task.cancel() })
-            {
-            case .moved(let plain): return try make(name, object.key, plain)
-            case .stored(let bytes):
-                return try make(
-                    name, object.key,
-                    try LogSegment.plain(bytes, of: object.key, keys: log.keys, limit: ChangeLog.segmentLimit))
-            }
+            let answer: Answer = try make(name, object.key, try fetched.plain(in: log))
+            // A reader of all changes is the last one that needs them.
+            if selection != nil, case .stored(let bytes, let key) = fetched { log.kept?.keep(bytes, of: key) }
+            return answer
         } catch var error as ArchiveError {
-            error.isOfLog = true
+            error.segment = name
             throw error
         }
     }
@@ -87,34 +92,33 @@ package final class SegmentReader {
     private static func begin(_ name: LogSegmentName, at key: ObjectKey, from log: ChangeLog) -> Task<
         Fetched, any Error
     > {
-        Task { try await SegmentReader.fetch(name, at: key, from: log) }
+        Task {
+            if let bytes = log.kept?.bytes(of: key) { return .stored(bytes, key) }
+            return try await BlockingTask.run { try await SegmentReader.fetch(name, at: key, from: log) }
+        }
     }
 
-    private static func fetch(_ name: LogSegmentName, at key: ObjectKey, from log: ChangeLog) async throws -> Fetched {
-        if let bytes = log.kept?.bytes(of: name) { return .stored(bytes) }
-        return try await BlockingTask.run {
-            do {
-                let bytes: [UInt8] = try await log.storedBytes(at: key)
-                log.kept?.keep(bytes, of: name)
-                return .stored(bytes)
-            } catch let error as ArchiveError where error.code == .notFound {
-                guard let bytes = try await log.moved.bytes(of: name, formerlyAt: key, in: log) else { throw error }
-                return .moved(bytes)
-            }
+    /// Gets the bytes of a segment, also if it was merged or sealed since it was listed at `key`.
+    static func fetch(_ name: LogSegmentName, at key: ObjectKey, from log: ChangeLog) async throws -> Fetched {
+        do {
+            return .stored(try await log.storedBytes(at: key), key)
+        } catch let error as ArchiveError where error.code == .notFound {
+            guard let bytes = try await log.moved.bytes(of: name, formerlyAt: key, in: log) else { throw error }
+            return .moved(bytes)
         }
     }
 }
 
-/// The stored bytes of the first segments that one restore has read.
-final class KeptSegments: Sendable {
-    private let state: Mutex<(segments: [LogSegmentName: [UInt8]], room: Int)> = Mutex(([:], 16 << 20))
+/// The stored bytes of the first segments that one restore has read and verified.
+package final class KeptSegments: Sendable {
+    private let state: Mutex<(segments: [ObjectKey: [UInt8]], room: Int)> = Mutex(([:], 16 << 20))
 
-    func bytes(of name: LogSegmentName) -> [UInt8]? { state.withLock { $0.segments[name] } }
+    func bytes(of key: ObjectKey) -> [UInt8]? { state.withLock { $0.segments[key] } }
 
-    func keep(_ bytes: [UInt8], of name: LogSegmentName) {
+    func keep(_ bytes: [UInt8], of key: ObjectKey) {
         state.withLock { state in
-            guard bytes.capacity <= state.room else { return }
-            state.segments[name] = bytes
+            guard bytes.capacity <= state.room, state.segments[key] == nil else { return }
+            state.segments[key] = bytes
             state.room -= bytes.capacity
         }
     }

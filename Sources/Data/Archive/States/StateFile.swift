@@ -167,7 +167,9 @@ package struct StateFile: Sendable {
                     remedy: "restore the backup without later changes, or start from another backup")
             }
             var noted: StatePlan = plan
-            if let doubt = writers?.doubt { noted.note = plan.note.map { "\($0); \(doubt)" } ?? doubt }
+            if let doubt = writers?.doubt {
+                noted.note = StateWarnings.text(of: [plan.note, doubt].compactMap(\.self))
+            }
             return StateFile(plan: noted, summary: summary, reportedMembers: loggedMembers ?? plan.backup.members)
         }
 

@@ -9,16 +9,14 @@ package struct StatePlan: Structure {
     package var lockedUntil: Timestamp?
     /// When the cluster had this state; released commands do not know it, so the controller does not send it.
     package var time: Timestamp?
-    /// What else the user must know about the choice; nil if there is nothing.
+    /// What the state leaves out and what limits its proof, as `StateWarnings` joins it; nil if there is nothing.
     package var note: String?
 
     package init() {}
 
-    /// Why the data is in doubt, and what was passed by; nil if there is nothing to say.
-    package var warning: String? {
-        let doubt: String? = backup.doubt.isEmpty ? nil : "the backup \(backup.name) was \(backup.doubt)"
-        let all: [String] = [doubt, note].compactMap(\.self)
-        return all.isEmpty ? nil : all.joined(separator: "; ")
+    /// All that a user must know about the state, one sentence each; empty for an intact storage.
+    package var warnings: [String] {
+        [backup.doubtSentence].compactMap(\.self) + StateWarnings.sentences(in: note ?? "")
     }
 
     package static let fields: [Field<StatePlan>] = [

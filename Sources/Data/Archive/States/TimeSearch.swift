@@ -16,7 +16,6 @@ package struct TimeSearch {
 
     /// The log after one backup, and what else is known about its times.
     struct Stretch {
-        let log: ChangeLog
         let index: SegmentIndex
         let start: Int64
         let end: Int64
@@ -31,10 +30,33 @@ package struct TimeSearch {
             }.map(\.time)
             return (reported + backups.filter { $0.content.revision == revision }.map(\.started)).max()
         }
+
+        /// Where the log ends, as a clause.
+        var ending: String {
+            let next: Int64? = index.names.map(\.after).filter { $0 > end }.min()
+            return (end == start ? "no change log follows revision \(end)" : "the change log ends at revision \(end)")
+                + (next.map { ", and continues at revision \($0 + 1) after a gap" } ?? "")
+        }
+
+        /// The revision of a time, or the error with which a restore refuses it.
+        func revision(at time: Timestamp, by answer: Answer, subject: String) throws(ArchiveError) -> Int64 {
+            switch answer {
+            case .revision(let revision): return revision
+            case .doubt(let doubt):
+                throw ArchiveError(.incomplete, subject, doubt, remedy: "use one of these revisions instead of a time")
+            case .beyond(let end, let covered):
+                let known: String = covered.map { "; that state is known up to \($0.wholeSeconds)" } ?? ""
+                let next: BackupManifest? = backups.first { $0.content.revision > end }
+                throw ArchiveError(
+                    .incomplete, subject, "the state at \(time) is not stored: \(ending)\(known)",
+                    remedy: "use revision \(end)"
+                        + (next.map { ", or the backup \($0.name) of \($0.finished.wholeSeconds)" } ?? ""))
+            }
+        }
     }
 
     /// The times of the segments that were read, which a later search need not read again.
-    package var times: [LogSegmentName: SegmentTimes] = [:]
+    var times: [LogSegmentName: SegmentTimes] = [:]
     /// The events that `observe` gets.
     package var selection: LogSegment.Selection = .times
     /// Receives each segment that is read.
@@ -42,10 +64,10 @@ package struct TimeSearch {
 
     package init() {}
 
-    mutating func find(_ time: Timestamp, in stretch: Stretch) async throws -> Answer {
+    mutating func find(_ time: Timestamp, in stretch: Stretch, of log: ChangeLog) async throws -> Answer {
         var search: RevisionAtTime = RevisionAtTime(time, from: stretch.start)
         let chain: [LogSegmentName] = stretch.index.chain(from: stretch.start, through: stretch.end) ?? []
-        let reached: Int64 = try await read(chain, of: stretch, for: time, into: &search)
+        let reached: Int64 = try await read(chain, of: stretch, in: log, for: time, into: &search)
         if search.isPassed {
             let setbacks: [RestoreGap] = stretch.recorded.untimed.filter {
                 $0.from ?? time < time && time < $0.to ?? time
@@ -53,7 +75,8 @@ package struct TimeSearch {
             let known: [LogSegmentName] = setbacks.compactMap { stretch.index.holder(of: $0.throughRevision) }
             let stored: [LogSegmentName] = [stretch.index.last(storedBy: time, upTo: stretch.end)].compactMap(\.self)
             for name in (known + stored).sorted() where name.through > reached {
-                _ = try await read([name], of: stretch, for: time, into: &search, isRequired: known.contains(name))
+                _ = try await read(
+                    [name], of: stretch, in: log, for: time, into: &search, isRequired: known.contains(name))
             }
         }
         if let interlude = stretch.recorded.interludes.first(where: { $0.contains(time) }) {
@@ -67,14 +90,15 @@ package struct TimeSearch {
 
     /// Adds segments up to the one after the time, and returns the last revision that was added.
     private mutating func read(
-        _ names: [LogSegmentName], of stretch: Stretch, for time: Timestamp, into search: inout RevisionAtTime,
+        _ names: [LogSegmentName], of stretch: Stretch, in log: ChangeLog, for time: Timestamp,
+        into search: inout RevisionAtTime,
         isRequired: Bool = false
     ) async throws -> Int64 {
         let known: [LogSegmentName: SegmentTimes] = times.filter {
             $0.value.isRegular && ($0.value.latest <= time || $0.value.earliest > time)
         }
         let reader: SegmentReader = SegmentReader(
-            names.filter { known[$0] == nil }, in: stretch.index, of: stretch.log, selecting: selection)
+            names.filter { known[$0] == nil }, in: stretch.index, of: log, selecting: selection)
         var reached: Int64 = stretch.start
         for name in names {
             let (wasPassed, last): (Bool, Int64) = (search.isPassed, search.last)

@@ -7,6 +7,8 @@ public struct ListingScope: Sendable {
 
     /// The revisions after which the wanted segments begin, in order.
     private let ranges: [Range<Int64>]
+    /// The incarnation whose log is wanted; a listing may show only the first segments of the others. Nil for all.
+    var incarnation: String?
 
     init(starts: Range<Int64>) { self.init(ranges: [starts]) }
 
@@ -25,9 +27,11 @@ public struct ListingScope: Sendable {
 
     /// The name after which a listing continues that has come to a name; nil if nothing can be skipped.
     func skip(after name: String) -> String? {
-        let parts: [Substring] = name.split(separator: "/").suffix(2)
+        let path: [Substring] = name.split(separator: "/")
+        let parts: [Substring] = Array(path.suffix(2))
+        let isOther: Bool = incarnation.map { path.dropLast(2).last != $0[...] } ?? false
         guard parts.count == 2, parts[0] == ChangeLog.place, let segment = LogSegmentName(objectName: String(parts[1])),
-            !includes(segment)
+            isOther || !includes(segment)
         else { return nil }
         let start: Int64? = ranges.first { segment.after < $0.lowerBound }?.lowerBound
         // A letter follows all digits, and this one comes before the marks.

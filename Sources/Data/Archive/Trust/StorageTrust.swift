@@ -4,7 +4,7 @@ package import Model
 ///
 /// Without keys, nothing can be proven, and every object counts.
 package struct StorageTrust: Sendable {
-    package let keys: BackupKeyring?
+    package var keys: BackupKeyring?
     /// Whether unencrypted objects may follow encrypted ones, because encryption was turned off.
     package var allowsUnencrypted: Bool
     /// The end of the last backup that a record shows to have been made without a key; nil without one.

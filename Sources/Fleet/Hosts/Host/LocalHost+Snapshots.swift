@@ -69,9 +69,13 @@ extension LocalHost {
     ) async throws -> SnapshotFigures {
         if let raised = try await verified.deferredRaise(changes, of: snapshot(of: cluster)) { return raised }
         let storage = try changes.place.open(staging: staging(of: cluster), engine: engine)
-        let figures: SnapshotFigures = try await ChangeLog(of: changes.cluster, in: storage, keys: changes.keys).replay(
+        var log: ChangeLog = ChangeLog(of: changes.cluster, in: storage, keys: changes.keys)
+        log.kept = changes.kept
+        if let segments = changes.segments { try log.follow(segments) }
+        let figures: SnapshotFigures = try await log.replay(
             changes.point, onto: snapshot(of: cluster), etcdVersion: changes.etcdVersion,
-            bumpedBy: changes.revisionBump, knownThrough: changes.knownThrough, progress: progress)
+            bumpedBy: changes.revisionBump, knownThrough: changes.knownThrough, after: changes.backup,
+            progress: progress)
         verified.note(snapshot(of: cluster), isBackup: true)
         return figures
     }

@@ -76,16 +76,19 @@ public struct SnapshotChanges: Sendable {
     ///
     /// That saves a copy of the file and its SHA-256. An agent of an earlier release ignores this and makes the copy.
     public var defersRaise: Bool?
-    /// The revision of the staged backup.
+    /// The sizes of the objects that the plan reads, by their names in the log; nil lets the host list the log.
     ///
-    /// The controller sends no earlier segments to another machine.
-    public var base: Int64 = 0
+    /// An agent of an earlier release ignores this and lists the log.
+    public var segments: [String: Int]?
+    /// The staged backup, whose writer the segments must have; an agent of an earlier release does not check that.
+    public var backup: BackupManifest?
+    /// The segments that the plan has read; only the host of the controller gets them.
+    package var kept: KeptSegments?
 
     public init(
         of cluster: ClusterIncarnation, in place: StoragePlace, keys: BackupKeyring?, to point: PointInTime,
-        etcdVersion: String, revisionBump: Int64 = 0, knownThrough: ChangeLogRecorder.Progress? = nil, base: Int64 = 0
+        etcdVersion: String, revisionBump: Int64 = 0, knownThrough: ChangeLogRecorder.Progress? = nil
     ) {
-        self.base = base
         self.cluster = cluster
         self.place = place
         self.keys = keys

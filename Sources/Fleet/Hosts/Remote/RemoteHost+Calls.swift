@@ -183,15 +183,10 @@ extension RemoteHost: MemberHost {
     ) async throws -> SnapshotFigures {
         var changes = changes
         let log = [changes.cluster.namespace, changes.cluster.name, changes.cluster.incarnation, ChangeLog.place]
-        let base: Int64 = changes.base
-        let end: Int64 = if case .revision(let revision) = changes.point { revision } else { .max }
-        // The listing is in order. The segment after the one with the last change can have notes about its leases.
-        var limit: Int64 = end
-        changes.place = try await reachable(changes.place, below: log, for: cluster) { name in
-            guard let segment = LogSegmentName(objectName: name) else { return name.hasPrefix(LogListing.markPrefix) }
-            if segment.after < end { limit = max(limit, segment.through) }
-            return segment.through >= base && segment.after <= limit
+        let listed: [StoredObject]? = try changes.segments?.sorted { $0.key < $1.key }.map {
+            StoredObject(key: try ObjectKey(log + [$0.key]), byteCount: $0.value, modified: .now)
         }
+        changes.place = try await reachable(changes.place, below: log, for: cluster, only: listed)
         return try await perform(HostCalls.replay, changes, cluster, staging: cluster, progress: progress)
     }
 

@@ -23,12 +23,12 @@ extension RemoteHost {
     /// - Throws: `ArchiveError` if the objects cannot be read, `HostError`, `NodeError`.
     func reachable(
         _ place: StoragePlace, below key: [String], for cluster: String,
-        only isNeeded: (String) -> Bool = { _ in true }, progress: (Int, Int) -> Void = { _, _ in }
+        only listed: [StoredObject]? = nil, progress: (Int, Int) -> Void = { _, _ in }
     ) async throws -> StoragePlace {
         guard let storage = try place.openIfPrivate() else { return place }
         let prefix = try ObjectKey(key)
-        let objects = try await BlockingTask.run { try await storage.list(below: prefix) }
-            .filter { isNeeded($0.key.components.last ?? "") }
+        let objects: [StoredObject] =
+            if let listed { listed } else { try await BlockingTask.run { try await storage.list(below: prefix) } }
         let total = objects.reduce(0) { $0 + $1.byteCount }
         var (sent, directory) = (0, "")
         for object in objects {

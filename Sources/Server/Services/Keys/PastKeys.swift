@@ -17,8 +17,8 @@ public final class PastKeys: Sendable {
         package let storage: @Sendable (BackupStorageSpec, EtcdCluster, EtcdBackup?) async throws -> any BackupStorage
         /// Reads the keys of a Secret in a namespace.
         package let keyring: @Sendable (BackupEncryption?, String) async throws -> BackupKeyring?
-        /// Reads the keys of all Secrets that a cluster has used, by its name and namespace.
-        package var allKeys: @Sendable (String, String) async throws -> BackupKeyring? = { _, _ in nil }
+        /// Reads the keys of all Secrets that a cluster has used, and what they must prove, by its name and namespace.
+        package var trust: @Sendable (String, String) async throws -> StorageTrust = { _, _ in StorageTrust(keys: nil) }
 
         package init(
             storage:
@@ -106,9 +106,9 @@ public final class PastKeys: Sendable {
                 var answer = try await reading(query.cluster, in: query.namespace, at: PastPoint()) {
                     try await reader.history(query, continuing: try? live.get(), in: $0)
                 }
-                if let apart { answer.source?.warning = "\(apart) after these versions" }
+                if let apart { answer.source?.warnings.append("\(apart) after these versions") }
                 if case .failure(let error) = live, error.reason == .unavailable {
-                    answer.source?.warning = "the latest changes may be missing: \(error.message)"
+                    answer.source?.warnings.append("the latest changes may be missing: \(error.message)")
                 }
                 return answer
             }
@@ -236,10 +236,13 @@ public final class PastKeys: Sendable {
             ClusterIncarnation(namespace: namespace, name: name, incarnation: incarnation),
             in: try await access.storage(spec, cluster, owner), keys: keys)
         (place.copy, place.hasAlternative) = (copy?.name, policy?.copies.isEmpty == false)
-        place.allKeys = try await access.allKeys(name, namespace)
-        if named == nil, point.backup == nil, point.incarnation == nil {
-            try await Self.requireChosen(place, of: cluster)
-        }
+        place.trust = try await access.trust(name, namespace)
+        place.trust.keys = place.trust.keys ?? keys
+        place.record = record?.metadata.uid
+        // A record whose first and only cluster still serves is not older than a choice.
+        let mayBeOld: Bool =
+            cluster.hasChangedCluster || cluster.spec.provider == .imported && !cluster.status.phase.isWhole
+        place.isImplied = mayBeOld && point.backup == nil && point.incarnation == nil
         // The records have the storage with its defaults.
         let stored: BackupStorageSpec = copy?.storage ?? owner?.status.storage ?? cluster.restoreMap?.storage ?? spec
         place.recorded = RecordedHistory(of: cluster, incarnation, in: stored, isCopy: copy != nil, among: backups)
@@ -255,23 +258,6 @@ public final class PastKeys: Sendable {
             place.patience = min(interval + .seconds(5), .seconds(15))
         }
         return place
-    }
-
-    /// Refuses the incarnation of a record that is older than a choice in the storage.
-    ///
-    /// A record whose first and only cluster still serves needs no listing.
-    private static func requireChosen(_ place: PastPlace, of cluster: EtcdCluster) async throws {
-        guard cluster.hasChangedCluster || cluster.spec.provider == .imported && !cluster.status.phase.isWhole else {
-            return
-        }
-        let id: ClusterIncarnation = place.cluster
-        let choices: HistoryChoices = HistoryChoices(
-            of: id.name, namespace: id.namespace, in: place.storage, keys: place.allKeys)
-        guard BackupChoice.isAbandoned(id.incarnation, try await choices.abandonedIfKnown()) else { return }
-        throw KeyReadingError(
-            .notFound,
-            "EtcdCluster \"\(id.name)\" follows the incarnation \(id.incarnation), which a person has abandoned; "
-                + "accept the right cluster with the annotation \(EtcdCluster.acceptedClusterID), or use --incarnation")
     }
 
     /// Members and the store can be on the same disk, so a copy never takes its last space.

@@ -10,6 +10,8 @@ public struct SnapshotFigures: Sendable {
     public var largestRecord: Int
     /// Whether the file has keys of Kubernetes; nil if that was not checked.
     public var isKubernetes: Bool?
+    /// Why replayed changes may be those of another cluster; nil if they are not.
+    public var doubt: String?
 
     package init(content: BackupManifest.Content, size: Int64, largestRecord: Int) {
         self.content = content

@@ -54,7 +54,8 @@ extension SnapshotChanges: WireRecord {
     static let fields: [WireField<Self>] = [
         .init("cluster", \.cluster), .init("place", \.place), .init("keys", \.keys), .init("point", \.point),
         .init("etcdVersion", \.etcdVersion), .init("revisionBump", \.revisionBump),
-        .init("knownThrough", \.knownThrough), .init("defersRaise", \.defersRaise),
+        .init("knownThrough", \.knownThrough), .init("defersRaise", \.defersRaise), .init("segments", \.segments),
+        .init("backup", \.backup),
     ]
 }
 
@@ -93,7 +94,7 @@ extension SnapshotFigures: WireRecord {
     static let blank = SnapshotFigures(content: BackupManifest.Content(), size: 0, largestRecord: 0)
     static let fields: [WireField<Self>] = [
         .init("content", \.content), .init("size", \.size), .init("largestRecord", \.largestRecord),
-        .init("isKubernetes", \.isKubernetes),
+        .init("isKubernetes", \.isKubernetes), .init("doubt", \.doubt),
     ]
 }
 

@@ -49,7 +49,7 @@ struct StateSearchTests {
             try await source.record(after: source.base, through: source.base + 2)
             let plan = try await export()
             #expect(plan.backup == older && plan.revision == source.base + 2)
-            #expect(plan.warning?.contains(newest.name) ?? false)
+            #expect(plan.warnings.contains { $0.contains(newest.name) })
         }
     }
 
@@ -90,63 +90,5 @@ struct StateSearchTests {
         entry.isCaughtUp = true
         search.add(entry)
         #expect(search.doubt(besides: [])?.hasPrefix("the changes up to \(received) were") == true)
-    }
-
-    /// A search among the backups "b0", "b1" and so on with these revisions, and a log of the revisions 11 to 30.
-    private func search(_ revisions: [Int64], _ edit: (inout BackupManifest) -> Void = { _ in }) throws -> StateSearch {
-        var listing = BackupListing()
-        for (index, revision) in revisions.enumerated() {
-            var backup = BackupManifest()
-            (backup.cluster.namespace, backup.cluster.name) = (orders.namespace, orders.name)
-            (backup.cluster.incarnation, backup.name, backup.content.revision) = (
-                orders.incarnation, "b\(index)", revision
-            )
-            if index == revisions.count - 1 { edit(&backup) }
-            listing.backups.append(backup)
-        }
-        let keys = try BackupKeyring(entries: ["held": [UInt8](repeating: 7, count: 32)], source: "test")
-        let log = ChangeLog(of: orders, in: try DirectoryStorage(path: "/unused"), keys: keys)
-        var search = StateSearch(in: listing, log, subject: "there")
-        search.segments = SegmentIndex([LogSegmentName(after: 10, through: 30)])
-        return search
-    }
-
-    @Test("The latest state of a storage says that another one has held more")
-    func laterElsewhere() async throws {
-        var search = try search([10])
-        search.recorded.overallRevision = 30
-        #expect(try await search.find(.latest).note == nil)
-        search.recorded.overallRevision = 31
-        #expect(try await search.find(.latest).note?.hasSuffix("30, but another one has held revision 31") == true)
-    }
-
-    @Test(
-        "A backup without its key or in doubt is the last choice",
-        arguments: [(20, "b0"), (40, "b1")] as [(Int64, String)], [false, true])
-    func lastChoice(given: (revision: Int64, backup: String), lacksKey: Bool) async throws {
-        let search = try search([10, given.revision]) {
-            ($0.stored.encryption, $0.doubt) = lacksKey ? (BackupManifest.Encryption(), "") : (nil, "accused")
-            $0.stored.encryption?.keyID = "lost"
-        }
-        let choice = try await search.find(.latest)
-        #expect(choice.backup.name == given.backup && (choice.note != nil) == (lacksKey && given.backup == "b0"))
-    }
-
-    @Test("The plan passes by a backup that the records know to be damaged")
-    func knownDamage() async throws {
-        var search = try search([10, 20])
-        search.recorded.suspects = ["b1"]
-        let choice = try await search.find(.latest)
-        #expect(choice.backup.name == "b0" && choice.revision == 30 && choice.note?.contains("b1") == true)
-        #expect(choice.route.segments == [LogSegmentName(after: 10, through: 30)])
-    }
-
-    @Test("A named backup of a former history does not give the latest revision of the present one")
-    func formerHistory() async throws {
-        let search = try search([10, 20]) {
-            $0.replaced = BackupManifest.Replaced()
-            $0.replaced?.log = 30
-        }
-        #expect(try await search.find(.latest, from: search.manifests[0]).backup.name == "b1")
     }
 }

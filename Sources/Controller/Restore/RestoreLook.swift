@@ -1,0 +1,145 @@
+import Archive
+import Model
+import Plans
+
+/// The plan of a record's restore in one storage, with the listing in which another plan can be made.
+struct RestoreLook: Sendable {
+    /// A storage, and the backups in it that a record names.
+    struct Source: Sendable {
+        /// The storage, with every default filled in.
+        var storage: BackupStorageSpec
+        /// The name of the storage among the copies; nil for the storage that the record names.
+        var copy: String?
+        var namespace: String
+        var name: String
+        var incarnation: String?
+        /// The name of a backup in the storage; nil leaves the choice to the plan.
+        var backup: String?
+        var encryption: BackupEncryption?
+    }
+
+    /// The parts of a record on which its plan depends.
+    struct Order: Sendable, Equatable {
+        let restore: ClusterRestore?
+        let version: String?
+        /// The revision up to which a recovery has promised the data.
+        let approved: Int64?
+
+        init(_ cluster: EtcdCluster) {
+            restore = cluster.spec.restore
+            version = cluster.spec.version
+            approved = cluster.recoveredChoice.map { $0.revision ?? 0 }
+        }
+    }
+
+    let source: Source
+    let order: Order
+    /// When the storage was listed.
+    let listed: ContinuousClock.Instant = .now
+    private(set) var found: StateReader.Found
+    private let wish: StateWish
+
+    var choice: StateChoice { found.choice }
+    var keys: BackupKeyring? { found.reader.catalog.trust.keys }
+
+    /// Lists the storage, and makes the plan.
+    ///
+    /// - Throws: `RestoreFailure` if the storage does not give the state; `ArchiveError` if it cannot be listed.
+    init(for cluster: EtcdCluster, in source: Source, with unlisted: StateReader) async throws {
+        let order: Order = Order(cluster)
+        var wish: StateWish = StateWish(
+            PastPoint(
+                time: order.restore?.time, revision: order.restore?.revision, backup: source.backup,
+                incarnation: source.incarnation))
+        wish.continuesBackup = order.restore?.latest ?? false
+        // A trial restore tests one backup.
+        wish.insists = cluster.isDrill
+        wish.isImplied = cluster.metadata.annotations[EtcdCluster.impliedIncarnationKey] != nil
+        var reader: StateReader = unlisted
+        reader.catalog.version = order.version.flatMap { EtcdVersion($0) }
+        do {
+            try await reader.list(for: wish)
+        } catch let error as ArchiveError where error.code == .invalidName {
+            throw RestoreFailure("BackupMissing", error.description, .over)
+        }
+        do {
+            // A recovery has shown its user the revision up to which the log has no gap.
+            if let approved = order.approved, let named = try reader.catalog.backup(namedIn: wish.point) {
+                wish.point.revision = max(approved, reader.catalog.reach(behind: named))
+            }
+            found = try await reader.found(wish)
+        } catch let error as ArchiveError {
+            throw RestoreFailure(ofPlan: error, canGetKey: source.encryption != nil || order.approved != nil)
+        }
+        self.source = source
+        self.order = order
+        self.wish = wish
+    }
+
+    /// The plan as the status shows it.
+    var chosen: ChosenBackup {
+        var owner: BackedUpCluster = BackedUpCluster()
+        owner.namespace = source.namespace
+        owner.name = source.name
+        owner.incarnation = choice.backup.cluster.incarnation
+        var backup: ChosenBackup = ChosenBackup(
+            name: choice.backup.name, owner: owner, storage: source.storage, encryption: source.encryption,
+            figures: DataFigures(choice.backup))
+        backup.copy = source.copy ?? ""
+        backup.warnings = choice.warnings
+        return backup
+    }
+
+    /// The next plan after the bytes of the backup have turned out to be bad.
+    ///
+    /// - Throws: The error, if no other backup may be tried; `RestoreFailure` if none gives the state.
+    func passingBackup(because error: ArchiveError) async throws -> RestoreLook {
+        guard wish.target != nil, !wish.insists else { throw error }
+        var next: RestoreLook = self
+        try next.found.reader.catalog.reject(choice.backup.id, because: error)
+        return try await next.plannedAgain()
+    }
+
+    /// The same after a replay has failed; the error of another machine does not say which segment is damaged.
+    func passingSegment(because error: ArchiveError) async throws -> RestoreLook {
+        if error.code == .incomplete { throw RestoreFailure("NotRecoverable", "\(error)", .over) }
+        guard error.code == .contradiction else { throw error }
+        var next: RestoreLook = self
+        let cluster: ClusterIncarnation = choice.backup.id.cluster
+        if error.segment != nil {
+            try next.found.reader.catalog.rejectSegment(of: cluster, because: error, needsSubstitute: false)
+        } else if try await next.found.reader.verifyLog(of: choice) {
+            throw RestoreFailure(damagedLog: error)
+        }
+        return try await next.plannedAgain()
+    }
+
+    private func plannedAgain() async throws -> RestoreLook {
+        var next: RestoreLook = self
+        do {
+            next.found = try await found.reader.found(wish)
+        } catch let error as ArchiveError {
+            throw RestoreFailure(ofPlan: error, canGetKey: true)
+        }
+        return next
+    }
+}
+
+extension RestoreLook.Source {
+    init(_ backup: EtcdBackup, in storage: BackupStorageSpec, copy: String?) {
+        self.init(
+            storage: storage, copy: copy, namespace: backup.metadata.namespace, name: backup.spec.clusterRef.name,
+            incarnation: backup.status.incarnation, backup: backup.storedName, encryption: backup.status.encryption)
+    }
+
+    /// The source that a status has stored, which needs no record of a backup any more; nil if it has none.
+    init?(_ status: ClusterRestoreStatus, of cluster: EtcdCluster) {
+        guard let storage = status.storage, let owner = status.cluster, let namespace = owner.namespace else {
+            return nil
+        }
+        let isNamed: Bool = cluster.spec.restore?.backupRef != nil || cluster.spec.restore?.backup != nil
+        self.init(
+            storage: storage, copy: status.copy.isEmpty ? nil : status.copy, namespace: namespace, name: owner.name,
+            incarnation: owner.incarnation, backup: isNamed ? status.backup : nil, encryption: status.encryption)
+    }
+}
