@@ -77,7 +77,8 @@ package struct DataProof: Sendable {
                 try await client.get(write.key, revision: write.modRevision)
             }
             return found == write ? nil : "segment \(segment.name) has other changes than this cluster had"
-        } catch  where error.code == .compacted {
+        } catch {
+            guard error.code == .compacted else { throw error }
             return nil
         }
     }
