@@ -366,6 +366,13 @@ struct RemedyCommandTests {
                 $0.status.source = SourceProtection()
                 $0.status.source?.tls = true
             })
+        clusters.append(
+            ReportFixtures.cluster {
+                $0.spec.backup?.storage.path = "/mnt/vault"
+                $0.status.conditions.set(
+                    Condition(.backupReady, .false, reason: FolderFact.sharedReason, message: "why"),
+                    at: ReportFixtures.now, generation: $0.metadata.generation)
+            })
         for reason in [
             "SettingsRefused", "RecordOlder", "RepairIsManual", "BackupFailed", "MembersDiffer", "WaitingForClients",
         ] {

@@ -31,6 +31,26 @@ struct ScheduleStepTests {
     }
 
     @Test(
+        "A folder with another cluster's data ends the log and its pruning, and a taken one all retention",
+        arguments: [
+            (.usable, "BackupSucceeded", true), (.shared("why"), "FolderShared", false),
+            (.taken("why"), "FolderTaken", nil),
+        ] as [(FolderFact, String, Bool?)])
+    func folder(fact: FolderFact, reason: String, prunesLog: Bool?) {
+        let (cluster, known) = Self.cluster { $0.log = ChangeLogPolicy() }
+        func step(_ cluster: EtcdCluster, _ fact: FolderFact?) -> ScheduleStep {
+            let facts = ScheduleFacts(known.backups, of: cluster, defaultDirectory: "/new", folder: fact, at: Self.now)
+            return ScheduleStep.step(cluster, facts, now: Self.now)
+        }
+        let judged = step(cluster, fact)
+        #expect(judged.step.record.status.conditions[.backupReady]?.reason == reason)
+        #expect(judged.retention?.prunesLog == prunesLog)
+        #expect(judged.step.effects.contains { if case .record = $0 { true } else { false } } == (fact == .usable))
+        // A controller that has just started does not know better.
+        #expect(step(judged.step.record, nil).step.record.status.conditions[.backupReady]?.reason == reason)
+    }
+
+    @Test(
         "Changed node files cause one backup, unless backups are suspended",
         arguments: [(-1, false, false), (0, false, true), (0, true, false), (9000, false, false)])
     func nodeFiles(changed: Int, isSuspended: Bool, expected: Bool) {
