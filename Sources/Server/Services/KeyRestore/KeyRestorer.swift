@@ -61,14 +61,17 @@ package struct KeyRestorer: Sendable {
         if let file = request.file {
             return (file.source, file.entries.map(\.stored), DependentSearch(from: [], registry: nil))
         }
-        let content = try await browser.past.content(
+        var content: PastContent = try await browser.past.content(
             of: request.ranges, cluster: cluster, in: namespace, at: point, limit: limit, where: request.selects)
+        let deletions: [String] = await deletions(
+            of: request.kubernetes, before: content, cluster: cluster, in: namespace)
         guard !content.keys.isEmpty else {
-            throw KeyReadingError(
-                .notFound,
-                "no key of EtcdCluster \"\(cluster)\" matches at revision \(content.source.revision) "
-                    + "(\(request.selection)); check the names, or choose an earlier time")
+            let problem: String =
+                "no key of EtcdCluster \"\(cluster)\" matches at revision \(content.source.revision) (\(request.selection))"
+            let advice: [String] = deletions.isEmpty ? ["check the names, or choose an earlier time"] : deletions
+            throw KeyReadingError(.notFound, ([problem] + content.source.warnings + advice).joined(separator: "; "))
         }
+        content.source.warnings += deletions
         var (keys, search) = (content.keys, DependentSearch(from: content.keys, registry: request.kubernetes.registry))
         // A whole namespace contains the dependents of its objects.
         let isWhole = request.kubernetes.isGiven && request.kubernetes.kinds.isEmpty && request.kubernetes.names.isEmpty
@@ -93,6 +96,32 @@ package struct KeyRestorer: Sendable {
                 .invalid, "\(keys.count) keys are selected, but the limit is \(Self.mostKeys); select fewer")
         }
         return (content.source, keys, search)
+    }
+
+    /// Names an earlier state for each selected namespace that is gone.
+    private func deletions(
+        of selection: KubernetesSelection, before content: PastContent, cluster: String, in namespace: String
+    )
+        async -> [String]
+    {
+        var query: KeyQuery = KeyQuery()
+        query.namespace = namespace
+        query.cluster = cluster
+        let search: NamespaceDeletion = NamespaceDeletion(query: query) { try await browser.past.value($0, at: $1) }
+        var sentences: [String] = []
+        for name in selection.namespaces.prefix(5) {
+            var one: KubernetesSelection = selection
+            one.namespaces = [name]
+            guard !content.keys.contains(where: { one.contains($0.key) }) else { continue }
+            for registry in selection.registry.map({ [$0] }) ?? KubernetesKeyParts.registries {
+                guard let advice = await search.advice(for: name, below: registry, before: content.source) else {
+                    continue
+                }
+                sentences.append(advice)
+                break
+            }
+        }
+        return sentences
     }
 
     /// Returns the plan for a request, and carries it out if the request confirms it.
