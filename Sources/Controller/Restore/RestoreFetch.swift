@@ -85,8 +85,7 @@ struct RestoreFetch {
         var changes: SnapshotChanges = SnapshotChanges(
             of: manifest.id.cluster, in: place, keys: look.keys, to: .revision(revision),
             etcdVersion: manifest.etcdVersion, revisionBump: wish.revisionBump ?? 0)
-        changes.segments = Dictionary(
-            look.choice.route.objects.map { ($0.key.components.last ?? "", $0.byteCount) }, uniquingKeysWith: max)
+        changes.segments = look.choice.route.sizes
         changes.backup = look.choice.backup
         changes.kept = look.found.reader.kept
         var replayed: SnapshotFigures?

@@ -98,6 +98,7 @@ enum Invariant: String, Sendable {
     case restorableBackup = "a restorable backup remains"
     case promisesRestore =
         "after any harm to a storage and one check, every promised point restores what was written then"
+    case omissionsNamed = "a restore gives the true state or none, and names all that looks newer but is not used"
     case withinBudget = "planned work has a stored turn, and the budget of disruption is never exceeded"
     case stopsForHarm = "a rollout passes no wave with a harmed cluster, and stops for nothing else"
     case writtenOnce = "a rollout writes a cluster once, after it has stored that"

@@ -15,6 +15,9 @@ package struct LogRoute: Sendable, Equatable {
         self.index = index
     }
 
-    /// The objects that a reader of the route needs.
-    package var objects: [StoredObject] { (segments + [following].compactMap(\.self)).compactMap(index.object(of:)) }
+    /// The sizes of the objects that a reader of the route needs, by their names in the log.
+    package var sizes: [String: Int] {
+        let objects: [StoredObject] = (segments + [following].compactMap(\.self)).compactMap(index.object(of:))
+        return Dictionary(objects.map { ($0.key.components.last ?? "", $0.byteCount) }, uniquingKeysWith: max)
+    }
 }
