@@ -251,7 +251,7 @@ let package = Package(
         tests(of: "Etcd", ["TestSupport", "System", "Transport", "Model", "Crypto"]),
         tests(of: "Archive", ["TestSupport", "Model", "System", "Etcd", "Crypto", "Transport"]),
         tests(of: "Trends", ["TestSupport", "Model", "System", "Telemetry", "Store", "Inspectors"]),
-        tests(of: "Past", ["TestSupport", "Model", "Etcd", "Archive", "Crypto", "Transport"]),
+        tests(of: "Past", ["TestSupport", "Model", "System", "Etcd", "Archive", "Crypto", "Transport"]),
         tests(
             of: "Replication",
             ["TestSupport", "Model", "Etcd", "Archive", "Kubernetes", "Crypto", "Transport", "Threads"]),

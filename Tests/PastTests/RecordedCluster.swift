@@ -1,11 +1,13 @@
-import Archive
 import Crypto
 import Etcd
 import Model
 import Past
+import System
 import TestSupport
 import Testing
 import Transport
+
+@testable import Archive
 
 /// A member whose backups and log a test writes by hand, with a clock that advances one second for each revision.
 struct RecordedCluster: Sendable {
@@ -36,6 +38,14 @@ struct RecordedCluster: Sendable {
         }
     }
 
+    /// The same member with another storage.
+    func storing(in directory: String, form: StoredForm) throws -> RecordedCluster {
+        try File.makeDirectory(directory)
+        let storage = try DirectoryStorage(path: "\(directory)/backups")
+        return RecordedCluster(
+            client: client, directory: directory, form: form, place: PastPlace(Self.id, in: storage, keys: nil))
+    }
+
     /// A new reader; a small window makes it need several passes.
     func reader(window: Int = 1 << 20) -> PastReader {
         var limits = PastReader.Limits()
@@ -47,14 +57,16 @@ struct RecordedCluster: Sendable {
     @discardableResult
     func backUp(as name: String, _ edit: (inout BackupManifest) -> Void = { _ in }) async throws -> Int64 {
         let status = try await client.status()
-        let origin = BackupPipeline.Origin(
+        var origin = BackupPipeline.Origin(
             clusterID: status.header.clusterID, memberName: "m0", memberID: status.header.memberID,
             endpoint: client.endpoint.url, etcdVersion: status.version)
+        origin.marks = try await BackupArchive(storage: place.storage, trust: place.trust).precedents(of: Self.id).marks
         var manifest = try await BackupPipeline(storage: place.storage, writer: "test", form: form, scratch: directory)
             .run(BackupID(cluster: Self.id, name: name), from: origin, try await client.snapshot())
         let time = Self.time(of: manifest.content.revision)
         (manifest.started, manifest.finished) = (time, time)
         edit(&manifest)
+        if let key = form.key { try ManifestAuthentication(of: manifest)?.sign(&manifest, with: key) }
         try writeTextFile("\(stored)/\(name)/manifest.json", manifest.encoded.json)
         return manifest.content.revision
     }

@@ -70,6 +70,10 @@ struct RestoreFetch {
                 share * Double(received) / Double(max(1, expected)),
                 received >= expected ? "verifying \(id.name)" : "fetching \(id.name)")
         }
+        // The host has read the manifest again, and only that of the plan was judged.
+        guard staged.manifest?.file == look.choice.backup.file else {
+            throw ArchiveError(.contradiction, id.description, "its manifest has changed during the restore")
+        }
         try requireLogin(staged.users, of: id.name)
         return staged
     }

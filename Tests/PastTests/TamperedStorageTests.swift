@@ -1,0 +1,116 @@
+import Etcd
+import Model
+import Past
+import TestSupport
+import Testing
+
+@testable import Archive
+
+/// Changes an encrypted storage as anyone can who may write there, and takes each way back without a controller.
+@Suite(.timeLimit(.minutes(20)))
+struct TamperedStorageTests {
+    /// What a way back has given.
+    private struct Answer {
+        let revision: Int64
+        let keys: [[UInt8]: [UInt8]]
+        let warning: String
+    }
+
+    /// The readers behind members and exports, new clusters, and keys.
+    private enum Way: CaseIterable { case file, cluster, keys }
+
+    @Test("Each way back gives the right state, or names what it could not prove")
+    func property() async throws {
+        try await RecordedCluster.run(isSealed: true) { cluster in
+            let vault = try await TamperedVault(of: cluster)
+            let seed = TestSeed.of("tampered storages")
+            var outcomes: Set<String> = []
+            for round in 0..<Soak.rounds(60, long: 3000) {
+                var random = SeededRandom(seed: seed &+ UInt64(round))
+                var files = vault.files
+                // The first round shows that an intact storage gives each state without a word.
+                let changes = try (0..<(round == 0 ? 0 : 1 + round % 4)).map { _ in try vault.tamper(&files, &random) }
+                try vault.store(files)
+                let revision = Int64.random(in: TamperedVault.first...TamperedVault.last, using: &random)
+                let time = RecordedCluster.time(of: revision)
+                let points = [PastPoint(), PastPoint(revision: revision), PastPoint(time: time)]
+                for (way, point) in Way.allCases.flatMap({ way in points.map { (way, $0) } }) {
+                    let isLatest = point == PastPoint()
+                    // A read of keys always names its point.
+                    guard way != .keys || !isLatest else { continue }
+                    let context = Comment(rawValue: "round \(round), \(way), \(point): \(changes)")
+                    guard let answer = try await take(way, to: point, cluster) else {
+                        #expect(round > 0, context)
+                        outcomes.insert("refused")
+                        continue
+                    }
+                    let wanted = isLatest ? TamperedVault.last : revision
+                    let isOwn = answer.keys == vault.states[answer.revision]
+                    outcomes.insert(isOwn && answer.revision == wanted ? "right" : isOwn ? "older" : "other")
+                    if round == 0 { #expect(answer.warning.isEmpty, "\(context) \(answer.warning)") }
+                    if !isOwn {
+                        let isNamed = answer.warning.contains("authenticate")
+                        #expect(isNamed || vault.hasLostWithdrawal(files), "\(context) \(answer.warning)")
+                    } else if answer.revision != wanted {
+                        let isTakenBack = isLatest && !vault.hasObjects(after: answer.revision, in: files)
+                        #expect(!answer.warning.isEmpty || isTakenBack, "\(context): revision \(answer.revision)")
+                    }
+                }
+            }
+            #expect(outcomes.isSuperset(of: ["right", "refused"]))
+        }
+    }
+
+    /// The answer of a way back; nil if it refuses.
+    private func take(_ way: Way, to point: PastPoint, _ cluster: RecordedCluster) async throws -> Answer? {
+        let path = "\(cluster.directory)/state.db"
+        defer { removeTree(path) }
+        let storage = cluster.place.storage
+        let keys = cluster.place.trust.keys
+        let states = StoredStates(of: "orders", namespace: "default", in: storage, keys: keys)
+        do {
+            switch way {
+            case .file:
+                let feed = StatePart.verifyingRepeats { verifies in
+                    var states = states
+                    states.verifiesFirst = verifies
+                    return states.feed(at: point)
+                }
+                let state = try await StateFile.write(feed, to: path, isSnapshot: false)
+                return try answer(in: path, state.plan.warning ?? "")
+            case .cluster:
+                var reader = states.reader
+                try await reader.list(for: StateWish(point))
+                let choice = try await reader.found(StateWish(point)).choice
+                try await BackupArchive(storage: storage, scratch: cluster.directory, keys: keys)
+                    .fetch(choice.backup.id, to: path)
+                var log = ChangeLog(of: RecordedCluster.id, in: storage, keys: keys)
+                try log.follow(
+                    Dictionary(choice.route.objects.map { ($0.key.components.last ?? "", $0.byteCount) }) { $1 })
+                _ = try await log.replay(
+                    .revision(choice.revision), onto: path, etcdVersion: choice.backup.etcdVersion, after: choice.backup
+                )
+                return try answer(in: path, choice.warnings.joined())
+            case .keys:
+                let content = try await cluster.reader().content(
+                    of: [.all], at: point, in: cluster.place, limit: 1 << 20
+                ) { _ in true }
+                return Answer(
+                    revision: content.source.revision,
+                    keys: Dictionary(uniqueKeysWithValues: content.keys.map { ($0.key, $0.value) }),
+                    warning: content.source.warning)
+            }
+        } catch let error where error is ArchiveError || error is KeyReadingError {
+            return nil
+        }
+    }
+
+    private func answer(in path: String, _ warning: String) throws -> Answer {
+        let file = try DatabaseFile(path: path)
+        var keys: [[UInt8]: [UInt8]] = [:]
+        try file.forEachRecord { (record) throws(DatabaseError) in
+            keys[Array(record.content.key)] = Array(record.content.value)
+        }
+        return Answer(revision: try file.summary().revision, keys: keys, warning: warning)
+    }
+}
