@@ -138,7 +138,7 @@ public struct BackedUpCluster: Structure {
     /// The namespace; the new cluster's if not given.
     public var namespace: String?
     public var name = ""
-    /// The incarnation; required if the storage has backups of several incarnations.
+    /// The incarnation; required if the storage has several, and the point does not show which one is meant.
     public var incarnation: String?
 
     public init() {}
@@ -148,7 +148,7 @@ public struct BackedUpCluster: Structure {
         Field("name", \.name, "The name of the cluster.", required: true, .nonEmpty),
         Field(
             "incarnation", \.incarnation,
-            "The incarnation; required if the storage has backups of several incarnations.",
+            "The incarnation; required if the storage has several, and the point does not show which one is meant.",
             .nonEmpty),
     ]
 }
