@@ -126,7 +126,7 @@ struct HarmedStorage {
 
     /// What a reader knows after it has listed the storage.
     func catalog() throws -> StateCatalog {
-        let key = SealingKey(id: "held", bytes: Self.secret)
+        guard let key = SealingKey(id: "held", bytes: Self.secret) else { throw ModelError("the key is not valid") }
         let trust = StorageTrust(keys: BackupKeyring(key, source: "the model"))
         var listing = BackupListing()
         func object(_ key: ObjectKey) -> StoredObject { StoredObject(key: key, byteCount: 1, modified: Life.start) }
@@ -185,7 +185,7 @@ struct HarmedStorage {
         catalog.writers[Self.cluster] = FolderWriters(
             listing.manifests.filter { $0.id.cluster == Self.cluster }, isShared: false, owners: [])
         let progress = ChangeLogRecorder.Progress(revision: end, time: Self.time(of: end) + .seconds(2))
-        catalog.recorded = { _ in
+        catalog.recorded = { (_: String) -> RecordedHistory in
             var recorded = RecordedHistory()
             recorded.progress = progress
             return recorded
