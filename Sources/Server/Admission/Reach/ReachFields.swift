@@ -110,7 +110,7 @@ package enum ReachFields {
     ///
     /// Flags of later releases are unknown, so any other text than a switch, a number or a duration may name a file.
     private static func isSelfContained(flag: String, _ value: String) -> Bool {
-        guard flag.allSatisfy({ $0.isLetter || $0.isNumber || $0 == "-" }) else { return false }
+        guard flag.allSatisfy({ $0.isLetter || $0.isNumber || $0 == "-" }), value.inert == value else { return false }
         let isQuantity =
             (value.drop { $0 == "-" }.first?.isNumber ?? false)
             && value.allSatisfy { "-0123456789.hmnsuµ".contains($0) }
