@@ -24,7 +24,7 @@ struct ReleasedStorageTests {
                     let feed = states.feed(at: PastPoint(revision: revision))
                     let state = try await StateFile.export(feed, to: "\(directory)/\(isSealed)-\(revision).db")
                     #expect(state.summary.revision == revision && state.summary.liveKeys == Int(revision) - 1)
-                    #expect((state.plan.warning?.contains("authenticate") ?? false) == !isSealed, "\(revision)")
+                    #expect(state.plan.warnings.contains { $0.contains("authenticate") } == !isSealed, "\(revision)")
                 }
                 let id = "cdf818194e3a8c32"
                 var sealer = StorageSealer(

@@ -29,7 +29,8 @@ struct LogPagesTests {
 
         private func row(_ start: Int64) -> LogPages.Row {
             let segment = LogPages.Segment(
-                name: LogSegmentName(after: start, through: start + 1), suffix: "", byteCount: 1, modified: .epoch,
+                name: LogSegmentName(after: start, through: start + 1), suffix: "", byteCount: 1,
+                modified: Timestamp(secondsSinceEpoch: 0),
                 tag: 1,
                 isArchived: false)
             let isHidden = hidden.contains(start)
