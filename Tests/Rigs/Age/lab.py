@@ -102,7 +102,7 @@ class Lab:
         self.restart_controller()
         maps = self.field('status.backup.maps')
         maps[0]['checkedTime'] = time_text(self.now() + 1)
-        maps[0]['checks']['readThrough'] = self.cluster.ledger[-1].revision
+        maps[0]['checks'].update(readAfter=1, readThrough=self.cluster.ledger[-1].revision)
         if not self.try_to_read(f'{RECORDS}/etcdclusters/prod/status', {'status': {'backup': {'maps': maps}}}):
             raise Failure('the controller refuses a patch of the status')
         self.controller.kill()
