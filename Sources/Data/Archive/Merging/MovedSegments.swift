@@ -15,6 +15,9 @@ final class MovedSegments: Sendable {
         try await turns.run {
             if let bytes = held.withLock({ $0[name] }) { return bytes }
             if let bytes = try await search(name, besides: key, in: log) { return bytes }
+            // Otherwise each segment of a lost or pruned part would cost a listing of the log.
+            let isKnownLost: Bool = objects.withLock { name.through <= $0.end ?? 0 && $0.containing(name).isEmpty }
+            guard !isKnownLost else { return nil }
             let present: SegmentIndex = try await log.index()
             objects.withLock { $0 = present }
             return try await search(name, besides: key, in: log)

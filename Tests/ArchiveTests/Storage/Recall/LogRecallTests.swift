@@ -89,5 +89,15 @@ struct LogRecallTests {
         try await open(nil).delete(Self.key(2500))
         try await expect(open(LogRecall()), lacks: [2000, 2500, 3000, 5400], listings: 3)
         try await expect(open(LogRecall()), lacks: [2000, 2500, 3000, 5400], listings: 2)
+
+        // The first lost segment is searched in a listing, which also serves for the next one.
+        let log = ChangeLog(of: Self.cluster, in: try open(nil))
+        for (start, listings) in [(Int64(2000), 1 + 6), (3000, 1)] {
+            let name = LogSegmentName(after: start, through: start + 1)
+            await #expect(throws: ArchiveError.self) {
+                _ = try await log.plainBytes(of: name, listedAt: Self.key(start))
+            }
+            #expect(bucket.listings.exchange(0, ordering: .relaxed) == listings)
+        }
     }
 }
