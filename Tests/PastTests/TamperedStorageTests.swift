@@ -77,7 +77,7 @@ struct TamperedStorageTests {
                     return states.feed(at: point)
                 }
                 let state = try await StateFile.write(feed, to: path, isSnapshot: false)
-                return try answer(in: path, state.plan.warning ?? "")
+                return try answer(in: path, state.plan.warnings.joined())
             case .cluster:
                 var reader = states.reader
                 try await reader.list(for: StateWish(point))
@@ -85,8 +85,7 @@ struct TamperedStorageTests {
                 try await BackupArchive(storage: storage, scratch: cluster.directory, keys: keys)
                     .fetch(choice.backup.id, to: path)
                 var log = ChangeLog(of: RecordedCluster.id, in: storage, keys: keys)
-                try log.follow(
-                    Dictionary(choice.route.objects.map { ($0.key.components.last ?? "", $0.byteCount) }) { $1 })
+                try log.follow(choice.route.sizes)
                 _ = try await log.replay(
                     .revision(choice.revision), onto: path, etcdVersion: choice.backup.etcdVersion, after: choice.backup
                 )
