@@ -96,8 +96,8 @@ struct TamperedVault {
         files.keys.contains { path in
             guard present[path] != nil, !path.contains("withdrawn") else { return false }
             let segment = LogSegmentName(objectName: String(path.dropFirst(4)))
-            let backup: Int64? = [10, 22, 34].first { path.hasPrefix(Self.name($0)) }
-            return segment.map { $0.through - $0.after > 1 && $0.through > revision } ?? (backup ?? 0 > revision)
+            let backup = [Int64(10), 22, 34].first { path.hasPrefix(Self.name($0)) }
+            return segment.map { $0.through - $0.after > 1 && $0.through > revision } ?? ((backup ?? 0) > revision)
         }
     }
 
