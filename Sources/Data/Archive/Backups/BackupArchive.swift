@@ -239,13 +239,11 @@ public struct BackupArchive: Sendable {
         }
     }
 
-    /// The last revision that a backup and the change log after it restore; `faults` are those that a check has found.
-    package func lastRevision(of id: BackupID, besides faults: [RestoreGap] = []) async throws -> Int64 {
+    /// The last revision that a backup and the change log after it restore.
+    package func lastRevision(of id: BackupID) async throws -> Int64 {
         let manifest: BackupManifest = try await manifest(of: id)
-        var contents: StorageContents = StorageContents(
+        let contents: StorageContents = StorageContents(
             [manifest], segments: try await segments(of: id.cluster).names)
-        // The listing shows what is missing now, and an unreadable segment may be delivered at the next attempt.
-        contents.faults = faults.filter { [.damaged, .archived, .keyMissing].contains($0.cause) }
         return RestoreMap(contents).reach(behind: id.name) ?? manifest.content.revision
     }
 

@@ -25,13 +25,6 @@ package struct HistoryChoice: Structure {
         Field("time", \.time, "When the choice was stored; it orders nothing."),
     ]
 
-    /// The clusters that are abandoned now.
-    ///
-    /// - Throws: `ArchiveError`, also if the last choice cannot be read and there are several incarnations.
-    package static func abandoned(at place: BackupLocation, keys: BackupKeyring?) async throws -> Set<ClusterID> {
-        try await HistoryChoices(NoteFolder(at: place, keys: keys)).abandoned()
-    }
-
     /// Stores a choice, unless the storage says so already; it takes back an earlier one against `chosen`.
     ///
     /// - Throws: `ArchiveError`.
