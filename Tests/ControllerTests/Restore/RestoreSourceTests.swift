@@ -1,5 +1,6 @@
 import Store
 import Archive
+import ControllerRuntime
 import Etcd
 import Model
 import TestSupport
