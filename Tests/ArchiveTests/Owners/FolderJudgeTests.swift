@@ -130,6 +130,26 @@ struct FolderJudgeTests {
         }
     }
 
+    @Test(
+        "A restore tells the backups of the owner from others, and warns of those that it cannot place",
+        arguments: [
+            // The stamps of the backups, oldest first; the owner; the foreign backups; whether it warns.
+            ("a b a", "", "1", false), ("a b a", "b", "0 2", false), ("a b:5:a c:9:b", "c", "", false),
+            ("- -", "", "", false), ("- a:5:0", "", "", false), ("- a", "", "", true), ("a:5:0 -", "", "", true),
+        ])
+    func writers(stamps: String, owner: String, foreign: String, warns: Bool) {
+        let backups = stamps.split(separator: " ").enumerated().map { index, text in
+            var backup = BackupManifest()
+            backup.name = "\(index)"
+            backup.finished = Timestamp(secondsSinceEpoch: Int64(index))
+            backup.stamp = WriterStamp(text: String(text))
+            return backup
+        }
+        let writers = FolderWriters(backups, isShared: false, owners: [owner])
+        #expect(writers.foreign.sorted().joined(separator: " ") == foreign)
+        #expect((writers.warning != nil) == warns)
+    }
+
     @Test("A stamp covers its predecessors up to the proven revision, and survives its text")
     func stamps() {
         let successor = Self.second.continuing([Self.first.continuing([nil], through: 5)], through: 9)

@@ -7,7 +7,8 @@ import Threads
 package struct FolderJudge: Sendable {
     /// How long the first backup may follow its claim; a claim that stays alone is the rest of a failed one.
     private static let claimPatience: Duration = .seconds(15)
-    private static let keyHint: String = "; if the backups are of this cluster, import it with their --key-file"
+    private static let keyHint: String =
+        "; if the backups are of this cluster, import it with their --key-file and a new name for --encryption-secret"
 
     private let applicant: FolderApplicant
     private let proof: DataProof

@@ -20,10 +20,23 @@ package struct FolderWriters: Sendable {
         }
         let own: [WriterStamp] = preferred.first ?? lines.first ?? []
         foreign = Set(backups.filter { $0.stamp.map { !own.contains($0) } ?? false }.map(\.name))
-        guard isShared else { return }
-        warning =
-            "two clusters with the same ID have written to this folder, so the state may have data of the other one; "
-            + "a backup without later changes has the data of one cluster"
+        if isShared {
+            warning =
+                "two clusters with the same ID have written to this folder, so the state may have data of the other "
+                + "one; a backup without later changes has the data of one cluster"
+        } else if let name = Self.unexplained(among: backups.filter { !foreign.contains($0.name) }) {
+            warning =
+                "an earlier release has stored the backup \(name), and nothing shows that all backups of this folder "
+                + "are of the same cluster"
+        }
+    }
+
+    /// A backup without a stamp that no later backup with a stamp has confirmed; nil if none has a stamp.
+    private static func unexplained(among backups: [BackupManifest]) -> String? {
+        guard backups.contains(where: { $0.stamp != nil }) else { return nil }
+        let confirmed: Timestamp? = backups.filter { $0.stamp?.follows(nil) ?? false }.map(\.finished).max()
+        return backups.filter { backup in backup.stamp == nil && confirmed.map { backup.finished > $0 } ?? true }
+            .map(\.name).max()
     }
 
     /// Judges one incarnation of a listing; the claim is read only if it has backups of several clusters.

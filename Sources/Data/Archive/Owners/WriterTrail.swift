@@ -5,14 +5,12 @@ import Model
 package struct WriterTrail: Sendable {
     /// What a user must know because it could not be proven; nil if there is nothing.
     package private(set) var doubt: String?
-    private let backup: String
     private var stamp: WriterStamp?
     /// The last revision of the backup and of the added segments.
     private var revision: Int64
     private var last: LogSegment?
 
     package init(after backup: BackupManifest) {
-        self.backup = backup.name
         stamp = backup.stamp
         revision = backup.content.revision
     }
@@ -45,7 +43,7 @@ package struct WriterTrail: Sendable {
     private func foreign(_ segment: LogSegment, _ detail: String) -> ArchiveError {
         var error: ArchiveError = ArchiveError(
             .contradiction, "segment \(segment.name) of the change log", detail,
-            remedy: "restore the backup \(backup) without later changes")
+            remedy: "restore a backup of the wanted cluster by its name, without later changes")
         error.segment = segment.name
         return error
     }
