@@ -6,7 +6,7 @@ import Model
 ///
 /// It waits for the latest changes of a cluster that answers, and reads earlier revisions from a later backup.
 struct StateFinder {
-    /// How long a listing of the storage serves requests that name a revision.
+    /// How long a listing of the storage serves requests that continue an answer, and so name its whole point.
     private static let listingAge: Duration = .seconds(60)
 
     let session: PastSession
@@ -24,7 +24,7 @@ struct StateFinder {
     func state(at point: PastPoint) async throws -> PastState {
         let choice: StateChoice
         do {
-            choice = try await choose(place.wish(for: point))
+            choice = try await choose(place.wish(for: point), isFollowUp: point.incarnation != nil)
         } catch let error as ArchiveError {
             throw refusal(error)
         }
@@ -52,8 +52,8 @@ struct StateFinder {
         }
     }
 
-    private func choose(_ wish: StateWish) async throws -> StateChoice {
-        let isFresh: Bool = session.memory.listed.map { .now - $0 < Self.listingAge } ?? false
+    private func choose(_ wish: StateWish, isFollowUp: Bool) async throws -> StateChoice {
+        let isFresh: Bool = isFollowUp && session.memory.listed.map { .now - $0 < Self.listingAge } ?? false
         if let revision = wish.point.revision, isFresh, let choice = try? await choose(revision, wish) { return choice }
         try await session.list()
         switch wish.target {
