@@ -45,7 +45,10 @@ package struct TimeSearch {
             case .doubt(let doubt):
                 throw ArchiveError(.incomplete, subject, doubt, remedy: "use one of these revisions instead of a time")
             case .beyond(let end, let covered):
-                let known: String = covered.map { "; that state is known up to \($0.wholeSeconds)" } ?? ""
+                let known: String =
+                    covered.map {
+                        "; that state is known up to \($0.wholeSeconds), so the changes from then to \(time) are missing"
+                    } ?? ""
                 let next: BackupManifest? = backups.first { $0.content.revision > end }
                 throw ArchiveError(
                     .incomplete, subject, "the state at \(time) is not stored: \(ending)\(known)",
