@@ -131,7 +131,7 @@ struct FolderJudgeTests {
     }
 
     @Test(
-        "A restore tells the backups of the owner from others, and warns of those that it cannot place",
+        "A restore distinguishes the backups of the owner from others, and warns of those that it cannot place",
         arguments: [
             // The stamps of the backups, oldest first; the owner; the foreign backups; whether it warns.
             ("a b a", "", "1", false), ("a b a", "b", "0 2", false), ("a b:5:a c:9:b", "c", "", false),

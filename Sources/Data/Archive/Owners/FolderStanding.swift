@@ -3,7 +3,7 @@ package import Model
 /// What a record may do in a folder.
 package struct FolderStanding: Sendable {
     package enum State: Sendable, Equatable {
-        /// The folder has no backup; whoever claims it first gets it.
+        /// The folder has no backup; the first record that claims it gets it.
         case empty(isClaimed: Bool)
         case own
         /// It is the record's own, but backups of another writer could not be compared; nothing is deleted.

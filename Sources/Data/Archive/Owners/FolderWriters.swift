@@ -1,6 +1,6 @@
 import Model
 
-/// Tells the backups of a folder's owner from those of another cluster with the same ID.
+/// Distinguishes the backups of a folder's owner from those of another cluster with the same ID.
 package struct FolderWriters: Sendable {
     /// Why a backup in `foreign` is not used.
     package static let reason: String = "another cluster with the same ID has stored it"
