@@ -12,7 +12,7 @@ struct LogPagesTests {
         var starts: Range<Int64>
         var lost: Set<Int64> = []
         var hidden: Set<Int64> = []
-        var pages = LogPages()
+        var pages = LogPages(pageSize: 1000)
         var now = ContinuousClock.now
 
         /// Lists the open pages after the interval of checks, and returns the starts that the listing has covered.
@@ -45,7 +45,7 @@ struct LogPagesTests {
         for _ in 0..<2 {
             let checks = (0..<50).map { _ in log.check() }
             #expect(
-                checks.allSatisfy { $0.count <= 3 + 1 && $0.dropLast().allSatisfy { $0.count <= LogPages.capacity } })
+                checks.allSatisfy { $0.count <= 3 + 1 && $0.dropLast().allSatisfy { $0.count <= 900 } })
             let all = Set(checks.joined()).sorted { $0.lowerBound < $1.lowerBound }
             #expect(all.first?.lowerBound == 0 && all.last?.upperBound == log.starts.upperBound)
             #expect(zip(all, all.dropFirst()).allSatisfy { $0.upperBound == $1.lowerBound })
@@ -62,7 +62,7 @@ struct LogPagesTests {
             log.check()
             let open = log.pages.open.flatMap { $0.clamped(to: log.starts) }
             #expect((log.pages.remembered.map(\.name.after) + open).sorted() == Array(log.starts))
-            #expect(open.count >= min(log.starts.count, Int(Self.hour)) && open.count <= 2 * LogPages.capacity)
+            #expect(open.count >= min(log.starts.count, Int(Self.hour)) && open.count <= 2 * 900)
         }
     }
 

@@ -6,11 +6,11 @@ import Transport
 
 @testable import Archive
 
-/// A log of six pages, in a bucket with object lock that counts its listings.
+/// A log of six pages of 100 entries, in a bucket with object lock that counts its listings.
 @Suite(.timeLimit(.minutes(5)))
 struct LogRecallTests {
     private static let cluster = ClusterIncarnation(namespace: "default", name: "prod", incarnation: "a")
-    private static let count: Int64 = 5500
+    private static let count: Int64 = 550
 
     private static func key(_ start: Int64) throws -> ObjectKey {
         try cluster.key().appending(ChangeLog.place).appending(
@@ -37,12 +37,12 @@ struct LogRecallTests {
         private func page(below prefix: String, after marker: String) -> HTTPServerResponse {
             listings.add(1, ordering: .relaxed)
             let rest = names.withLock(\.self).filter { $0.hasPrefix(prefix) && $0 > marker }.sorted()
-            let rows = rest.prefix(1000).map {
+            let rows = rest.prefix(100).map {
                 "<Version><Key>\($0)</Key><VersionId>1</VersionId><IsLatest>true</IsLatest><ETag>\"1\"</ETag>"
                     + "<LastModified>2026-01-01T00:00:00Z</LastModified><Size>1</Size></Version>"
             }
             let next =
-                rest.count > 1000 ? "<IsTruncated>true</IsTruncated><NextKeyMarker>\(rest[999])</NextKeyMarker>" : ""
+                rest.count > 100 ? "<IsTruncated>true</IsTruncated><NextKeyMarker>\(rest[99])</NextKeyMarker>" : ""
             return .text("<ListVersionsResult>\(next)\(rows.joined())</ListVersionsResult>")
         }
     }
@@ -62,7 +62,9 @@ struct LogRecallTests {
                 url: "http://127.0.0.1:\(server.port)", bucket: "etcd",
                 credentials: S3Credentials(accessKeyID: "a", secretAccessKey: "s"))
             place.recall = recall
-            return S3Storage(place, stagingDirectory: "/nonexistent", engine: engine)
+            var options = S3Options()
+            options.pageSize = 100
+            return S3Storage(place, stagingDirectory: "/nonexistent", engine: engine, options: options)
         }
         func expect(
             _ storage: S3Storage, lacks expected: [Int64], listings: Int, at place: SourceLocation = #_sourceLocation
@@ -76,23 +78,23 @@ struct LogRecallTests {
         }
 
         try await expect(open(LogRecall()), lacks: [], listings: 6)
-        bucket.names.withLock { $0.subtract([all[2000], all[3000], all[5400]]) }
+        bucket.names.withLock { $0.subtract([all[200], all[300], all[540]]) }
         let check = try open(LogRecall())
-        try await expect(check, lacks: [5400], listings: 2)
-        _ = try await check.read(Self.key(2001))
+        try await expect(check, lacks: [540], listings: 2)
+        _ = try await check.read(Self.key(201))
         #expect(bucket.listings.load(ordering: .relaxed) == 0)
-        try await expect(open(nil), lacks: [2000, 3000, 5400], listings: 6)
+        try await expect(open(nil), lacks: [200, 300, 540], listings: 6)
 
-        await #expect(throws: ArchiveError.self) { _ = try await check.read(Self.key(2000)) }
-        try await expect(open(LogRecall()), lacks: [2000, 5400], listings: 3)
-        try await expect(open(LogRecall(doubting: [3000..<3001])), lacks: [2000, 3000, 5400], listings: 3)
-        try await open(nil).delete(Self.key(2500))
-        try await expect(open(LogRecall()), lacks: [2000, 2500, 3000, 5400], listings: 3)
-        try await expect(open(LogRecall()), lacks: [2000, 2500, 3000, 5400], listings: 2)
+        await #expect(throws: ArchiveError.self) { _ = try await check.read(Self.key(200)) }
+        try await expect(open(LogRecall()), lacks: [200, 540], listings: 3)
+        try await expect(open(LogRecall(doubting: [300..<301])), lacks: [200, 300, 540], listings: 3)
+        try await open(nil).delete(Self.key(250))
+        try await expect(open(LogRecall()), lacks: [200, 250, 300, 540], listings: 3)
+        try await expect(open(LogRecall()), lacks: [200, 250, 300, 540], listings: 2)
 
         // The first lost segment is searched in a listing, which also serves for the next one.
         let log = ChangeLog(of: Self.cluster, in: try open(nil))
-        for (start, listings) in [(Int64(2000), 1 + 6), (3000, 1)] {
+        for (start, listings) in [(Int64(200), 1 + 6), (300, 1)] {
             let name = LogSegmentName(after: start, through: start + 1)
             await #expect(throws: ArchiveError.self) {
                 _ = try await log.plainBytes(of: name, listedAt: Self.key(start))

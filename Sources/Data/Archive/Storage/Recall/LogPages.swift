@@ -44,10 +44,13 @@ struct LogPages: Sendable {
 
     /// The time between two turns of a page; with the interval of the checks, a loss is noticed within 12 hours.
     static let period: Duration = .seconds(11 * 3600 + 1800)
-    /// The entries of a page; an answer has 1,000, and must also show that the page has ended.
-    static let capacity: Int = 900
 
+    /// The entries of a page.
+    private let capacity: Int
     private var pages: [Page] = []
+
+    /// Creates no pages yet; an answer of `pageSize` entries must hold a page, and also show that it has ended.
+    init(pageSize: Int) { capacity = max(1, pageSize * 9 / 10) }
 
     /// The segment of an object; nil unless it lies directly in the log whose names begin with `log`.
     static func segment(named name: String, in log: String) -> LogSegmentName? {
@@ -89,10 +92,10 @@ struct LogPages: Sendable {
             let own: ArraySlice<Row> = rest.prefix { $0.start < page.end }
             rest = rest.dropFirst(own.count)
             // A page without rows is dropped, and the following one covers its revisions.
-            next += page.isOpen ? Self.pages(of: own, upTo: page.end, turn: page.turn) : [page]
+            next += page.isOpen ? cut(own, upTo: page.end, turn: page.turn) : [page]
         }
         // At least one full page of the newest segments stays in each listing.
-        let added: ArraySlice<Page> = Self.pages(of: rest, upTo: .max, turn: now).dropLast(2)
+        let added: ArraySlice<Page> = cut(rest, upTo: .max, turn: now).dropLast(2)
         for (index, var page) in added.enumerated() {
             page.turn += Self.period * (index + 1) / added.count
             next.append(page)
@@ -102,7 +105,7 @@ struct LogPages: Sendable {
 
     private func starts(of index: Int) -> Range<Int64> { (index == 0 ? 0 : pages[index - 1].end)..<pages[index].end }
 
-    private static func pages(of rows: ArraySlice<Row>, upTo end: Int64, turn: ContinuousClock.Instant) -> [Page] {
+    private func cut(_ rows: ArraySlice<Row>, upTo end: Int64, turn: ContinuousClock.Instant) -> [Page] {
         var pages: [Page] = []
         var rest: ArraySlice<Row> = rows
         while !rest.isEmpty {
@@ -117,7 +120,7 @@ struct LogPages: Sendable {
     }
 
     /// How many of the first rows make a page; those with the same start stay together.
-    private static func countOfPage(in rows: ArraySlice<Row>) -> Int {
+    private func countOfPage(in rows: ArraySlice<Row>) -> Int {
         var entryCount: Int = 0
         var last: Int64?
         for (count, row) in rows.enumerated() {

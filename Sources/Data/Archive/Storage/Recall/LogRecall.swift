@@ -21,7 +21,7 @@ package struct LogRecall: Sendable {
         /// Differs after each listing that was kept.
         var edition: Int
         var used: ContinuousClock.Instant
-        var pages: LogPages = LogPages()
+        var pages: LogPages
         /// The starts of the segments that may have changed since that listing began.
         var changes: [Int64] = []
     }
@@ -37,13 +37,15 @@ package struct LogRecall: Sendable {
     package init(doubting doubts: [Range<Int64>] = []) { self.doubts = doubts }
 
     /// Begins a listing of the log whose names start with `directory`.
-    func begin(_ directory: String, in bucket: S3Place, at now: ContinuousClock.Instant) -> Visit {
+    func begin(_ directory: String, in bucket: S3Place, pageSize: Int, at now: ContinuousClock.Instant) -> Visit {
         let place: String = Self.place(of: directory[...], in: bucket)
         let user: String = bucket.credentials.accessKeyID
         let log: Log = Self.logs.withLock { logs in
             logs = logs.filter { now - $0.value.used < Self.idleTime }
             if logs[place]?.user != user { logs[place] = nil }
-            var log: Log = logs[place] ?? Log(user: user, edition: Self.newEdition(), used: now)
+            var log: Log =
+                logs[place]
+                ?? Log(user: user, edition: Self.newEdition(), used: now, pages: LogPages(pageSize: pageSize))
             log.used = now
             logs[place] = log
             return log

@@ -62,7 +62,7 @@ final class S3Versions: Sendable {
     private func scan(
         below beginning: String, recalling log: String, with recall: LogRecall, _ take: (S3Listing.Object) -> Void
     ) async throws {
-        let visit: LogRecall.Visit = recall.begin(log, in: client.place, at: .now)
+        let visit: LogRecall.Visit = recall.begin(log, in: client.place, pageSize: client.options.pageSize, at: .now)
         let open: ListingScope = ListingScope(ranges: visit.pages.open)
         var rows: [LogPages.Row] = []
         try await scanVersions(below: beginning, open) { name, history, chosen in
