@@ -8,7 +8,7 @@ public struct RestoreMapStatus: Structure {
         case other = "Other"
     }
 
-    /// The time between two checks, so that a lost object is noticed within 15 minutes.
+    /// The time between two checks, so that a lost object is noticed within 15 minutes, unless it is in an old locked log.
     package static let interval: Duration = .seconds(14 * 60)
 
     public var role: Role = .first

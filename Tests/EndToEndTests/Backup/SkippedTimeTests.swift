@@ -11,8 +11,8 @@ struct SkippedTimeTests {
     @Test("The budget of requests also holds in a locked bucket")
     func lockedBudget() async throws { try await Self.check("budget-locked") }
 
-    @Test("A long locked log stays within the budget of listings; the long run has a whole week")
-    func lockedWeek() async throws { try await Self.check("budget-week", "\(Soak.rounds(14_400, long: 120_960))") }
+    @Test("A long locked log stays within the budget of listings; `scripts/soak Week` has a whole week")
+    func lockedWeek() async throws { try await Self.check("budget-week", "14400") }
 
     @Test("An old log keeps its times when the client certificate is renewed")
     func renewal() async throws { try await Self.check("renewal") }
