@@ -124,7 +124,7 @@ struct StorageSealerTests {
             let foreign = try ObjectKey(["default", "orders", "another", "b1", "snapshot.db"])
             for key in [data, foreign] { storage.plant([1, 2, 3], at: key) }
             let tally = try await shelf.seal()
-            #expect(tally.sealed == 3 && tally.left == 1 && tally.obstacle?.contains("SHA-256") == true, "\(tally)")
+            #expect(tally.sealed == 3 && tally.left == 1 && tally.obstacle?.contains("has 3 bytes") == true, "\(tally)")
             for key in [data, foreign] { #expect(try await storage.read(key).collect(upTo: 9, of: "") == [1, 2, 3]) }
             #expect(try await shelf.objects().exposure().newest == storage.address(of: data))
         }

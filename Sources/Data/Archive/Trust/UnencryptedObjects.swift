@@ -9,8 +9,7 @@ struct UnencryptedObjects {
     private let encrypted: [BackupManifest]
     /// Those of them whose authentication says that nothing unencrypted follows.
     private let closing: [BackupManifest]
-    /// Whether the records show that encryption was off until after all encrypted backups.
-    private let mayBeOff: Bool
+    private let expectsEncryption: Bool
 
     /// Judges by the manifests of all incarnations; the revisions of one that is in doubt show nothing.
     init(among manifests: [BackupManifest], authenticated: Set<BackupID>, _ trust: StorageTrust) {
@@ -23,7 +22,7 @@ struct UnencryptedObjects {
         closing = encrypted.filter {
             authenticated.contains($0.id) && ManifestAuthentication(of: $0)?.precedesUnencrypted == false
         }
-        mayBeOff = !trust.expectsEncryption || since != nil && encrypted.isEmpty
+        expectsEncryption = trust.expectsEncryption
     }
 
     /// Whether a backup is unencrypted and comes too late for that.
@@ -31,7 +30,7 @@ struct UnencryptedObjects {
         func follows(_ other: BackupManifest) -> Bool {
             other.id.cluster == backup.id.cluster ? other.isEarlier(than: backup) : other.finished < backup.finished
         }
-        guard !mayBeOff, backup.stored.encryption == nil, !encrypted.isEmpty else { return false }
+        guard expectsEncryption, backup.stored.encryption == nil, !encrypted.isEmpty else { return false }
         return closing.contains(where: follows) || encrypted.allSatisfy(follows)
     }
 
@@ -42,9 +41,10 @@ struct UnencryptedObjects {
         func revisions(_ backups: [BackupManifest]) -> [Int64] {
             backups.filter { $0.id.cluster == cluster }.map { max($0.content.revision, $0.replaced?.log ?? 0) }
         }
-        guard !mayBeOff else { return [] }
+        // A sealing that was interrupted has encrypted some segments, and no backup yet.
+        guard expectsEncryption, let backedUp = revisions(encrypted).max() else { return [] }
         let closed: Int64 = revisions(closing).min() ?? .max
-        let newest: Int64 = (revisions(encrypted) + [segments.encryptedEnd].compactMap(\.self)).max() ?? .max
+        let newest: Int64 = max(backedUp, segments.encryptedEnd ?? 0)
         return segments.unencrypted { $0.after >= closed || $0.through > newest }
     }
 }
