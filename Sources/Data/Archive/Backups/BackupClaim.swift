@@ -3,8 +3,8 @@ import Model
 /// Records which etcd cluster owns a backup location.
 ///
 /// The document is stored next to the backups of the incarnation and is written before the first of them. If the claim
-/// contains another cluster ID, nothing is written or deleted at the location. Clusters with the same ID are told apart
-/// by their `WriterStamp`; of two that find the folder empty, the claim decides which one gets it.
+/// contains another cluster ID, nothing is written or deleted at the location. Clusters with the same ID differ
+/// in their `WriterStamp`; of two that find the folder empty, the claim decides which one gets it.
 struct BackupClaim: Structure {
     var formatVersion = 1
     var cluster = BackupManifest.Cluster()
