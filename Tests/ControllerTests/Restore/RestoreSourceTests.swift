@@ -117,7 +117,7 @@ struct RestoreSourceTests {
         #expect((RestoreFailure(ofPlan: error, canGetKey: true).course == .again) == (code == .keyMissing))
     }
 
-    @Test("A job looks at the storage, and each of its failures is reported once")
+    @Test("A job reads the storage, and each of its failures is reported once")
     func firstLook() async throws {
         try await ControllerParts.run(loops: ControllerLoops.Options()) { parts in
             let directory = try TemporaryDirectory("look")
