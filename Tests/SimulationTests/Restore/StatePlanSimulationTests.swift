@@ -64,11 +64,13 @@ struct StatePlanScenario: Scenario {
             (latest != nil) == (storage.restores(end) && !mayBeLater), "the latest state is \(latest?.revision ?? 0)")
 
         let last = (0...end).last(where: storage.restores) ?? 0
+        // A plan that does not need a truncated segment does not read it.
+        let seemsToContinue = storage.segments.contains { $0.harm == .damagedSegment && $0.name.through > last }
         for revision in [last, Int64(life.draw(3...Int(end) + 2))] {
             let choice = plan(PastPoint(revision: revision), in: catalog)
             require(
                 (choice != nil) == storage.restores(revision), "revision \(revision) gives \(choice?.revision ?? 0)")
-            if let choice { judge(choice, revision, isLast: revision == last) }
+            if let choice { judge(choice, revision, isLast: revision == last && !seemsToContinue) }
         }
         let revision = Int64(life.draw(3...Int(end) + 2))
         guard let choice = plan(PastPoint(time: HarmedStorage.time(of: revision) + .seconds(5)), in: catalog) else {

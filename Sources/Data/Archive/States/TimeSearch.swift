@@ -45,13 +45,11 @@ package struct TimeSearch {
             case .doubt(let doubt):
                 throw ArchiveError(.incomplete, subject, doubt, remedy: "use one of these revisions instead of a time")
             case .beyond(let end, let covered):
-                let known: String =
-                    covered.map {
-                        "; that state is known up to \($0.wholeSeconds), so the changes from then to \(time) are missing"
-                    } ?? ""
+                let known: String = covered.map { " at \($0.wholeSeconds)" } ?? ""
                 let next: BackupManifest? = backups.first { $0.content.revision > end }
                 throw ArchiveError(
-                    .incomplete, subject, "the state at \(time) is not stored: \(ending)\(known)",
+                    .incomplete, subject,
+                    "it has revision \(end)\(known), so the changes from then to \(time) are missing: \(ending)",
                     remedy: "use revision \(end)"
                         + (next.map { ", or the backup \($0.name) of \($0.finished.wholeSeconds)" } ?? ""))
             }
