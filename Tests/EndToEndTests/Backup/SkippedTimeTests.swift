@@ -12,7 +12,7 @@ struct SkippedTimeTests {
     func lockedBudget() async throws { try await Self.check("budget-locked") }
 
     @Test("A long locked log stays within the budget of listings; `scripts/soak Week` has a whole week")
-    func lockedWeek() async throws { try await Self.check("budget-week", "14400") }
+    func lockedWeek() async throws { try await Self.check("budget-week", "7200") }
 
     @Test("An old log keeps its times when the client certificate is renewed")
     func renewal() async throws { try await Self.check("renewal") }

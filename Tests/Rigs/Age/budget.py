@@ -7,7 +7,7 @@ from oracles import check_time
 MOST_LISTINGS, MOST_REQUESTS, MOST_RESTORE_REQUESTS, MOST_DOWNLOADED = 30, 1800, 30, 0.35
 SEGMENTS = HOUR // LOG_INTERVAL
 # The checks list so many of the older segments in an hour, for each listing.
-WEEK_SEGMENTS, MOST_WEEK_LISTINGS, SEGMENTS_IN_TURN = 168 * SEGMENTS, 60, 10_000
+WEEK_SEGMENTS, MOST_WEEK_LISTINGS, SEGMENTS_IN_TURN = 168 * SEGMENTS, 60, 21_000
 
 
 def grow_old(lab, hours=24):
@@ -99,10 +99,11 @@ def story_budget_week(lab, count=WEEK_SEGMENTS):
     lab.protect('--drill=false', '--keep-last', 1, '--keep-daily', 0, '--log-retention', f'{hours}h', has_locks=True,
                 lock_seconds=hours * HOUR)
     # Retention deletes the first seventh, whose versions stay until a lifecycle rule of one day removes them.
-    for part in count // 7, SEGMENTS, SEGMENTS, SEGMENTS, count - 3 * SEGMENTS:
+    for part in count // 7, SEGMENTS, SEGMENTS, SEGMENTS:
         record_for(lab, part)
-    for _ in range(hours - 4):
+    for _ in range(hours - 4):  # They fill the listings. Each causes a check, which would be slow with the whole log.
         lab.require('backup', 'prod')
+    record_for(lab, count - 3 * SEGMENTS)
     lab.live(20 * MINUTE, LONG_STEP)
     first = lab.segments()[0][0]
     lab.say(f'the log is old: {len(lab.objects("manifest"))} backups, {len(lab.segments()):,} segments, '

@@ -38,14 +38,14 @@ struct LogPagesTests {
         }
     }
 
-    @Test("Each segment of a week is listed within 12 hours, and no check takes more than three old pages")
+    @Test("Each segment of a week is listed within a day, and no check takes more than two old pages")
     func week() {
         var log = Log(starts: 0..<168 * Self.hour)
         log.check()
         for _ in 0..<2 {
-            let checks = (0..<50).map { _ in log.check() }
+            let checks = (0..<101).map { _ in log.check() }
             #expect(
-                checks.allSatisfy { $0.count <= 3 + 1 && $0.dropLast().allSatisfy { $0.count <= 900 } })
+                checks.allSatisfy { $0.count <= 2 + 1 && $0.dropLast().allSatisfy { $0.count <= 900 } })
             let all = Set(checks.joined()).sorted { $0.lowerBound < $1.lowerBound }
             #expect(all.first?.lowerBound == 0 && all.last?.upperBound == log.starts.upperBound)
             #expect(zip(all, all.dropFirst()).allSatisfy { $0.upperBound == $1.lowerBound })

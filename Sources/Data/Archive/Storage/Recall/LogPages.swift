@@ -42,8 +42,8 @@ struct LogPages: Sendable {
         var isOpen: Bool
     }
 
-    /// The time between two turns of a page; with the interval of the checks, a loss is noticed within 12 hours.
-    static let period: Duration = .seconds(11 * 3600 + 1800)
+    /// The time between two turns of a page; with the interval of the checks, a loss is noticed within a day.
+    static let period: Duration = .seconds(23 * 3600 + 1800)
 
     /// The entries of a page.
     private let capacity: Int
