@@ -5,7 +5,7 @@ import SwiftOverlayShims
 
 /// Resolves a path name by name, and stops at a symbolic link that another user than root controls.
 ///
-/// Each directory stays open while the next name is looked up in it, so nobody can exchange it after its check.
+/// Each directory stays open while the next name is looked up in it, so no user can exchange it after its check.
 struct PathWalk {
     /// A name in an open directory; the name need not exist.
     struct Place {
@@ -110,7 +110,7 @@ struct PathWalk {
         throw Stop(code: ELOOP, link: ForeignLink(path: place.path, control: control))
     }
 
-    /// Who can give a link of root another name, and so direct a write to its target; nil if that gains nobody anything.
+    /// The user who can rename a link of root, and so direct a write to its target; nil if no user gains by that.
     private static func control(of folder: stat, leadingTo target: Place) -> ForeignLink.Control? {
         let hasOtherWriters: Bool =
             folder.st_mode & S_IWOTH != 0 || folder.st_mode & S_IWGRP != 0 && folder.st_gid != 0

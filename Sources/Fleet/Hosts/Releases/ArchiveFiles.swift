@@ -30,7 +30,7 @@ package final class ArchiveFiles: Sendable {
     package func append(_ bytes: [UInt8], at offset: Int64, to sha256: String) throws -> Int64 {
         let path = try draft(sha256).path
         return try appending.withLock { _ in
-            // No draft is a link, whoever has made it.
+            // A link in the place of a draft is not followed, also if it belongs to root.
             if LocalFiles.target(ofLink: path) != nil { try LocalFiles.removeTree(path) }
             let present = Int64(LocalFiles.size(path) ?? 0)
             guard offset == present, !bytes.isEmpty else { return present }
