@@ -60,8 +60,14 @@ struct BackupTransfer: Job {
             // A backup matters more; the check of the storage tries again, and reports a failure.
             _ = try? await origins.withdraw(id.cluster, of: to.cluster, in: to.archive.storage)
         }
+        var archive: BackupArchive = to.archive
+        if to.encryption != nil {
+            // The manifest lists the marks that count, and earlier backups may have the keys of other Secrets.
+            archive.trust = try await ClusterKeyring(store: origins.store).trust(
+                of: id.cluster.name, in: id.cluster.namespace, and: to.encryption)
+        }
         // Later revisions that are stored before the snapshot is taken belong to data that was replaced.
-        let stored = try await to.archive.precedents(of: id.cluster, hint: to.cluster.status.backup?.revision ?? 0)
+        let stored = try await archive.precedents(of: id.cluster, hint: to.cluster.status.backup?.revision ?? 0)
         let standing: FolderStanding? = try await to.folder.require(.backUp, in: to.archive.storage, stored.folder)
         try await choices.keep(of: to.cluster, in: to.archive.storage, encryption: to.encryption)
         let origin = try await origins.find(

@@ -40,7 +40,13 @@ struct ClusterKeyring {
         var trust: StorageTrust = StorageTrust(
             keys: try names.last.map { try BackupKeyring(entries: entries, source: "Secret \"\($0)\"") })
         trust.allowsUnencrypted = owner.map { $0.spec.backup?.encryption == nil } ?? false
-        trust.unencryptedUntil = backups.filter(\.status.keyID.isEmpty).compactMap(\.status.completionTime).max()
+        trust.unencryptedUntil = Self.unencryptedUntil(by: backups)
         return trust
+    }
+
+    /// The end of the last backup that was stored without a key; a failed one has no key either, and shows nothing.
+    static func unencryptedUntil(by backups: [EtcdBackup]) -> Timestamp? {
+        backups.filter { $0.status.keyID.isEmpty && !$0.status.sha256.isEmpty }.compactMap(\.status.completionTime)
+            .max()
     }
 }

@@ -16,6 +16,8 @@ struct RestoreLook: Sendable {
         /// The name of a backup in the storage; nil leaves the choice to the plan.
         var backup: String?
         var encryption: BackupEncryption?
+        /// The SHA-256 that the record of the named backup has; nil without a record.
+        var sha256: String?
     }
 
     /// The parts of a record on which its plan depends.
@@ -66,6 +68,13 @@ struct RestoreLook: Sendable {
             // A recovery has shown its user the revision up to which the log has no gap.
             if let approved = order.approved, let named = try reader.catalog.backup(namedIn: wish.point) {
                 wish.point.revision = max(approved, reader.catalog.reach(behind: named))
+            }
+            if let known = source.sha256, let named = try reader.catalog.backup(namedIn: wish.point),
+                named.file.sha256 != known
+            {
+                try reader.catalog.reject(
+                    named.id,
+                    because: ArchiveError(.contradiction, named.id.description, "its record has another SHA-256"))
             }
             found = try await reader.found(wish)
         } catch let error as ArchiveError {
@@ -129,7 +138,8 @@ extension RestoreLook.Source {
     init(_ backup: EtcdBackup, in storage: BackupStorageSpec, copy: String?) {
         self.init(
             storage: storage, copy: copy, namespace: backup.metadata.namespace, name: backup.spec.clusterRef.name,
-            incarnation: backup.status.incarnation, backup: backup.storedName, encryption: backup.status.encryption)
+            incarnation: backup.status.incarnation, backup: backup.storedName, encryption: backup.status.encryption,
+            sha256: backup.status.sha256.isEmpty ? nil : backup.status.sha256)
     }
 
     /// The source that a status has stored, which needs no record of a backup any more; nil if it has none.

@@ -125,9 +125,7 @@ struct RestoreSources: Sendable {
         var reader: StateReader = StateReader(of: source.name, namespace: source.namespace, in: storage, trust: trust)
         reader.memory = archives.memory(of: storage)
         reader.catalog.copy = source.copy
-        guard let owner = try await store.find(EtcdCluster.self, named: source.name, in: source.namespace) else {
-            return reader
-        }
+        guard let owner = try await owner(of: source, for: cluster) else { return reader }
         let records: [EtcdBackup] = try await store.list(
             EtcdBackup.self, in: source.namespace, labels: [EtcdCluster.label: source.name])
         reader.catalog.record = owner.metadata.uid
@@ -151,9 +149,19 @@ struct RestoreSources: Sendable {
             of: source.name, in: namespace, and: source.encryption)
         let wish: ClusterRestore? = cluster.spec.restore
         let readsLog: Bool = wish?.latest == true || wish?.revision != nil || wish?.time != nil
-        let hasRecord: Bool = try await store.find(EtcdCluster.self, named: source.name, in: namespace) != nil
-        if !readsLog || !hasRecord { trust.keys = own }
+        let owner: EtcdCluster? = try await owner(of: source, for: cluster)
+        if !readsLog || owner == nil { trust.keys = own }
+        // Only a policy shows that encryption is off; a key that the restore names must otherwise prove all.
+        if source.encryption != nil, owner?.spec.backup == nil { trust.allowsUnencrypted = false }
         return trust
+    }
+
+    /// The record of the cluster that has made the backups; a new cluster with the same name is not that one.
+    private func owner(of source: Source, for cluster: EtcdCluster) async throws -> EtcdCluster? {
+        let found: EtcdCluster? = try await store.find(EtcdCluster.self, named: source.name, in: source.namespace)
+        let isNew: Bool =
+            found?.metadata.uid == cluster.metadata.uid && found?.status.backup?.lastBackup.isEmpty != false
+        return isNew ? nil : found
     }
 
     // MARK: Records

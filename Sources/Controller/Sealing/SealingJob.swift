@@ -141,6 +141,9 @@ struct SealingJob: Job {
             sealer.trust = try await ClusterKeyring(store: store).trust(
                 of: cluster.metadata.name, in: cluster.metadata.namespace)
             sealer.trust.allowsUnencrypted = request.allowsUnencrypted
+            // The records in the store already show the key if another storage was sealed first.
+            let unencryptedUntil: Timestamp? = ClusterKeyring.unencryptedUntil(by: backups)
+            sealer.trust.unencryptedUntil = unencryptedUntil
             let earlier: [EtcdBackup] = backups.filter {
                 !$0.status.keyID.isEmpty && $0.status.encryption != policy.encryption
             }
@@ -150,6 +153,12 @@ struct SealingJob: Job {
                 let record: EtcdBackup? = backups.first { $0.storedID == manifest.id }
                 if let known = record?.status.sha256, !known.isEmpty, known != manifest.file.sha256 {
                     throw ArchiveError(.contradiction, manifest.id.description, "its record has another SHA-256")
+                }
+                let isOfKnownTime: Bool = unencryptedUntil.map { manifest.finished.wholeSeconds <= $0 } ?? false
+                if record == nil, manifest.stored.encryption == nil, !isOfKnownTime, !request.allowsUnencrypted {
+                    throw ArchiveError(
+                        .contradiction, manifest.id.description, "no record shows that it was stored without a key",
+                        remedy: "if it is a backup of this cluster, seal with --\(StorageTrust.option)")
                 }
                 try await change(record) { if getsKey, $0.keyID.isEmpty { $0.encryption = policy.encryption } }
             }

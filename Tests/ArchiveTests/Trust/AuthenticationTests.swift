@@ -141,7 +141,8 @@ struct AuthenticationTests {
         arguments: [
             (["plain", "33-35"], ["b0", "33-35"]),
             (["plain", "30-33", "new", "33-35+"], ["b0", "b2", "30-33", "33-35+"]),
-            (["new", "30-34", "34-35+"], ["b0", "30-34", "34-35+"]),
+            (["new", "30-34", "34-35+"], ["b0", "34-35+"]),
+            (["released", "30-36", "33-35+", "35-36+"], ["b0", "33-35+", "35-36+"]),
             (["new", "30-99", "33-35+"], ["b0", "33-35+"]),
             (["new", "33-35"], ["b0"]),
             (["new", "33-35", "33-35+"], ["b0", "33-35+"]),
@@ -184,6 +185,33 @@ struct AuthenticationTests {
             #expect(try await vault.seal(allowsUnencrypted: true).left == 0)
             let proof = try await vault.listing().proof
             #expect(proof.unproven.isEmpty && proof.unauthenticated.isEmpty)
+        }
+    }
+
+    @Test("A mark does not lead an unencrypted segment past a sealing", arguments: [false, true])
+    func hiddenByMark(isReleased: Bool) async throws {
+        try await withVault { vault in
+            if isReleased { try await vault.backUpAsReleased("b1") } else { try await vault.backUp("b1") }
+            let segment = try await vault.record(33, 35, isEncrypted: false)
+            vault.storage.plant([], at: try ObjectKey(segment.directory + [LogListing.mark(of: segment)]))
+            #expect(try await vault.seal().left == 1)
+            #expect(try await vault.listing().log(of: orders).all.isEmpty)
+        }
+    }
+
+    @Test("A sealing leaves an unencrypted backup that its first listing has not judged")
+    func lateBackup() async throws {
+        try await withVault { vault in
+            try await vault.backUp("b1")
+            try await vault.backUp("b2", isEncrypted: false)
+            let key = try vault.id("b2").key(of: BackupID.manifestName)
+            let bytes = try await vault.storage.read(key).collect(upTo: 1 << 20, of: "")
+            try await vault.storage.delete(key)
+            // Its turn comes after that of a backup with a later name.
+            try await vault.backUpAsReleased("b3")
+            let tally = try await vault.seal { [storage = vault.storage] in storage.plant(bytes, at: key) }
+            #expect(tally.obstacle?.contains("has appeared") == true, "\(tally)")
+            #expect(try await vault.listing().backups.map(\.name).sorted() == ["b1", "b3"])
         }
     }
 

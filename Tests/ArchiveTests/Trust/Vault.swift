@@ -74,13 +74,16 @@ struct Vault {
         storage.plant(document.jsonBytes, at: key)
     }
 
-    func seal(allowsUnencrypted: Bool = false) async throws -> SealingTally {
+    func seal(allowsUnencrypted: Bool = false, meanwhile: @escaping @Sendable () -> Void = {}) async throws
+        -> SealingTally
+    {
         guard let keys = Self.keys else { return SealingTally() }
         let objects = ClusterObjects(
             in: storage, namespace: orders.namespace, name: orders.name, owners: [orders.incarnation: clusterID])
         var sealer = StorageSealer(objects, keys: keys)
         sealer.scratch = scratch
         sealer.trust.allowsUnencrypted = allowsUnencrypted
+        sealer.willSeal = { _, _ in meanwhile() }
         return try await sealer.run()
     }
 }

@@ -80,7 +80,7 @@ public struct BackupArchive: Sendable {
     /// The segments of one incarnation that count; the manifests are read only if the log has something to judge.
     package func segments(of cluster: ClusterIncarnation) async throws -> SegmentIndex {
         let log: LogListing = try await ChangeLog(of: cluster, in: storage).listing()
-        let hasUnencrypted: Bool = trust.expectsEncryption && !log.segments.unencrypted { _ in true }.isEmpty
+        let hasUnencrypted: Bool = trust.expectsEncryption && !log.segments.unencrypted.isEmpty
         guard hasUnencrypted || keys != nil && !log.marks.isEmpty else { return log.segments }
         return try await BlockingTask.run {
             var listing: BackupListing = try await BackupListing(

@@ -15,6 +15,15 @@ package struct LogListing: Sendable, Equatable {
     private(set) var countingMarks: [LogSegmentName] = []
     private var markObjects: [StoredObject] = []
 
+    /// The segments that count and the withdrawn ones.
+    var all: SegmentIndex {
+        guard !withdrawn.isEmpty else { return segments }
+        var all: SegmentIndex = segments
+        for segment in withdrawn { all.add(segment.name, segment.object) }
+        all.sort()
+        return all
+    }
+
     /// The marks and their proofs.
     var marks: [Segment] {
         markObjects.compactMap { object in Self.segment(of: object.key.components.last ?? "").map { ($0, object) } }
@@ -41,8 +50,7 @@ package struct LogListing: Sendable, Equatable {
     /// `counts` gets the revisions and the name of each mark, and whether its segment is known to be unencrypted.
     mutating func withdraw(marked names: Set<String>, where counts: (LogSegmentName, String, Bool) -> Bool) {
         guard !names.isEmpty else { return }
-        for segment in withdrawn { segments.add(segment.name, segment.object) }
-        segments.sort()
+        segments = all
         let revisions: Set<LogSegmentName> = Set(names.compactMap(Self.segment))
         let candidates: [Segment] = segments.filter { revisions.contains($0.name) }
         let plain: Set<String> = Set(candidates.map(\.object.key).filter { !ObjectSealer.isSealed($0) }.map(Self.mark))
@@ -54,11 +62,15 @@ package struct LogListing: Sendable, Equatable {
         countingMarks = counting.compactMap(Self.segment).sorted()
         withdrawn = SegmentIndex()
         for segment in taken { withdrawn.add(segment.name, segment.object) }
-        setAside(Set(taken.map(\.object.key)))
+        let keys: Set<ObjectKey> = Set(taken.map(\.object.key))
+        segments.remove { keys.contains($0.object.key) }
     }
 
-    /// Takes some objects out of the segments that count.
-    mutating func setAside(_ keys: Set<ObjectKey>) { segments.remove { keys.contains($0.object.key) } }
+    /// Takes some objects out of the listing.
+    mutating func setAside(_ keys: Set<ObjectKey>) {
+        segments.remove { keys.contains($0.object.key) }
+        withdrawn.remove { keys.contains($0.object.key) }
+    }
 
     private static func segment(of mark: String) -> LogSegmentName? {
         LogSegmentName(objectName: String(mark.dropFirst(markPrefix.count)))

@@ -93,13 +93,11 @@ package struct SegmentIndex: Sendable, Equatable, RandomAccessCollection {
     /// The highest revision; nil without a segment.
     package var end: Int64? { entries.lazy.map(\.name.through).max() }
 
-    /// The highest revision of an encrypted segment; nil without one.
-    var encryptedEnd: Int64? { entries.lazy.filter(\.isEncrypted).map(\.name.through).max() }
+    /// The revisions of the encrypted objects.
+    var encrypted: [LogSegmentName] { entries.filter(\.isEncrypted).map(\.name) }
 
-    /// The unencrypted objects among some segments.
-    func unencrypted(where isWanted: (LogSegmentName) -> Bool) -> [Element] {
-        indices.filter { !entries[$0].isEncrypted && isWanted(entries[$0].name) }.map { self[$0] }
-    }
+    /// The unencrypted objects.
+    var unencrypted: [Element] { indices.filter { !entries[$0].isEncrypted }.map { self[$0] } }
 
     /// The last segment up to a revision that the storage has got by a time.
     func last(storedBy time: Timestamp, upTo revision: Int64) -> LogSegmentName? {

@@ -65,7 +65,7 @@ struct BackupSealer: Sendable {
     ///   - present: The key that the backup has; nil if it has none.
     ///   - wanted: The key that it gets.
     ///   - authentication: What the manifest states beside its figures, unless it is authenticated already.
-    ///   - willReplace: Is called before the backup needs that key.
+    ///   - willReplace: Gets the verified manifest before anything is written, and may refuse it.
     /// - Returns: The new manifest.
     /// - Throws: `ArchiveError`, with the code `locked` before anything is written.
     func seal(
@@ -83,6 +83,7 @@ struct BackupSealer: Sendable {
         }
         // Only figures that the database confirms are authenticated.
         let manifest: BackupManifest = try await archive.verify(id)
+        try await willReplace(manifest)
         let parts: [ObjectKey] = try parts(of: manifest)
         var next: BackupManifest = manifest
         let data: ObjectSealer.Sealed = try await sealer.seal(
@@ -100,7 +101,6 @@ struct BackupSealer: Sendable {
             stated = ManifestAuthentication(of: manifest) ?? stated
         }
         try stated.sign(&next, with: wanted)
-        try await willReplace(manifest)
         // A backup that was deleted meanwhile must not return.
         _ = try await BackupArchive(storage: storage).manifest(of: id)
         try await replace(key, with: next.bytes)

@@ -106,7 +106,8 @@ package struct StorageSealer: Sendable {
                 authentication.precedesUnencrypted = result.kept.subtracting(refused).contains(
                     where: ClusterObjects.isPlain)
                 let changesKey: Bool = includesFormerKeys && !waiting.contains(id.name)
-                result.add(try await seal(backup: id, changesKey: changesKey, stating: authentication))
+                let judged: BackupManifest? = (listing.manifests + listing.withdrawn).first { $0.id == id }
+                result.add(try await seal(backup: id, as: judged, changesKey: changesKey, stating: authentication))
             }
             result.add(try await removeVersions(after: result))
             return result.tally
@@ -143,7 +144,11 @@ package struct StorageSealer: Sendable {
         }
     }
 
-    private func seal(backup id: BackupID, changesKey: Bool, stating authentication: ManifestAuthentication)
+    /// Seals a backup; `judged` is its manifest in the listing that has passed the rules for unencrypted objects.
+    private func seal(
+        backup id: BackupID, as judged: BackupManifest?, changesKey: Bool,
+        stating authentication: ManifestAuthentication
+    )
         async throws -> Result
     {
         // The first listing can be hours old, and a backup that was being stored then has its manifest now.
@@ -182,6 +187,11 @@ package struct StorageSealer: Sendable {
                 superseded = try backup.parts(of: manifest)
                 open = Array(Set(open + superseded))
                 manifest = try await backup.seal(from: present, to: wanted, stating: authentication) {
+                    guard present != nil || $0.file == judged?.file && $0.finished == judged?.finished else {
+                        throw ArchiveError(
+                            .incomplete, id.description, "it has appeared or changed during the sealing",
+                            remedy: "run the command again")
+                    }
                     try await willSeal($0, wanted != present)
                 }
             }

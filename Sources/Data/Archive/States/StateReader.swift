@@ -58,8 +58,9 @@ package struct StateReader: Sendable {
 
     /// Adds the segments that a recorder has stored since the listing.
     package mutating func listLog(of cluster: ClusterIncarnation) async throws {
-        let segments: SegmentIndex = try await BackupArchive(storage: storage, trust: catalog.trust).segments(
-            of: cluster)
+        var archive: BackupArchive = BackupArchive(storage: storage, trust: catalog.trust)
+        archive.memory = memory
+        let segments: SegmentIndex = try await archive.segments(of: cluster)
         catalog.listing.logs[cluster, default: LogListing()].segments = segments
     }
 

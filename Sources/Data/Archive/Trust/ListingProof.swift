@@ -43,8 +43,7 @@ package struct ListingProof: Sendable, Equatable {
         }
         manifests.removeAll(where: unencrypted.rejects)
         for cluster in clusters {
-            let rejected: [SegmentIndex.Element] = unencrypted.rejected(
-                in: logs[cluster]?.segments ?? SegmentIndex(), of: cluster)
+            let rejected: [SegmentIndex.Element] = unencrypted.rejected(in: logs[cluster] ?? LogListing(), of: cluster)
             guard !rejected.isEmpty else { continue }
             logs[cluster]?.setAside(Set(rejected.map(\.object.key)))
             let runs: [StorageContents.Segment] = StorageContents.Segment.runs(
@@ -79,10 +78,12 @@ package struct ListingProof: Sendable, Equatable {
                 manifests[index].noteWithdrawal()
             }
         }
+        let allowsUnencrypted: Bool = !expectsEncryption
         // Earlier releases have marked segments without a proof, but they have authenticated no backup either.
         let first: Int64 = proven.map(\.content.revision).min() ?? .max
         log?.withdraw(marked: found.ofSegments) { name, mark, isUnencrypted in
-            judge("\(ChangeLog.place)/\(mark)", needsProof: name.through > first && !isUnencrypted)
+            judge(
+                "\(ChangeLog.place)/\(mark)", needsProof: name.through > first && !(isUnencrypted && allowsUnencrypted))
         }
         marks[cluster] = counting.sorted()
         if !ignored.isEmpty { unproven.append(UnprovenObject(cluster: cluster, kind: .marks(ignored.sorted()))) }
@@ -106,7 +107,7 @@ package struct ListingProof: Sendable, Equatable {
                 other.id.cluster == backup.id.cluster
                 ? other.reached >= backup.reached : other.finished > backup.finished
             let hasLaterName: Bool = BackupChoice.time(in: other.name) ?? other.finished > backup.finished
-            return other.id != backup.id && (isLater || hasLaterName)
+            return other.id != backup.id && (isLater || hasLaterName || other.replaced != nil)
         }.map(\.name)
         if warnings.isEmpty, let name = later.min() {
             warnings.append("the choice relies on the manifest of the backup \(name), which is not authenticated")

@@ -34,17 +34,31 @@ struct UnencryptedObjects {
         return closing.contains(where: follows) || encrypted.allSatisfy(follows)
     }
 
-    /// The same for the segments of one incarnation.
+    /// The same for the segments of one incarnation; one that competes with encrypted ones does not count either.
     ///
-    /// A segment that was being stored when the key was added can begin before the first encrypted backup and end after it.
-    func rejected(in segments: SegmentIndex, of cluster: ClusterIncarnation) -> [SegmentIndex.Element] {
+    /// The recorder confirms its policy before it stores a segment, so none reaches beyond the first backup with the key.
+    func rejected(in log: LogListing, of cluster: ClusterIncarnation) -> [SegmentIndex.Element] {
         func revisions(_ backups: [BackupManifest]) -> [Int64] {
             backups.filter { $0.id.cluster == cluster }.map { max($0.content.revision, $0.replaced?.log ?? 0) }
         }
         // A sealing that was interrupted has encrypted some segments, and no backup yet.
         guard expectsEncryption, let backedUp = revisions(encrypted).max() else { return [] }
         let closed: Int64 = revisions(closing).min() ?? .max
-        let newest: Int64 = max(backedUp, segments.encryptedEnd ?? 0)
-        return segments.unencrypted { $0.after >= closed || $0.through > newest }
+        // A mark must not hide a segment from this rule, because a sealing would then encrypt it.
+        let all: [SegmentIndex.Element] = log.all.unencrypted
+        guard !all.isEmpty else { return [] }
+        let newest: Int64 = log.all.encrypted.map(\.through).reduce(backedUp, max)
+        // An interrupted sealing has left a segment beside its successor.
+        let successors: Set<LogSegmentName> = Set(log.segments.encrypted)
+        let runs: [StorageContents.Segment] = StorageContents.Segment.runs(
+            of: successors.map { StorageContents.Segment(after: $0.after, through: $0.through) })
+        let withdrawn: Set<ObjectKey> = Set(log.withdrawn.map(\.object.key))
+        return all.filter { name, object in
+            // What is withdrawn was recorded again, and stays withdrawn after a sealing.
+            let competes: Bool =
+                !successors.contains(name) && !withdrawn.contains(object.key)
+                && runs.contains { $0.after < name.through && name.after < $0.through }
+            return name.through > min(closed, newest) || competes
+        }
     }
 }

@@ -16,8 +16,8 @@ package struct UnprovenObject: Sendable, Equatable {
 
     /// What to do about unencrypted objects.
     static let remedy: String =
-        "if encryption was turned off then, restore or seal with --\(StorageTrust.option); otherwise find out who "
-        + "writes to the storage"
+        "if encryption was turned off then, restore without the keys, or give --\(StorageTrust.option) to a command "
+        + "with --key-file or to `backup seal`; otherwise find out who writes to the storage"
 
     /// Whether an object belongs to it.
     func includes(_ key: ObjectKey) -> Bool {
