@@ -7,7 +7,7 @@ public struct ListingScope: Sendable {
 
     /// The revisions after which the wanted segments begin, in order.
     private let ranges: [Range<Int64>]
-    /// The incarnation whose log is wanted; a listing may show only the first segments of the others. Nil for all.
+    /// The incarnation whose log is wanted, or nil for all; a listing may show only the first segments of the others.
     var incarnation: String?
 
     init(starts: Range<Int64>) { self.init(ranges: [starts]) }
