@@ -45,7 +45,7 @@ package struct LogListing: Sendable, Equatable {
         withdraw(marked: names) { _, mark, _ in names.contains(mark) }
     }
 
-    /// Divides the segments anew, by the names of the marks that may count.
+    /// Divides the segments again, by the names of the marks that may count.
     ///
     /// `counts` gets the revisions and the name of each mark, and whether its segment is known to be unencrypted.
     mutating func withdraw(marked names: Set<String>, where counts: (LogSegmentName, String, Bool) -> Bool) {

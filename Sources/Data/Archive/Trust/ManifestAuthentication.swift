@@ -6,7 +6,7 @@ import Model
 /// It is a member of `settings`, the only place in which earlier releases accept unknown members. The encrypted data
 /// announces it, so it cannot be removed unnoticed.
 struct ManifestAuthentication: Structure {
-    /// Tells another key of the same name from a changed manifest.
+    /// Distinguishes another key of the same name from a changed manifest.
     var keyCheck: String = ""
     var mac: String = ""
     /// Whether unencrypted objects were left after this backup when it was encrypted later.
@@ -47,7 +47,7 @@ struct ManifestAuthentication: Structure {
         signed.keyCheck = Self.check(of: key)
         signed.marks = Array(marks.sorted().suffix(Self.mostMarks))
         attach()
-        // A reader sees the values as they come back from their text.
+        // The code covers the values that a reader gets from the text.
         signed.mac = Self.mac(of: try Value(json: manifest.bytes), with: key)
         attach()
     }

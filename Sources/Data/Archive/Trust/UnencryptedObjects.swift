@@ -3,7 +3,7 @@ import Model
 /// Decides which unencrypted objects can be from the time before a cluster had its key.
 ///
 /// Those count, although nothing proves them. Any other one was put there by someone else, or encryption was turned off,
-/// and only a person or a record can tell which.
+/// and only a person or a record knows which.
 struct UnencryptedObjects {
     /// The encrypted backups since encryption was last known to be off.
     private let encrypted: [BackupManifest]
