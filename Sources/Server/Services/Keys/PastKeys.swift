@@ -48,12 +48,8 @@ public final class PastKeys: Sendable {
         selection.namespaces = query.kubernetesNamespace.map { [$0] } ?? []
         selection.kinds = query.kind.map { [$0] } ?? []
         let isWanted: @Sendable ([UInt8]) -> Bool = { [selection] in selection.contains($0) }
-        do {
-            return try await reading(query.keys.cluster, in: query.keys.namespace, at: query.since) {
-                try await reader.changes(query, in: $0, where: selection.isGiven ? isWanted : nil)
-            }
-        } catch {
-            throw Self.failure(error, of: query.keys.cluster)
+        return try await reading(query.keys.cluster, in: query.keys.namespace, at: query.since) {
+            try await reader.changes(query, in: $0, where: selection.isGiven ? isWanted : nil)
         }
     }
 
@@ -63,32 +59,20 @@ public final class PastKeys: Sendable {
         where isWanted: @escaping @Sendable ([UInt8]) -> Bool = { _ in true },
         keeping: @escaping @Sendable (KeyValue) -> KeyValue? = { $0 }
     ) async throws(KeyReadingError) -> PastContent {
-        do {
-            return try await reading(cluster, in: namespace, at: point) {
-                try await reader.content(of: ranges, at: point, in: $0, limit: limit, where: isWanted, keeping: keeping)
-            }
-        } catch {
-            throw Self.failure(error, of: cluster)
+        try await reading(cluster, in: namespace, at: point) {
+            try await reader.content(of: ranges, at: point, in: $0, limit: limit, where: isWanted, keeping: keeping)
         }
     }
 
     func page(_ query: KeyQuery, at point: PastPoint) async throws(KeyReadingError) -> KeyPage {
-        do {
-            return try await reading(query.cluster, in: query.namespace, at: point) {
-                try await reader.page(query, at: point, in: $0)
-            }
-        } catch {
-            throw Self.failure(error, of: query.cluster)
+        try await reading(query.cluster, in: query.namespace, at: point) {
+            try await reader.page(query, at: point, in: $0)
         }
     }
 
     func value(_ query: KeyQuery, at point: PastPoint) async throws(KeyReadingError) -> StoredKey {
-        do {
-            return try await reading(query.cluster, in: query.namespace, at: point) {
-                try await reader.value(query, at: point, in: $0)
-            }
-        } catch {
-            throw Self.failure(error, of: query.cluster)
+        try await reading(query.cluster, in: query.namespace, at: point) {
+            try await reader.value(query, at: point, in: $0)
         }
     }
 
@@ -137,13 +121,17 @@ public final class PastKeys: Sendable {
     /// Reads in the first storage; if that fails or lacks the point, in the copies.
     private func reading<Answer>(
         _ name: String, in namespace: String, at point: PastPoint, _ read: (PastPlace) async throws -> Answer
-    ) async throws -> Answer {
-        let copies = CopyFallback(of: try await store.find(EtcdCluster.self, named: name, in: namespace)) {
-            try await self.place(of: name, in: namespace, at: point, copy: $0).storage
-        }
-        return try await copies.read(isFinal: Self.isFinal) { copy in
-            guard let copy else { return try await readingOriginals(name, in: namespace, at: point, read) }
-            return try await read(try await place(of: name, in: namespace, at: point, copy: copy))
+    ) async throws(KeyReadingError) -> Answer {
+        do {
+            let copies = CopyFallback(of: try await store.find(EtcdCluster.self, named: name, in: namespace)) {
+                try await self.place(of: name, in: namespace, at: point, copy: $0).storage
+            }
+            return try await copies.read(isFinal: Self.isFinal) { copy in
+                guard let copy else { return try await readingOriginals(name, in: namespace, at: point, read) }
+                return try await read(try await place(of: name, in: namespace, at: point, copy: copy))
+            }
+        } catch {
+            throw Self.failure(error, of: name)
         }
     }
 
@@ -193,7 +181,7 @@ public final class PastKeys: Sendable {
     /// The storage, the incarnation and the keys in which a point of a cluster is looked for.
     ///
     /// - Throws: `KeyReadingError`, and the errors of the store and of the access.
-    package func place(of cluster: String, in namespace: String, at point: PastPoint, copy: BackupCopyStatus? = nil)
+    private func place(of cluster: String, in namespace: String, at point: PastPoint, copy: BackupCopyStatus? = nil)
         async throws -> PastPlace
     {
         if let place = try await findPlace(of: cluster, in: namespace, at: point, copy: copy) { return place }
@@ -251,7 +239,6 @@ public final class PastKeys: Sendable {
             try await access.keyring(good.first { $0.storedName == stored }?.status.encryption, namespace)
         }
         guard record != nil, incarnation == cluster.acceptedIncarnation else { return place }
-
         guard incarnation == cluster.backupIncarnation else { return place }
         place.presentRevision = { [revision] in await revision(cluster) }
         if copy == nil, let interval = policy?.log?.interval, policy?.suspend == false {
