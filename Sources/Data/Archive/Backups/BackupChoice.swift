@@ -1,37 +1,8 @@
 import Etcd
 package import Model
 
-/// Chooses the backup from which a state of a cluster is built.
+/// Reads the names of backups, and chooses among the incarnations of a cluster.
 package enum BackupChoice {
-    /// The backups of one incarnation that are not later than a revision or a time, oldest first.
-    static func earlier(revision: Int64?, time: Timestamp?, among backups: [BackupManifest]) -> [BackupManifest] {
-        // If the data was replaced by an older state, revisions were used twice, and the log behind the first backups
-        // after that has the former ones.
-        let ordered =
-            if revision == nil {
-                backups.sorted { $0.isEarlier(than: $1) }
-            } else {
-                backups.filter { $0.content.revision == revision || $0.replaced?.log == nil }
-                    .sorted { ($0.content.revision, $0.finished) < ($1.content.revision, $1.finished) }
-            }
-        // The member took the snapshot at an unknown time between the start and the end of the backup.
-        return Array(
-            ordered.prefix { $0.content.revision <= revision ?? .max && $0.finished <= time ?? $0.finished })
-    }
-
-    /// The backup whose start or end a report shows as this time, in whole seconds; the newest one of several.
-    static func shown(at time: Timestamp, among backups: [BackupManifest]) -> BackupManifest? {
-        backups.filter {
-            [$0.started.wholeSeconds, $0.finished.wholeSeconds, $0.finished.nextWholeSecond].contains(time)
-        }
-        .max { $0.isEarlier(than: $1) }
-    }
-
-    /// The backup with a name, which is that in the storage or that of its record; the newest one of several.
-    static func named(_ name: String, among backups: [BackupManifest]) -> BackupManifest? {
-        backups.filter { isNamed($0.name, name) }.max { $0.finished < $1.finished }
-    }
-
     /// Whether a name in the storage belongs to the name that a user gives.
     static func isNamed(_ stored: String, _ name: String) -> Bool {
         // The stored name is the time in 14 digits, the name of the record, and 8 characters of its uid.
@@ -65,16 +36,6 @@ package enum BackupChoice {
         return near.count < all.count ? all.filter(near.contains) : nil
     }
 
-    /// An unusable backup of another accepted incarnation than the chosen one.
-    static func rival(of chosen: String, among unusable: [BackupListing.Unusable], abandoned: Set<ClusterID>)
-        -> BackupListing.Unusable?
-    {
-        unusable.last {
-            let other: String = $0.id.cluster.incarnation
-            return other != chosen && !other.hasSuffix(EtcdCluster.unacceptedSuffix) && !isAbandoned(other, abandoned)
-        }
-    }
-
     /// Whether an incarnation is of an abandoned cluster; that of an Imported cluster begins with the cluster's ID.
     static func isAbandoned(_ incarnation: String, _ abandoned: Set<ClusterID>) -> Bool {
         abandoned.contains { $0.text == incarnation.prefix { $0 != "-" } }
@@ -87,9 +48,7 @@ package enum BackupChoice {
 
     /// The incarnation that continues all others; nil if a person must choose, as after members have started empty.
     package static func lastIncarnation(among backups: [BackupManifest], abandoned: Set<ClusterID> = []) -> String? {
-        let accepted: [BackupManifest] = kept(among: backups, abandoned: abandoned).filter {
-            !$0.cluster.incarnation.hasSuffix(EtcdCluster.unacceptedSuffix)
-        }
+        let accepted: [BackupManifest] = kept(among: backups, abandoned: abandoned).filter(\.id.cluster.isAccepted)
         let ids: Set<ClusterID> = Set(accepted.compactMap { ClusterID(text: $0.cluster.id) })
         let ends: [BackupManifest] = accepted.filter { backup in
             !ids.contains { RestoredCluster.isRestored($0, from: ClusterID(text: backup.cluster.id) ?? 0) }
@@ -122,7 +81,7 @@ package enum BackupChoice {
     ) -> String? {
         let present: String? = recorded.flatMap { isAbandoned($0, abandoned) ? nil : $0 }
         let kept: [BackupManifest] = kept(among: backups, abandoned: abandoned)
-        let accepted = kept.filter { !$0.cluster.incarnation.hasSuffix(EtcdCluster.unacceptedSuffix) }
+        let accepted = kept.filter(\.id.cluster.isAccepted)
         let all = accepted.isEmpty ? kept : accepted
         if let time = point.time, case let earlier = all.filter({ $0.finished <= time }), !earlier.isEmpty {
             if earlier.contains(where: { $0.cluster.incarnation == present }) { return present }
@@ -138,4 +97,9 @@ package enum BackupChoice {
         if let present { return names.contains(present) ? present : nil }
         return names.count == 1 ? names.first : nil
     }
+}
+
+extension ClusterIncarnation {
+    /// Whether a user has accepted this history.
+    var isAccepted: Bool { !incarnation.hasSuffix(EtcdCluster.unacceptedSuffix) }
 }

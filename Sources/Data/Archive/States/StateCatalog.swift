@@ -141,12 +141,13 @@ package struct StateCatalog: Sendable {
 
     // MARK: Backups and incarnations
 
-    /// The backup that a point names; nil if it names none.
+    /// The backup that a point names, the newest one of several; nil if it names none.
     package func backup(namedIn point: PastPoint) throws(ArchiveError) -> BackupManifest? {
         guard let name = point.backup else { return nil }
-        let all: [BackupManifest] = (listing.manifests + listing.withdrawn).filter { point.admits($0.id) }
-        if let named = BackupChoice.named(name, among: all) { return named }
-        throw listing.unusable.last { point.admits($0.id) && BackupChoice.isNamed($0.id.name, name) }?.error
+        func isMeant(_ id: BackupID) -> Bool { point.admits(id) && BackupChoice.isNamed(id.name, name) }
+        let named: [BackupManifest] = (listing.manifests + listing.withdrawn).filter { isMeant($0.id) }
+        if let newest = named.max(by: { $0.finished < $1.finished }) { return newest }
+        throw listing.unusable.last { isMeant($0.id) }?.error
             ?? listing.proof.refusal(ofBackup: { BackupChoice.isNamed($0, name) })
             ?? ArchiveError(.notFound, subject, "it has no backup \"\(name)\"")
     }
@@ -168,10 +169,11 @@ package struct StateCatalog: Sendable {
             if let own = unread.last(where: { all.isEmpty || $0.id.cluster.incarnation == present }) { throw own.error }
             throw all.isEmpty ? absence(at: point) : unclear(all)
         }
+        func isRival(_ other: ClusterIncarnation) -> Bool {
+            other.incarnation != chosen && other.isAccepted && !BackupChoice.isAbandoned(other.incarnation, abandoned)
+        }
         // Only a change log shows that a time belongs to an incarnation; for other points, the choice would be a guess.
-        if point.time == nil, chosen != present,
-            let other = BackupChoice.rival(of: cluster.incarnation, among: unread, abandoned: abandoned)
-        {
+        if point.time == nil, chosen != present, let other = unread.last(where: { isRival($0.id.cluster) }) {
             throw ambiguity(
                 other.error.code,
                 "it also has the incarnation \(other.id.cluster.incarnation), whose backup \(other.id.name) cannot "

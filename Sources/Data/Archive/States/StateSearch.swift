@@ -18,6 +18,7 @@ extension StorageContents {
         segments = names.map { Segment(after: $0.after, through: $0.through) }
     }
 }
+
 /// Finds the backup and the revision of a point in one incarnation, by its `RestoreMap`; it reads nothing.
 struct StateSearch {
     typealias Step = StateCatalog.Step
@@ -105,17 +106,18 @@ struct StateSearch {
         }
         switch target {
         case .revision(let revision):
-            guard let newest = BackupChoice.earlier(revision: revision, time: nil, among: bases).last else {
-                throw tooEarly(.revision(revision))
-            }
+            // If the data was replaced by an older state, revisions were used twice, and the log behind the first backups
+            // after that has the former ones.
+            let earlier: [BackupManifest] = bases.filter {
+                $0.content.revision == revision || $0.content.revision < revision && $0.replaced?.log == nil
+            }.sorted { ($0.content.revision, $0.finished) < ($1.content.revision, $1.finished) }
+            guard let newest = earlier.last else { throw tooEarly(.revision(revision)) }
             return .found(try choose(revision, upTo: newest, preferring: named, for: .revision(revision)))
         case .time(let time):
             do {
                 return try find(at: time)
             } catch  where error.code == .incomplete {
-                guard let shown = BackupChoice.shown(at: time, among: bases), self.error(of: shown) == nil else {
-                    throw error
-                }
+                guard let shown = shown(at: time), self.error(of: shown) == nil else { throw error }
                 var choice: StateChoice = try choice(shown, shown.content.revision, for: .time(time))
                 choice.remarks.append(
                     "no change log places \(time) exactly, so the backup of that second is used, with revision "
@@ -176,18 +178,23 @@ struct StateSearch {
     }
 
     private func find(at time: Timestamp) throws(ArchiveError) -> Step {
-        guard let base = BackupChoice.earlier(revision: nil, time: time, among: bases).last else {
-            throw tooEarly(.time(time))
-        }
-        let newest: BackupManifest? = BackupChoice.earlier(revision: nil, time: time, among: manifests).last {
-            $0.replaced == base.replaced
-        }
+        // The member took the snapshot at an unknown time between the start and the end of the backup.
+        guard let base = bases.prefix(while: { $0.finished <= time }).last else { throw tooEarly(.time(time)) }
+        let newest: BackupManifest? = manifests.prefix { $0.finished <= time }.last { $0.replaced == base.replaced }
         let stretch: TimeSearch.Stretch = stretch(behind: newest ?? base)
         guard let placement = catalog.placement else { return .place(time, stretch, of: cluster) }
         // A segment that was damaged, and has no substitute, ends the log.
         if case .beyond(let end, _) = placement, let error = damage(after: end) { throw error }
         let revision: Int64 = try stretch.revision(at: time, by: placement, subject: catalog.subject)
         return .found(try choose(revision, upTo: base, preferring: named(beside: base), for: .time(time)))
+    }
+
+    /// The backup whose start or end a report shows as this time, in whole seconds; the newest one of several.
+    private func shown(at time: Timestamp) -> BackupManifest? {
+        bases.filter {
+            [$0.started.wholeSeconds, $0.finished.wholeSeconds, $0.finished.nextWholeSecond].contains(time)
+        }
+        .max { $0.isEarlier(than: $1) }
     }
 
     /// The named backup, unless it is of another history, which has other data under the same revision.
