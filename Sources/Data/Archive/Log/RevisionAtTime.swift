@@ -6,10 +6,7 @@ package import Model
 /// Only revisions order the changes. Their times come from the controller's clock, which may have been set back. Then
 /// one time can belong to two states, and only a person can decide between them.
 package struct RevisionAtTime {
-    /// Smaller setbacks are normal corrections of a clock.
-    private static let tolerance: Duration = RestoreMap.tolerance
-
-    private let time: Timestamp
+    let time: Timestamp
     /// The last revision before the first change that was received after the time.
     package private(set) var first: Int64
     /// The last revision that was received at or before the time.
@@ -75,7 +72,8 @@ package struct RevisionAtTime {
             return
         }
         (last, caughtUp) = (revision, nil)
-        if let latest, latest - received > Self.tolerance {
+        // Smaller setbacks are normal corrections of a clock.
+        if let latest, latest - received > RestoreMap.tolerance {
             setback = setback ?? (latest, received)
         } else if setback == nil {
             first = revision

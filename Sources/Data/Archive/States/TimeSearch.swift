@@ -31,6 +31,14 @@ package struct TimeSearch {
             return (reported + backups.filter { $0.content.revision == revision }.map(\.started)).max()
         }
 
+        fileprivate func covered(_ search: RevisionAtTime) -> Timestamp? {
+            [search.covered, idleTime(at: search.last)].compactMap(\.self).max()
+        }
+
+        fileprivate func settles(_ search: RevisionAtTime) -> Bool {
+            search.isPassed || covered(search).map { $0 >= search.time } ?? false
+        }
+
         /// Where the log ends, as a clause.
         var ending: String {
             let next: Int64? = index.names.map(\.after).filter { $0 > end }.min()
@@ -68,7 +76,7 @@ package struct TimeSearch {
     mutating func find(_ time: Timestamp, in stretch: Stretch, of log: ChangeLog) async throws -> Answer {
         var search: RevisionAtTime = RevisionAtTime(time, from: stretch.start)
         let chain: [LogSegmentName] = stretch.index.chain(from: stretch.start, through: stretch.end) ?? []
-        let reached: Int64 = try await read(chain, of: stretch, in: log, for: time, into: &search)
+        let reached: Int64 = try await read(chain, of: stretch, in: log, into: &search)
         if search.isPassed {
             let setbacks: [RestoreGap] = stretch.recorded.untimed.filter {
                 $0.from ?? time < time && time < $0.to ?? time
@@ -76,8 +84,7 @@ package struct TimeSearch {
             let known: [LogSegmentName] = setbacks.compactMap { stretch.index.holder(of: $0.throughRevision) }
             let stored: [LogSegmentName] = [stretch.index.last(storedBy: time, upTo: stretch.end)].compactMap(\.self)
             for name in (known + stored).sorted() where name.through > reached {
-                _ = try await read(
-                    [name], of: stretch, in: log, for: time, into: &search, isRequired: known.contains(name))
+                _ = try await read([name], of: stretch, in: log, into: &search, isRequired: known.contains(name))
             }
         }
         if let interlude = stretch.recorded.interludes.first(where: { $0.contains(time) }) {
@@ -85,16 +92,15 @@ package struct TimeSearch {
         }
         if let doubt = search.doubt(besides: stretch.backups) { return .doubt(doubt) }
         // Changes after the end of the log are unknown, so an earlier state must not count as a success.
-        return Self.isSettled(search, at: time, in: stretch)
-            ? .revision(search.last) : .beyond(stretch.end, covered: Self.covered(search, in: stretch))
+        return stretch.settles(search) ? .revision(search.last) : .beyond(stretch.end, covered: stretch.covered(search))
     }
 
     /// Adds segments up to the one after the time, and returns the last revision that was added.
     private mutating func read(
-        _ names: [LogSegmentName], of stretch: Stretch, in log: ChangeLog, for time: Timestamp,
-        into search: inout RevisionAtTime,
+        _ names: [LogSegmentName], of stretch: Stretch, in log: ChangeLog, into search: inout RevisionAtTime,
         isRequired: Bool = false
     ) async throws -> Int64 {
+        let time: Timestamp = search.time
         let known: [LogSegmentName: SegmentTimes] = times.filter {
             $0.value.isRegular && ($0.value.latest <= time || $0.value.earliest > time)
         }
@@ -111,7 +117,7 @@ package struct TimeSearch {
                     for entry in segment.entries where entry.change.revision <= stretch.end { search.add(entry) }
                     times[name] = SegmentTimes(segment)
                     observe(segment)
-                } catch is ArchiveError where !isRequired && Self.isSettled(search, at: time, in: stretch) {
+                } catch is ArchiveError where !isRequired && stretch.settles(search) {
                     // The state does not need this segment.
                     break
                 }
@@ -120,13 +126,5 @@ package struct TimeSearch {
             if wasPassed, search.last == last, !search.isCatchingUp { break }
         }
         return reached
-    }
-
-    private static func covered(_ search: RevisionAtTime, in stretch: Stretch) -> Timestamp? {
-        [search.covered, stretch.idleTime(at: search.last)].compactMap(\.self).max()
-    }
-
-    private static func isSettled(_ search: RevisionAtTime, at time: Timestamp, in stretch: Stretch) -> Bool {
-        search.isPassed || covered(search, in: stretch).map { $0 >= time } ?? false
     }
 }
