@@ -28,14 +28,11 @@ struct PastCatalog: Sendable {
     /// The revision up to which two histories share the storage, because the data was replaced by an older state.
     var usedTwice: Int64 { backups.map { max($0.replaced?.log ?? 0, $0.replaced?.backups ?? 0) }.max() ?? 0 }
 
-    /// The last revision that the log gives from a backup.
-    func reach(behind backup: BackupManifest) -> Int64 { map.reach(behind: backup.name) ?? backup.content.revision }
-
     /// The revisions that a backup and the log after it give; a backup also has the versions that were not compacted.
     func revisions(from backup: BackupManifest) -> ClosedRange<Int64> {
         let own = backup.content.revision
-        return min(
-            backup.replaced == nil ? max(backup.content.compactRevision ?? 1, 1) : own, own)...reach(behind: backup)
+        let first: Int64 = backup.replaced == nil ? max(backup.content.compactRevision ?? 1, 1) : own
+        return min(first, own)...(map.reach(behind: backup.name) ?? own)
     }
 
     /// Whether the data was replaced by an older state after one backup and up to another.
@@ -63,15 +60,10 @@ struct PastCatalog: Sendable {
 
     /// The stored revisions for people, such as "revisions 5 to 90, 120".
     var coverage: String {
-        var merged: [ClosedRange<Int64>] = []
-        for range in backups.map(revisions(from:)).sorted(by: { $0.lowerBound < $1.lowerBound }) {
-            if let last = merged.last, range.lowerBound - 1 <= last.upperBound {
-                merged[merged.count - 1] = last.lowerBound...max(last.upperBound, range.upperBound)
-            } else {
-                merged.append(range)
-            }
+        let parts: [StorageContents.Segment] = backups.map(revisions(from:)).map {
+            StorageContents.Segment(after: $0.lowerBound - 1, through: $0.upperBound)
         }
-        return Self.text(of: merged)
+        return Self.text(of: StorageContents.Segment.runs(of: parts).map { $0.after + 1...$0.through })
     }
 
     /// Some ranges of revisions for people; only the last five are named.

@@ -20,13 +20,11 @@ struct PastEvent {
     func isOf(_ wanted: [UInt8]) -> Bool { key.count == wanted.count && key.begins(with: wanted) }
 
     /// A copy of the write; nil for a deletion.
-    var write: KeyValue? { isDeletion ? nil : copy(value: Array(value)) }
-
-    /// A copy of the write with another value.
-    func copy(value: [UInt8]) -> KeyValue {
-        KeyValue(
-            key: Array(key), value: value, createRevision: createRevision, modRevision: revision, version: version,
-            lease: lease)
+    var write: KeyValue? {
+        guard !isDeletion else { return nil }
+        return KeyValue(
+            key: Array(key), value: Array(value), createRevision: createRevision, modRevision: revision,
+            version: version, lease: lease)
     }
 }
 

@@ -45,7 +45,7 @@ struct PastHistory {
         guard known.history.isEmpty else { return answer }
         guard let first = versions.first else {
             // The key may be in that backup.
-            if let error = session.reader.catalog.badBackups.values.first { throw error }
+            if let error = session.memory.reader.catalog.badBackups.values.first { throw error }
             let rest = answer.historyEnd.isEmpty ? "" : "; \(answer.historyEnd)"
             throw KeyReadingError(
                 .notFound, "the key \(EtcdKey(key)) was not found up to revision \(revision)\(rest)", isKeyAbsent: true)
@@ -65,7 +65,7 @@ struct PastHistory {
     /// Reads the times of the versions that are known already.
     private mutating func addTimes() async throws {
         let revisions = versions.map(\.modRevision).filter { $0 > catalog.usedTwice }
-        let names = Set(revisions.compactMap { revision in segment(with: revision) })
+        let names = Set(revisions.compactMap(session.index.holder(of:)))
         let queue = session.queue(names)
         while let segment = try await queue.next() {
             for index in versions.indices {
@@ -87,7 +87,7 @@ struct PastHistory {
                 return "the search ended at its time limit; continue with --at-revision \(cursor)"
             }
             isBegun = true
-            if segment(with: cursor) != nil {
+            if session.index.holder(of: cursor) != nil {
                 try await searchLog()
             } else if let backup = (catalog.backups.filter(\.doubt.isEmpty) + catalog.backups).first(where: holdsCursor)
             {
@@ -102,10 +102,6 @@ struct PastHistory {
         return versions.count > limit + 1 || versions.count > limit && cursor > 1
             ? "only \(limit) earlier versions are listed; continue with --at-revision \(versions[limit].modRevision)"
             : ""
-    }
-
-    private func segment(with revision: Int64) -> LogSegmentName? {
-        session.index.holder(of: revision)
     }
 
     /// Whether a backup has the state at the cursor.
@@ -139,7 +135,7 @@ struct PastHistory {
         }
         let queue = session.queue(names, .key(key))
         while let segment = try await queue.next() {
-            var found = Findings(key, limit: limit)
+            var found = Findings(key: key, limit: limit)
             for entry in segment.entries where entry.change.revision <= cursor && entry.change.revision > floor {
                 PastEvent.forEach(in: entry) { found.add($0) }
             }
@@ -150,7 +146,7 @@ struct PastHistory {
     }
 
     private mutating func search(_ backup: BackupManifest) async throws {
-        var found = Findings(key, limit: limit)
+        var found = Findings(key: key, limit: limit)
         let last = cursor
         try await session.open(backup).forEachRecord { record in
             if record.revision.main <= last { found.add(PastEvent(record)) }
@@ -177,12 +173,10 @@ struct PastHistory {
 
     /// The last events of the key in one segment or backup, oldest first.
     private struct Findings {
-        private let key: [UInt8]
-        private let limit: Int
+        let key: [UInt8]
+        let limit: Int
         var versions: [KeyVersion] = []
         var newest: KeyValue?
-
-        init(_ key: [UInt8], limit: Int) { (self.key, self.limit) = (key, limit) }
 
         mutating func add(_ event: PastEvent) {
             guard event.isOf(key) else { return }

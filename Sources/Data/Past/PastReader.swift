@@ -121,7 +121,7 @@ package final class PastReader: Sendable {
         defer { turns.release(namespace) }
         let name = "\(place.cluster) in \(place.storage.location)"
         return try await BlockingTask.run {
-            let session = PastSession(place, self.take(name), scratch: self.scratch)
+            let session = PastSession(place, self.take(name) ?? PastMemory(reader: place.reader), scratch: self.scratch)
             let result: Result<Answer, any Error>
             do {
                 result = .success(try await Self.passingDamage(session, read))
@@ -131,8 +131,7 @@ package final class PastReader: Sendable {
                 result = .failure(error)
             }
             // The next request must see the objects that this one has passed by.
-            if session.reader.catalog.hasFaults { session.memory.listed = nil }
-            session.memory.reader = session.reader
+            if session.memory.reader.catalog.hasFaults { session.memory.listed = nil }
             await session.finish()
             self.keep(session.memory, as: name)
             return try result.get()
@@ -153,7 +152,7 @@ package final class PastReader: Sendable {
         return try await read(session)
     }
 
-    private func take(_ name: String) -> PastMemory {
+    private func take(_ name: String) -> PastMemory? {
         state.withLock { state in
             state.busy += 1
             let own = state.idle.firstIndex { $0.name == name }.map { state.idle.remove(at: $0) }
@@ -161,7 +160,7 @@ package final class PastReader: Sendable {
             while !state.idle.isEmpty, state.idle.count + state.busy > Self.places {
                 state.idle.removeFirst().expiry.cancel()
             }
-            return own?.memory ?? PastMemory()
+            return own?.memory
         }
     }
 

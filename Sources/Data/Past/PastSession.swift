@@ -6,8 +6,8 @@ import Threads
 /// What is kept of one incarnation between requests, so that further pages and values are quick.
 struct PastMemory: Sendable {
     var catalog: PastCatalog = PastCatalog(backups: [], segments: [])
-    /// The reader of the last listing; nil if there was none.
-    var reader: StateReader?
+    /// The reader, with the last listing if there was one.
+    var reader: StateReader
     /// When the storage was listed; nil if the listing must not be used again.
     var listed: ContinuousClock.Instant?
     var backup: OpenBackup?
@@ -38,11 +38,10 @@ final class PastSession {
     private(set) var present: ChangeLogRecorder.Progress?
     private let scratch: PastReader.Scratch
     private var opening: (backup: BackupManifest, task: Task<OpenBackup, any Error>)?
-    private(set) var isListed: Bool = false
+    private var isListed: Bool = false
     private var isAsked: Bool = false
     /// The backup that could not be opened last.
     private var unopened: BackupManifest?
-    private(set) var reader: StateReader
     private(set) var index: SegmentIndex = SegmentIndex()
 
     var catalog: PastCatalog { memory.catalog }
@@ -53,8 +52,7 @@ final class PastSession {
         self.place = place
         self.memory = memory
         self.scratch = scratch
-        reader = memory.reader ?? place.reader
-        index = reader.catalog.segments(of: place.cluster)
+        index = memory.reader.catalog.segments(of: place.cluster)
     }
 
     // MARK: Listing
@@ -67,8 +65,8 @@ final class PastSession {
         // The listing also serves later requests, whose incarnation may be implied.
         wish.isImplied = true
         try await fresh.list(for: wish)
-        fresh.takeTimes(from: reader, of: place.cluster)
-        reader = fresh
+        fresh.takeTimes(from: memory.reader, of: place.cluster)
+        memory.reader = fresh
         takeListing()
         isListed = true
         memory.listed = .now
@@ -78,7 +76,7 @@ final class PastSession {
     func find(_ wish: StateWish, with search: TimeSearch = TimeSearch()) async throws -> StateChoice {
         var next: StateReader = informed
         defer {
-            reader = next
+            memory.reader = next
             if next.catalog.hasFaults { takeListing() }
         }
         return try await next.find(wish, with: search)
@@ -88,7 +86,7 @@ final class PastSession {
     var informed: StateReader {
         var known: RecordedHistory = place.recorded
         if let present, present.revision <= catalog.end { known.progress = present }
-        var informed: StateReader = reader
+        var informed: StateReader = memory.reader
         informed.catalog.recorded = { [known] _ in known }
         informed.catalog.present = place.cluster.incarnation
         informed.catalog.copy = place.copy
@@ -104,15 +102,15 @@ final class PastSession {
         // Retention may have deleted what an earlier listing names.
         guard isListed || backup == nil && error.segment == nil else { return }
         if let backup {
-            try reader.catalog.reject(backup.id, because: error)
+            try memory.reader.catalog.reject(backup.id, because: error)
         } else {
-            try reader.catalog.rejectSegment(of: place.cluster, because: error)
+            try memory.reader.catalog.rejectSegment(of: place.cluster, because: error)
         }
         takeListing()
     }
 
     private func takeListing() {
-        let known: StateCatalog = reader.catalog
+        let known: StateCatalog = memory.reader.catalog
         let whole: Set<BackupID> = Set(known.listing.backups.map(\.id)).subtracting(known.badBackups.keys)
         let all: [BackupManifest] = known.manifests(of: place.cluster)
         index = known.segments(of: place.cluster)
@@ -131,9 +129,7 @@ final class PastSession {
         let deadline = ContinuousClock.now + place.patience
         while settledEnd < revision, ContinuousClock.now < deadline {
             try await Task.sleep(for: .milliseconds(500))
-            var next: StateReader = reader
-            try await next.listLog(of: place.cluster)
-            reader = next
+            try await memory.reader.listLog(of: place.cluster)
             takeListing()
         }
     }
@@ -142,7 +138,7 @@ final class PastSession {
 
     /// Reads segments in the given order.
     func queue(_ names: some Sequence<LogSegmentName>, _ selection: LogSegment.Selection = .times) -> SegmentReader {
-        reader.segments(names, in: index, of: place.cluster, selecting: selection)
+        memory.reader.segments(names, in: index, of: place.cluster, selecting: selection)
     }
 
     /// Begins to open a backup while the log is read.

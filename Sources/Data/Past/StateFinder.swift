@@ -37,7 +37,7 @@ struct StateFinder {
         source.warnings = choice.warnings + doubts(about: choice, at: point)
         if point.time == nil {
             // A change that was caught up happened at an unknown earlier time.
-            let changed: Timestamp? = try await session.reader.lastChange(of: choice)?.knownTime
+            let changed: Timestamp? = try await session.memory.reader.lastChange(of: choice)?.knownTime
             source.time = [changed, choice.idleTime].compactMap(\.self).max()
         }
         return PastState(choice: choice, source: source)
@@ -115,7 +115,7 @@ struct StateFinder {
 
     /// Whether the last time that was searched follows all stored changes.
     private var isAfterLog: Bool {
-        guard case .beyond(let end, _) = session.reader.catalog.placement else { return false }
+        guard case .beyond(let end, _) = session.memory.reader.catalog.placement else { return false }
         return end >= session.settledEnd
     }
 
