@@ -205,23 +205,18 @@ public final class KeyBrowser: Sendable {
             throw KeyReadingError(.busy, "too many requests for keys of EtcdCluster \"\(query.cluster)\" are waiting")
         }
         defer { turns.release(name) }
-        let result: Result<Answer, KeyReadingError>? = try? await withTimeLimit(deadline) {
-            () -> Result<Answer, KeyReadingError> in
-            do {
+        let silence: KeyReadingError = KeyReadingError(
+            .unavailable,
+            "EtcdCluster \"\(query.cluster)\" did not answer within \(deadline.components.seconds) s; "
+                + "see \"lodestone describe ec \(query.cluster)\"")
+        do {
+            return try await withTimeLimit(deadline, late: { silence }) {
                 let cluster = try await self.cluster(query)
-                return .success(try await read(cluster, try await self.members(of: cluster, named: name)))
-            } catch {
-                return .failure(KeyReadingError(error, query))
+                return try await read(cluster, try await self.members(of: cluster, named: name))
             }
+        } catch {
+            throw KeyReadingError(error, query)
         }
-
-        guard let result else {
-            throw KeyReadingError(
-                .unavailable,
-                "EtcdCluster \"\(query.cluster)\" did not answer within \(deadline.components.seconds) s; "
-                    + "see \"lodestone describe ec \(query.cluster)\"")
-        }
-        return try result.get()
     }
 
     func cluster(_ query: KeyQuery) async throws -> EtcdCluster {
