@@ -55,9 +55,6 @@ struct PastCatalog: Sendable {
         return later.first(where: \.doubt.isEmpty) ?? later.first
     }
 
-    /// The first revision of the log after a gap that follows a revision; nil if no segment follows.
-    func resumption(after revision: Int64) -> Int64? { segments.first { $0.after > revision }.map { $0.after + 1 } }
-
     /// The stored revisions for people, such as "revisions 5 to 90, 120".
     var coverage: String {
         let parts: [StorageContents.Segment] = backups.map(revisions(from:)).map {

@@ -87,7 +87,7 @@ struct PastChanges {
         let isFormer = since.backup.replaced?.log != nil && since.revision < until.revision
         if !isFormer, let chain = session.index.chain(from: since.revision, through: until.revision) { return chain }
         let end = isFormer ? since.revision : LogSegmentName.reach(catalog.segments, from: since.revision)
-        let last = min((catalog.resumption(after: end) ?? .max) - 1, until.revision)
+        let last = min(catalog.segments.first { $0.after > end }?.after ?? .max, until.revision)
         let next = catalog.backups.map(\.content.revision).first { $0 >= last }
         let parts = [
             end > since.revision ? "--until-revision \(end)" : nil,

@@ -37,18 +37,19 @@ extension PastEvent {
             lease: content.lease, time: nil)
     }
 
-    /// Calls `body` with the events of one revision of the log.
-    static func forEach(in entry: LogSegment.Entry, _ body: (PastEvent) -> Void) {
-        let change: RevisionChange = entry.change
-        for event in change.events {
-            let pair = event.keyValue
-            pair.key.withUnsafeBytes { key in
-                pair.value.withUnsafeBytes { value in
-                    body(
-                        PastEvent(
-                            key: key, value: value, revision: change.revision,
-                            version: event.kind == .put ? pair.version : 0, createRevision: pair.createRevision,
-                            lease: pair.lease, time: entry.knownTime))
+    /// Calls `body` with the events of a segment after one revision, up to and including another.
+    static func forEach(in segment: LogSegment, after start: Int64, through end: Int64, _ body: (PastEvent) -> Void) {
+        for entry in segment.entries where entry.change.revision > start && entry.change.revision <= end {
+            for event in entry.change.events {
+                let pair = event.keyValue
+                pair.key.withUnsafeBytes { key in
+                    pair.value.withUnsafeBytes { value in
+                        body(
+                            PastEvent(
+                                key: key, value: value, revision: entry.change.revision,
+                                version: event.kind == .put ? pair.version : 0, createRevision: pair.createRevision,
+                                lease: pair.lease, time: entry.knownTime))
+                    }
                 }
             }
         }

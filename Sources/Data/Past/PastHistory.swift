@@ -136,9 +136,7 @@ struct PastHistory {
         let queue = session.queue(names, .key(key))
         while let segment = try await queue.next() {
             var found = Findings(key: key, limit: limit)
-            for entry in segment.entries where entry.change.revision <= cursor && entry.change.revision > floor {
-                PastEvent.forEach(in: entry) { found.add($0) }
-            }
+            PastEvent.forEach(in: segment, after: floor, through: cursor) { found.add($0) }
             take(found)
             cursor = max(segment.name.after, floor)
             if versions.count > limit || cursor == floor || .now >= deadline { return }

@@ -227,9 +227,7 @@ final class PastSession {
         var writers: WriterTrail = WriterTrail(after: state.backup)
         while let segment = try await queue.next() {
             try check(segment, of: state, by: &writers)
-            for entry in segment.entries where entry.change.revision > reached && entry.change.revision <= end {
-                PastEvent.forEach(in: entry, body)
-            }
+            PastEvent.forEach(in: segment, after: reached, through: end, body)
             reached = max(reached, segment.name.through)
             notes(segment)
         }

@@ -50,7 +50,7 @@ struct PastValue {
             // The segments are read backwards, so each is compared with the backup alone.
             var writers: WriterTrail = WriterTrail(after: state.backup)
             try session.check(segment, of: state, by: &writers)
-            for entry in segment.entries { PastEvent.forEach(in: entry, note) }
+            PastEvent.forEach(in: segment, after: segment.name.after, through: state.revision, note)
         }
         if !isFound { try await session.open(state.backup).forEachRecord { note(PastEvent($0)) } }
         session.memory.value = found.map { (state.subject, $0) }
