@@ -6,7 +6,7 @@ struct OmissionSearch {
     /// The backup of the state; nil if there is none, so that all is newer.
     let base: BackupManifest?
     let revision: Int64
-    /// What was asked for; an object that is later than this does not count. Nil for exactly the backup.
+    /// What was asked for, or nil for exactly the backup; an object that is later than this does not count.
     let target: PointInTime?
 
     private var catalog: StateCatalog { search.catalog }
