@@ -87,7 +87,7 @@ struct TamperedStorageTests {
                 var log = ChangeLog(of: RecordedCluster.id, in: storage, keys: keys)
                 try log.follow(choice.route.sizes)
                 _ = try await log.replay(
-                    .revision(choice.revision), onto: path, etcdVersion: choice.backup.etcdVersion, after: choice.backup
+                    through: choice.revision, onto: path, etcdVersion: choice.backup.etcdVersion, after: choice.backup
                 )
                 return try answer(in: path, choice.warnings.joined())
             case .keys:

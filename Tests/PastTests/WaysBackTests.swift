@@ -92,7 +92,7 @@ struct WaysBackTests {
                 try log.follow(found.choice.route.sizes)
                 do {
                     let figures = try await log.replay(
-                        .revision(found.choice.revision), onto: path, etcdVersion: found.choice.backup.etcdVersion)
+                        through: found.choice.revision, onto: path, etcdVersion: found.choice.backup.etcdVersion)
                     return (figures.content.revision, found.choice.warnings)
                 } catch let error as ArchiveError {
                     try found.reader.catalog.rejectSegment(of: id, because: error)

@@ -87,7 +87,7 @@ struct RestoreFetch {
         guard let manifest = staged.manifest, let wish = cluster.spec.restore else { return RestoreResult() }
         let revision: Int64 = look.choice.revision
         var changes: SnapshotChanges = SnapshotChanges(
-            of: manifest.id.cluster, in: place, keys: look.keys, to: .revision(revision),
+            of: manifest.id.cluster, in: place, keys: look.keys, through: revision,
             etcdVersion: manifest.etcdVersion, revisionBump: wish.revisionBump ?? 0)
         changes.segments = look.choice.route.sizes
         changes.backup = look.choice.backup

@@ -152,3 +152,10 @@ public struct ArchiveError: RetryAdvice, Sendable, Equatable, CustomStringConver
         }
     }
 }
+
+extension DatabaseError {
+    /// The error for a caller of the archive: a `CancellationError`, or an `ArchiveError` about a subject.
+    func converted(for subject: String) -> any Error {
+        code == .cancelled ? CancellationError() : ArchiveError(self, subject)
+    }
+}

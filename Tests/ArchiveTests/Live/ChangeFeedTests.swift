@@ -237,7 +237,8 @@ struct ChangeFeedTests {
             #expect(recorded.dropLast().allSatisfy { $0.isCaughtUp && $0.notBefore == paused })
             #expect(recorded.last?.isCaughtUp == false)
             let path = "\(source.directory)/all.db"
-            _ = try await source.log.rebuild(.latest, from: try DatabaseFile(path: source.snapshot), to: path)
+            let last = try await source.log.reach(behind: source.base)
+            _ = try await source.log.rebuild(through: last, from: try DatabaseFile(path: source.snapshot), to: path)
             let hash = try await source.client.hashKV().hash
             #expect(try DatabaseFile(path: path).summary().hash.hash == hash)
 

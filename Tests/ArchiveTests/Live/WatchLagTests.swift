@@ -169,8 +169,10 @@ struct WatchLagTests {
                 try await eventually("the writes are stored", timeout: .seconds(60)) { stored.withLock { $0 >= later } }
                 do {
                     // The watch can have moved to the other member before that time.
+                    let base = try DatabaseFile(path: snapshot)
+                    let found = try await log.revision(at: time, after: try base.summary().revision)
                     let revision: Int64 = try await log.rebuild(
-                        .time(time), from: DatabaseFile(path: snapshot), to: "\(etcd.scratchDirectory)/past.db")
+                        through: found, from: base, to: "\(etcd.scratchDirectory)/past.db")
                     #expect((missed..<later).contains(revision))
                 } catch let error as ArchiveError {
                     #expect("\(error)".contains("were recorded later"))

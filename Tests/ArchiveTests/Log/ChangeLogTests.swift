@@ -42,19 +42,18 @@ struct ChangeLogTests {
             let snapshot = try DatabaseFile(path: source.snapshot)
             for revision in (0..<20).map({ _ in TestSeed.draw(source.base...last) }) + [last] {
                 let path = "\(source.directory)/at-\(revision)-\(uniqueName()).db"
-                let point: PointInTime = revision == last ? .latest : .revision(revision)
-                #expect(try await source.log.rebuild(point, from: snapshot, to: path) == revision)
+                #expect(try await source.log.rebuild(through: revision, from: snapshot, to: path) == revision)
                 #expect(try DatabaseFile(path: path).summary().hash.hash == hashes[revision], "revision \(revision)")
                 unlink(path)
             }
             let error = await #expect(throws: ArchiveError.self) {
-                try await source.log.rebuild(.revision(last + 1), from: snapshot, to: "\(source.directory)/none.db")
+                try await source.log.rebuild(through: last + 1, from: snapshot, to: "\(source.directory)/none.db")
             }
             #expect(error?.code == .incomplete)
             if form.key != nil {
                 let error = await #expect(throws: ArchiveError.self) {
                     let log = ChangeLog(of: orders, in: try DirectoryStorage(path: source.backups))
-                    _ = try await log.rebuild(.latest, from: snapshot, to: "\(source.directory)/none.db")
+                    _ = try await log.rebuild(through: last, from: snapshot, to: "\(source.directory)/none.db")
                 }
                 #expect(error?.code == .keyMissing)
             }
@@ -97,18 +96,15 @@ struct ChangeLogTests {
                 let known = ChangeLogRecorder.Progress(revision: start + 2, time: now)
                 for (time, expected) in [(between, start + 1), (now, start + 2), (between - .seconds(3600), start)] {
                     let path = "\(source.directory)/\(expected).db"
-                    #expect(
-                        try await source.log.rebuild(.time(time), from: snapshot, to: path, knownThrough: known)
-                            == expected)
+                    let found = try await source.log.revision(at: time, after: start, knownThrough: known)
+                    #expect(try await source.log.rebuild(through: found, from: snapshot, to: path) == expected)
                 }
                 // The log alone does not show whether a change followed its end. The progress of a later part after a
                 // gap does not show it either.
                 let later = ChangeLogRecorder.Progress(revision: start + 9, time: now + .seconds(90))
                 for known in [nil, known, later] {
                     let error = await #expect(throws: ArchiveError.self) {
-                        try await source.log.rebuild(
-                            .time(now + .seconds(60)), from: snapshot, to: "\(source.directory)/none.db",
-                            knownThrough: known)
+                        try await source.log.revision(at: now + .seconds(60), after: start, knownThrough: known)
                     }
                     #expect(error?.code == .incomplete && error?.detail.contains("so the changes from then to") == true)
                 }
@@ -145,7 +141,7 @@ struct ChangeLogTests {
                 #expect(progress.withLock { $0?.problem } == nil)
                 let path = "\(source.directory)/all.db"
                 let snapshot = try DatabaseFile(path: source.snapshot)
-                #expect(try await source.log.rebuild(.latest, from: snapshot, to: path) == start + 51)
+                #expect(try await source.log.rebuild(through: start + 51, from: snapshot, to: path) == start + 51)
                 group.cancelAll()
             }
         }
@@ -179,7 +175,7 @@ struct ChangeLogTests {
             try await source.etcd.etcdctl("snapshot", "save", path)
             let bytes = try readFile(path)
             let error = await #expect(throws: ArchiveError.self) {
-                try await source.log.replay(.latest, onto: path, etcdVersion: "3.4.23")
+                try await source.log.replay(through: source.base + 3, onto: path, etcdVersion: "3.4.23")
             }
             #expect(error?.code == .incomplete && error?.detail.contains("another history") == true)
             #expect(try readFile(path) == bytes)
@@ -216,7 +212,7 @@ struct ChangeLogTests {
                 (middle, [kept.id: 700, ended.id: 800, bare.id: 900]), (last, [kept.id: 700, bare.id: 900]),
             ] as [(Int64, [Int64: Int64])] {
                 let path = "\(source.directory)/leases-\(revision).db"
-                _ = try await source.log.rebuild(.revision(revision), from: snapshot, to: path)
+                _ = try await source.log.rebuild(through: revision, from: snapshot, to: path)
                 #expect(try DatabaseFile(path: path).leases() == expected)
             }
         }

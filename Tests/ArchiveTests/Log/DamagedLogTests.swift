@@ -89,22 +89,18 @@ private struct LogScene {
     func check(_ damage: LogDamage, _ random: inout SeededRandom) async throws {
         let place = Int.random(in: chain.indices, using: &random)
         try put(try made(damage, at: place, &random))
-        // A log without its last segment is only shorter. This is an error only if a later state is requested.
-        let isShortened = damage == .missing && place == chain.count - 1
-        let point: PointInTime =
-            [.revision(last), isShortened ? .revision(last) : .latest, .revision(chain[place].through)]
-            .randomElement(using: &random) ?? .latest
+        let end: Int64 = [last, chain[place].through].randomElement(using: &random) ?? last
         let target = "\(source.directory)/target"
         if access(target, F_OK) != 0 { mkdir(target, 0o700) }
-        let context = Comment(rawValue: "\(damage) of \(chain[place]), \(point), form \(form.suffix)")
+        let context = Comment(rawValue: "\(damage) of \(chain[place]), revision \(end), form \(form.suffix)")
         let log = log(for: damage)
         let error = await #expect(throws: ArchiveError.self, context) {
-            try await log.rebuild(point, from: base, to: "\(target)/db")
+            try await log.rebuild(through: end, from: base, to: "\(target)/db")
         }
         if let error { #expect(damage.codes.contains(error.code), "\(context): \(error)") }
         #expect(directoryEntries(target).isEmpty, context)
         try put(sound)
-        let rebuilt = try await source.log.rebuild(.latest, from: base, to: "\(target)/db")
+        let rebuilt = try await source.log.rebuild(through: last, from: base, to: "\(target)/db")
         #expect(rebuilt == last)
         unlink("\(target)/db")
     }

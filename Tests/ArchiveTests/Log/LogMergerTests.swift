@@ -59,7 +59,8 @@ struct LogMergerTests {
             for (sample, name) in zip(samples, names) {
                 #expect(try await log.plainBytes(of: sample.name, listedAt: key(name)) == sample.bytes)
                 let time = Timestamp(secondsSinceEpoch: sample.name.through) + .milliseconds(500)
-                #expect(try await log.revision(at: .time(time), 0, objects, knownThrough: nil) == sample.name.through)
+                let found = try await log.revision(at: time, after: 0, in: objects, knownThrough: nil)
+                #expect(found == sample.name.through)
             }
         }
     }

@@ -29,7 +29,7 @@ struct PointInTimeTests {
                 for moment in moments {
                     let path = "\(source.directory)/at-\(moment.revision).db"
                     #expect(
-                        try await source.log.rebuild(.revision(moment.revision), from: base, to: path)
+                        try await source.log.rebuild(through: moment.revision, from: base, to: path)
                             == moment.revision)
                     try check(try DatabaseFile(path: path), moment, history)
                 }

@@ -70,7 +70,7 @@ struct MachineDataTests {
             let changes = SnapshotChanges(
                 of: ClusterIncarnation(namespace: "default", name: "orders", incarnation: "i"),
                 in: .directory(machine.path),
-                keys: nil, to: .revision(51), etcdVersion: TestFleet.version, revisionBump: 1000)
+                keys: nil, through: 51, etcdVersion: TestFleet.version, revisionBump: 1000)
             let raised = try await local.staging.replay(changes, for: copy) { _ in }.content
             copy.status.members[0].host = "b"
             let figures = RestoredDatabase.Figures(

@@ -36,7 +36,7 @@ struct DeferredRaiseTests {
         }
         var changes = SnapshotChanges(
             of: ClusterIncarnation(namespace: "default", name: "orders", incarnation: "i"), in: .directory(root.path),
-            keys: nil, to: .revision(revision), etcdVersion: version, revisionBump: 1000)
+            keys: nil, through: revision, etcdVersion: version, revisionBump: 1000)
         let content = try await host.replay(changes, for: "rewritten") { _ in }.content
         changes.defersRaise = true
         let deferred = try await host.replay(changes, for: "deferred") { _ in }.content

@@ -89,8 +89,7 @@ public struct RestoredDatabase: Sendable {
         do throws(DatabaseError) {
             return try body(try DatabaseFile(path: path), TombstoneRule(etcdVersion: expected.etcdVersion))
         } catch {
-            if error.code == .cancelled { throw CancellationError() }
-            throw ArchiveError(error, "the restored database of \(member)")
+            throw error.converted(for: "the restored database of \(member)")
         }
     }
 

@@ -86,8 +86,7 @@ public struct SurvivingDatabase: Sendable {
             do {
                 return try body()
             } catch let error as DatabaseError {
-                if error.code == .cancelled { throw CancellationError() }
-                throw ArchiveError(error, subject)
+                throw error.converted(for: subject)
             }
         }
     }

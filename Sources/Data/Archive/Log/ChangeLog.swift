@@ -145,11 +145,7 @@ public struct ChangeLog: Sendable {
         isProven: Bool = false
     ) throws -> LogSegment {
         let segment: LogSegment = try LogSegment(bytes: bytes, as: name, selecting: selection, isProven: isProven)
-        guard segment.incarnation == cluster.incarnation else {
-            throw ArchiveError(
-                .contradiction, "segment \(name) of the change log",
-                "it belongs to incarnation \(segment.incarnation), not to \(cluster)")
-        }
+        try segment.require(cluster)
         return segment
     }
 

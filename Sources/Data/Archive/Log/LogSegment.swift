@@ -242,3 +242,20 @@ public struct LogSegment: Sendable, Equatable {
         Timestamp(nanosecondsSinceEpoch: milliseconds &* 1_000_000)
     }
 }
+
+extension LogSegment {
+    /// The time up to which no later change had happened; nil if the segment may end in the middle of a catch-up.
+    package var completeTime: Timestamp? {
+        guard let last = entries.last, last.isCaughtUp, time <= last.time else { return time }
+        return nil
+    }
+
+    /// Checks that the segment belongs to an incarnation of a cluster.
+    func require(_ cluster: ClusterIncarnation) throws(ArchiveError) {
+        guard incarnation == cluster.incarnation else {
+            throw ArchiveError(
+                .contradiction, "segment \(name) of the change log",
+                "it belongs to incarnation \(incarnation), not to \(cluster)")
+        }
+    }
+}

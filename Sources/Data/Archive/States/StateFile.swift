@@ -92,7 +92,6 @@ package struct StateFile: Sendable {
         /// The figures of the backup, after it was verified and got its path.
         private var base: DatabaseSummary?
         private var replay: DatabaseReplay?
-        private var leases: ReplayedLeases = ReplayedLeases()
         private var trail: LeaseTrail = LeaseTrail(after: 0, through: 0)
         private var writers: WriterTrail?
         private var loggedMembers: [EtcdMember]?
@@ -132,14 +131,10 @@ package struct StateFile: Sendable {
                         appendingTo: try DatabaseFile(path: path), path: path, through: plan.revision)
                 }
                 let segment = try LogSegment(bytes: bytes, as: name)
-                guard segment.incarnation == plan.backup.cluster.incarnation else {
-                    throw ArchiveError(
-                        .contradiction, "segment \(name) of the change log",
-                        "it belongs to incarnation \(segment.incarnation), not to \(plan.backup.id.cluster)")
-                }
+                try segment.require(plan.backup.id.cluster)
                 try writers?.add(segment)
                 for entry in segment.entries { try replay?.add(entry.change) }
-                for note in trail.notes(in: segment) { leases.take(note, at: plan.revision) }
+                trail.add(segment)
                 for note in segment.memberNotes
                 where note.revision >= plan.backup.content.revision && note.revision <= plan.revision {
                     loggedMembers = note.members
@@ -155,7 +150,7 @@ package struct StateFile: Sendable {
             let base = try base ?? verifyBackup()
             var summary = base
             if let replay {
-                _ = try replay.finish(leases: leases, isSnapshot: isSnapshot)
+                _ = try replay.finish(leases: trail.leases, isSnapshot: isSnapshot)
                 summary = try DatabaseFile(path: path).summary(tombstones: rule)
             }
             let foreign = summary.versionGaps - base.versionGaps

@@ -73,9 +73,8 @@ extension LocalHost {
         log.kept = changes.kept
         if let segments = changes.segments { try log.follow(segments) }
         let figures: SnapshotFigures = try await log.replay(
-            changes.point, onto: snapshot(of: cluster), etcdVersion: changes.etcdVersion,
-            bumpedBy: changes.revisionBump, knownThrough: changes.knownThrough, after: changes.backup,
-            progress: progress)
+            through: changes.revision, onto: snapshot(of: cluster), etcdVersion: changes.etcdVersion,
+            bumpedBy: changes.revisionBump, after: changes.backup, progress: progress)
         verified.note(snapshot(of: cluster), isBackup: true)
         return figures
     }

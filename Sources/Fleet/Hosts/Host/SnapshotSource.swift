@@ -64,14 +64,12 @@ public struct SnapshotChanges: Sendable {
     public var place: StoragePlace
     /// The keys of the change log.
     public var keys: BackupKeyring?
-    /// The wanted state.
-    public var point: PointInTime
+    /// The revision of the wanted state.
+    public var revision: Int64
     /// The version of the member that sent the backup.
     public var etcdVersion: String
     /// How much higher the revision of the new members is.
     public var revisionBump: Int64
-    /// Up to where the recorder has confirmed that the log is complete.
-    public var knownThrough: ChangeLogRecorder.Progress?
     /// Whether the staged file may keep its revision, which `MemberHost.createData` then raises.
     ///
     /// That saves a copy of the file and its SHA-256. An agent of an earlier release ignores this and makes the copy.
@@ -86,15 +84,14 @@ public struct SnapshotChanges: Sendable {
     package var kept: KeptSegments?
 
     public init(
-        of cluster: ClusterIncarnation, in place: StoragePlace, keys: BackupKeyring?, to point: PointInTime,
-        etcdVersion: String, revisionBump: Int64 = 0, knownThrough: ChangeLogRecorder.Progress? = nil
+        of cluster: ClusterIncarnation, in place: StoragePlace, keys: BackupKeyring?, through revision: Int64,
+        etcdVersion: String, revisionBump: Int64 = 0
     ) {
         self.cluster = cluster
         self.place = place
         self.keys = keys
-        self.point = point
+        self.revision = revision
         self.etcdVersion = etcdVersion
         self.revisionBump = revisionBump
-        self.knownThrough = knownThrough
     }
 }

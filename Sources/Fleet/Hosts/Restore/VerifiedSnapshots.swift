@@ -48,7 +48,7 @@ final class VerifiedSnapshots: Sendable {
         return try await BlockingTask.run {
             do throws(DatabaseError) {
                 let file: DatabaseFile = try DatabaseFile(path: path)
-                guard changes.point == .revision(try BucketList(of: file).latestRevision()) else { return nil }
+                guard try BucketList(of: file).latestRevision() == changes.revision else { return nil }
                 let summary: DatabaseSummary = if let known { known } else { try file.summary() }
                 return try summary.raised(by: changes.revisionBump, in: file).map(SnapshotFigures.init)
             } catch {

@@ -91,8 +91,7 @@ public struct SentSnapshot: Sendable {
                 }
                 return figures
             } catch let error as DatabaseError {
-                if error.code == .cancelled { throw CancellationError() }
-                throw ArchiveError(error, subject)
+                throw error.converted(for: subject)
             }
         }
     }

@@ -66,8 +66,7 @@ public struct SnapshotDownload: Sendable {
         do throws(DatabaseError) {
             return try SnapshotFigures(of: draft, etcdVersion: etcdVersion)
         } catch {
-            if error.code == .cancelled { throw CancellationError() }
-            throw ArchiveError(error, subject)
+            throw error.converted(for: subject)
         }
     }
 }

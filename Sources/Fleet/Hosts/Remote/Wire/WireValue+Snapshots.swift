@@ -20,43 +20,33 @@ extension BackupID: WireValue {
     var written: Value { WireParts.write("backup", cluster, name) }
 }
 
-extension PointInTime: WireValue {
-    static func read(_ value: Value?) throws(WireError) -> PointInTime {
+/// The revision at which a replay ends; released agents read it as one of several kinds of a point in time.
+private struct WirePoint: WireValue {
+    let revision: Int64
+
+    static func read(_ value: Value?) throws(WireError) -> WirePoint {
         var parts = try WireParts(value)
-        return switch parts.name {
-        case "revision": .revision(try parts.next())
-        case "time": .time(try parts.next())
-        case "latest": .latest
-        default: throw WireError("the point in time \"\(parts.name)\" is unknown")
-        }
+        guard parts.name == "revision" else { throw WireError("the point in time \"\(parts.name)\" is unknown") }
+        return WirePoint(revision: try parts.next())
     }
 
-    var written: Value {
-        switch self {
-        case .revision(let revision): WireParts.write("revision", revision)
-        case .time(let time): WireParts.write("time", time)
-        case .latest: WireParts.write("latest")
-        }
-    }
-}
-
-extension ChangeLogRecorder.Progress: WireRecord {
-    static let blank = ChangeLogRecorder.Progress(revision: 0, time: Timestamp(secondsSinceEpoch: 0))
-    static let fields: [WireField<Self>] = [
-        .init("revision", \.revision), .init("time", \.time), .init("problem", \.problem),
-    ]
+    var written: Value { WireParts.write("revision", revision) }
 }
 
 extension SnapshotChanges: WireRecord {
     static let blank = SnapshotChanges(
-        of: ClusterIncarnation(namespace: "", name: "", incarnation: ""), in: .directory(""), keys: nil, to: .latest,
+        of: ClusterIncarnation(namespace: "", name: "", incarnation: ""), in: .directory(""), keys: nil, through: 0,
         etcdVersion: "")
     static let fields: [WireField<Self>] = [
-        .init("cluster", \.cluster), .init("place", \.place), .init("keys", \.keys), .init("point", \.point),
+        .init("cluster", \.cluster), .init("place", \.place), .init("keys", \.keys), .init("point", \.sentPoint),
         .init("etcdVersion", \.etcdVersion), .init("revisionBump", \.revisionBump),
-        .init("knownThrough", \.knownThrough), .init("defersRaise", \.defersRaise), .init("segments", \.segments),
-        .init("backup", \.backup),
+        .init("defersRaise", \.defersRaise), .init("segments", \.segments), .init("backup", \.backup),
     ]
+
+    private var sentPoint: WirePoint {
+        get { WirePoint(revision: revision) }
+        set { revision = newValue.revision }
+    }
 }
 
 extension SnapshotSource.SentFile: WireRecord {
