@@ -279,9 +279,8 @@ public struct BackupArchive: Sendable {
         let (storage, scratch, keys) = (storage, scratch, keys)
         return try await BlockingTask.run {
             let manifest = try await manifests.read(id)
-            let proof: BackupProof = BackupProof(
-                id: id, manifest: manifest, storage: storage, scratch: scratch, keys: keys)
-            return (manifest, try await body(proof))
+            let content: StoredContent = StoredContent(manifest: manifest, storage: storage, keys: keys)
+            return (manifest, try await body(BackupProof(content: content, scratch: scratch)))
         }
     }
 

@@ -1,4 +1,3 @@
-import Crypto
 import Etcd
 import Glibc
 import Model
@@ -7,28 +6,20 @@ import Threads
 
 /// Verifies that the stored bytes of a backup match its manifest.
 struct BackupProof {
-    let id: BackupID
-    let manifest: BackupManifest
-    let storage: any BackupStorage
+    let content: StoredContent
     let scratch: String
-    let keys: BackupKeyring?
 
+    private var manifest: BackupManifest { content.manifest }
+    private var id: BackupID { manifest.id }
     private var comparison: ManifestComparison { ManifestComparison(manifest, subject: id.description) }
 
     /// Verifies all stored bytes and the database file in them.
     func run() async throws {
-        let key = try id.key(of: manifest.stored.name)
-        if manifest.stored.isPlain, let path = try await storage.localPath(of: key) {
+        if let path = try await content.plainPath() {
             try comparison.require("size", String(manifest.file.size), String(try size(of: path)))
-            _ = try prove {
-                let file: DatabaseFile = try DatabaseFile(path: path, isLockIgnored: true)
-                let sha256: String = Hex.encode(try file.verifyTrailer())
-                try comparison.compareFile(size: file.byteCount, sha256: sha256, trailer: file.trailer)
-                return DatabaseOutline(file)
-            }
+            _ = try prove { DatabaseOutline(try content.open(at: path)) }
         } else {
             let (file, size): (OutlineFile, Int) = (try OutlineFile(in: scratch), Int(manifest.file.size))
-            let content: StoredContent = StoredContent(manifest, in: storage, keys: keys)
             let receiver: ContentReceiver = try ContentReceiver(manifest) { try file.append($0, of: size) }
             try await BoundedChannel<[UInt8]>.connect(content.send) { try receiver.write($0) }
             try receiver.finish()
@@ -38,13 +29,7 @@ struct BackupProof {
 
     /// Writes the verified database file to a path, and returns its figures.
     func fetch(to path: String, progress: @escaping @Sendable (Int, Int) -> Void) async throws -> DatabaseSummary {
-        guard let slash = path.lastIndex(of: "/") else {
-            throw ArchiveError(
-                .invalidName, "\"\(path)\"", "the path to write the backup to is not absolute",
-                remedy: "use a path that starts with /")
-        }
-        let directory = slash == path.startIndex ? "/" : String(path[..<slash])
-        let copy = try StagingFile(in: directory, owner: "fetch")
+        let copy = try StagingFile(in: File.parent(path), owner: "fetch")
         defer { copy.discard() }
         let size = Int(manifest.file.size)
         try copy.reserve(size)
@@ -52,12 +37,7 @@ struct BackupProof {
             try copy.append(bytes)
             progress(copy.byteCount, size)
         }
-        guard LinkGuard.link(copy.path, path) != 0 else { return summary }
-        guard errno != EEXIST else { throw ArchiveError(.exists, path, "this path already exists") }
-        // Some file systems have no hard links.
-        guard access(path, F_OK) != 0, LinkGuard.rename(copy.path, path) == 0 else {
-            throw ArchiveError.system("renaming the fetched file", path, errno: errno)
-        }
+        try FileTree.link(copy.path, as: path)
         return summary
     }
 
@@ -77,7 +57,6 @@ struct BackupProof {
             try Task.checkCancellation()
             return digest
         }
-        let content: StoredContent = StoredContent(manifest, in: storage, keys: keys)
         let receiver: ContentReceiver = try ContentReceiver(manifest, hashes: false, output: append)
         try await BoundedChannel<[UInt8]>.connect(content.send) { bytes in
             try receiver.write(bytes)
@@ -101,11 +80,7 @@ struct BackupProof {
             try comparison.compare(BackupManifest.Content(summary))
             return summary
         } catch let error as DatabaseError {
-            if error.code == .cancelled { throw CancellationError() }
-            let failure = ArchiveError(error, id.description)
-            // The backup was valid when it was stored, so a damaged file no longer matches the manifest.
-            throw failure.code == .damaged
-                ? ArchiveError(.contradiction, failure.subject, failure.detail) : failure
+            throw error.converted(forBackup: id)
         }
     }
 

@@ -1,4 +1,3 @@
-import Crypto
 package import Etcd
 import Model
 
@@ -20,37 +19,22 @@ package struct OpenBackup: Sendable {
         requireRoom: (Int) throws -> Void
     ) async throws {
         self.manifest = manifest
-        let (subject, size) = (manifest.id.description, Int(manifest.file.size))
-        let key = try manifest.id.key(of: manifest.stored.name)
+        let size: Int = Int(manifest.file.size)
+        let content: StoredContent = StoredContent(manifest: manifest, storage: storage, keys: keys, receiverHashes: false)
         do {
-            if manifest.stored.isPlain, let path = try await storage.localPath(of: key) {
-                file = try DatabaseFile(path: path, isLockIgnored: true)
-                try ManifestComparison(manifest, subject: subject).compareFile(
-                    size: file.byteCount, sha256: Hex.encode(try file.verifyTrailer()), trailer: file.trailer)
+            if let path = try await content.plainPath() {
+                file = try content.open(at: path)
                 return
             }
             try requireRoom(size)
             let copy = try ScratchFile(in: scratch)
-            try copy.reserve(Int(manifest.file.size))
-            let reader = try FormReader(
-                FormReader.Expectation(manifest, at: key.description), keys: keys, subject: subject
-            ) { bytes in
-                // A damaged or malicious object could otherwise fill the disk.
-                guard copy.byteCount + bytes.count <= size else {
-                    throw ArchiveError(
-                        .contradiction, subject, "the data is longer than the \(size) bytes in the manifest")
-                }
-                try copy.append(bytes)
-            }
             try copy.reserve(size)
-            for try await piece in try await storage.read(key) {
-                try piece.withUnsafeBytes { try reader.write($0) }
-                try Task.checkCancellation()
-            }
-            try reader.finish()
+            let receiver: ContentReceiver = try ContentReceiver(manifest, hashes: false) { try copy.append($0) }
+            try await content.send { try receiver.write($0) }
+            try receiver.finish()
             file = try withExtendedLifetime(copy) { try DatabaseFile(path: copy.path, isLockIgnored: true) }
         } catch let error as DatabaseError {
-            throw Self.failure(error, of: manifest)
+            throw error.converted(forBackup: manifest.id)
         }
     }
 
@@ -64,14 +48,7 @@ package struct OpenBackup: Sendable {
                 if !record.content.key.isEmpty { body(record) }
             }
         } catch {
-            throw Self.failure(error, of: manifest)
+            throw error.converted(forBackup: manifest.id)
         }
-    }
-
-    private static func failure(_ error: DatabaseError, of manifest: BackupManifest) -> any Error {
-        if error.code == .cancelled { return CancellationError() }
-        let failure = ArchiveError(error, manifest.id.description)
-        // The backup was valid when it was stored, so a damaged file no longer matches the manifest.
-        return failure.code == .damaged ? ArchiveError(.contradiction, failure.subject, failure.detail) : failure
     }
 }

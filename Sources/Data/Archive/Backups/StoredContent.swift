@@ -1,18 +1,32 @@
+import Crypto
+import Etcd
 import Model
 
 /// Reads the stored object of a backup, compares it with the manifest and decrypts it; it stays compressed.
 ///
 /// `ContentReceiver` does the rest, on another thread or on another machine.
 struct StoredContent: Sendable {
-    private let manifest: BackupManifest
-    private let storage: any BackupStorage
-    private let keys: BackupKeyring?
+    let manifest: BackupManifest
+    let storage: any BackupStorage
+    let keys: BackupKeyring?
+    /// Whether the receiver computes the digest of the plain file, so that a plain object is not hashed twice.
+    var receiverHashes: Bool = true
 
     /// How many bytes are handed over together, so that the threads seldom wait for each other.
     private static let batchSize: Int = 256 << 10
 
-    init(_ manifest: BackupManifest, in storage: any BackupStorage, keys: BackupKeyring?) {
-        (self.manifest, self.storage, self.keys) = (manifest, storage, keys)
+    /// The path of the object, if it is a plain file on this machine and can be read in place.
+    func plainPath() async throws -> String? {
+        let key: ObjectKey = try manifest.id.key(of: manifest.stored.name)
+        return manifest.stored.isPlain ? try await storage.localPath(of: key) : nil
+    }
+
+    /// Opens the object at that path, and compares its bytes with the manifest.
+    func open(at path: String) throws -> DatabaseFile {
+        let file: DatabaseFile = try DatabaseFile(path: path, isLockIgnored: true)
+        try ManifestComparison(manifest, subject: manifest.id.description).compareFile(
+            size: file.byteCount, sha256: Hex.encode(try file.verifyTrailer()), trailer: file.trailer)
+        return file
     }
 
     /// Passes on the content, which is verified only after this function returns.
@@ -20,8 +34,7 @@ struct StoredContent: Sendable {
         let key = try manifest.id.key(of: manifest.stored.name)
         var expected = FormReader.Expectation(manifest, at: key.description)
         expected.compression = BackupCompression.none
-        // The receiver computes this digest of a plain object.
-        if manifest.stored.isPlain { (expected.sha256, expected.size) = (nil, nil) }
+        if manifest.stored.isPlain, receiverHashes { (expected.sha256, expected.size) = (nil, nil) }
         var batch: [UInt8] = []
         let reader = try FormReader(expected, keys: keys, subject: manifest.id.description) { bytes in
             if batch.isEmpty { batch.reserveCapacity(Self.batchSize + bytes.count) }
@@ -51,7 +64,7 @@ final class ContentReceiver {
 
     /// Creates a receiver; the bytes that `output` gets are verified only after `finish`.
     ///
-    /// Without `hashes`, the caller must compare the digest of these bytes with the manifest.
+    /// Without `hashes`, the caller must compare the digest of these bytes, or of the stored ones, with the manifest.
     init(_ manifest: BackupManifest, hashes: Bool = true, output: @escaping (UnsafeRawBufferPointer) throws -> Void)
         throws(ArchiveError)
     {
@@ -77,5 +90,15 @@ final class ContentReceiver {
     func finish() throws {
         try reader?.finish()
         if let plain { try ManifestComparison(manifest, subject: manifest.id.description).compare(plain) }
+    }
+}
+
+extension DatabaseError {
+    /// The error for a reader of a stored backup.
+    func converted(forBackup id: BackupID) -> any Error {
+        let error: any Error = converted(for: id.description)
+        guard let failure = error as? ArchiveError, failure.code == .damaged else { return error }
+        // The backup was valid when it was stored, so a damaged file no longer matches the manifest.
+        return ArchiveError(.contradiction, failure.subject, failure.detail)
     }
 }
