@@ -2,7 +2,6 @@ import Etcd
 import Glibc
 import Model
 import TestSupport
-import Threads
 
 @testable import Archive
 
@@ -34,10 +33,8 @@ extension ChangeLog {
         var stretch: TimeSearch.Stretch = TimeSearch.Stretch(
             index: index, start: base, end: LogSegmentName.reach(index.names, from: base))
         stretch.recorded.progress = known
-        let answer: TimeSearch.Answer = try await BlockingTask.run { [stretch] in
-            var search: TimeSearch = TimeSearch()
-            return try await search.find(time, in: stretch, of: self)
-        }
+        var search: TimeSearch = TimeSearch()
+        let answer: TimeSearch.Answer = try await search.find(time, in: stretch, of: self)
         return try stretch.revision(at: time, by: answer, subject: "the change log of \(cluster)")
     }
 }

@@ -37,7 +37,7 @@ struct BackupProof {
             try copy.append(bytes)
             progress(copy.byteCount, size)
         }
-        try FileTree.link(copy.path, as: path)
+        try FileTree.adopt(copy.path, as: path)
         return summary
     }
 

@@ -20,7 +20,8 @@ package struct OpenBackup: Sendable {
     ) async throws {
         self.manifest = manifest
         let size: Int = Int(manifest.file.size)
-        let content: StoredContent = StoredContent(manifest: manifest, storage: storage, keys: keys, receiverHashes: false)
+        let content: StoredContent = StoredContent(
+            manifest: manifest, storage: storage, keys: keys, receiverHashes: false)
         do {
             if let path = try await content.plainPath() {
                 file = try content.open(at: path)

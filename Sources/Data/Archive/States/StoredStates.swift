@@ -124,7 +124,9 @@ package struct StoredStates: Sendable {
     private func send(_ planned: Planned, to take: (StatePart) async throws -> Void) async throws {
         let backup: BackupManifest = planned.choice.backup
         let route: LogRoute = planned.choice.route
-        try await StoredContent(manifest: backup, storage: storage, keys: trust.keys).send { try await take(.content($0)) }
+        try await StoredContent(manifest: backup, storage: storage, keys: trust.keys).send {
+            try await take(.content($0))
+        }
         let segments: SegmentReader = planned.reader.segments(route.segments, in: route.index, of: backup.id.cluster)
         while let (name, bytes) = try await segments.nextBytes() { try await take(.segment(name, bytes)) }
         guard let next = route.following,

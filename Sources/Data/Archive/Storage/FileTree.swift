@@ -46,13 +46,13 @@ enum FileTree {
 
     /// Gives a complete file its final name, unless another file has that name.
     static func publish(_ draft: String, as path: String) throws(ArchiveError) {
-        try link(draft, as: path)
+        try adopt(draft, as: path)
         // The bytes are already on disk. Some users may write to a directory without reading it.
         try? synchronize(File.parent(path))
     }
 
     /// The same without flushing the directory.
-    static func link(_ draft: String, as path: String) throws(ArchiveError) {
+    static func adopt(_ draft: String, as path: String) throws(ArchiveError) {
         guard LinkGuard.link(draft, path) != 0 else { return }
         guard errno != EEXIST else { throw .system("creating a file", path, errno: EEXIST) }
         // Some file systems have no hard links, which never replace a file.

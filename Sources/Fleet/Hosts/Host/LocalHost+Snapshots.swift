@@ -111,11 +111,10 @@ extension LocalHost {
     private func createData(
         of member: MemberSpec, twin: String?, use: VerifiedSnapshots.Use?, matching figures: RestoredDatabase.Figures
     ) async throws {
-        var restore = DataDirectoryRestore(
+        let restore: DataDirectoryRestore = DataDirectoryRestore(
             spec: try await place(member), snapshot: snapshot(of: member.identity.clusterUID),
-            tool: try await restoreTool(for: member.version))
-        (restore.twin, restore.shortcut) = (twin, use)
-        restore.raisedRevision = figures.raisedRevision
+            tool: try await restoreTool(for: member.version), twin: twin, shortcut: use,
+            raisedRevision: figures.raisedRevision)
         try await restore.run { path in
             try await RestoredDatabase(member: member.identity.member, path: path, expected: figures).proveFresh()
         }
@@ -141,24 +140,16 @@ extension LocalHost {
     public func removeStaged(for cluster: String) async throws {
         let (directory, objects) = (staging(of: cluster), objects(for: cluster))
         verified.forget(snapshot(of: cluster))
-        try await BlockingTask.run {
-            try LogReplay.endProcesses(below: directory)
-            try LocalFiles.removeTree(directory)
-            try LocalFiles.removeTree(objects)
-        }
+        try await LogReplay.remove(directory)
+        try await BlockingTask.run { try LocalFiles.removeTree(objects) }
         rmdir(LocalFiles.parent(directory))  // Fails while other restores use it, as intended.
     }
 
     private func makeEmpty(_ directory: String) async throws {
-        try await BlockingTask.run {
-            try LogReplay.endProcesses(below: directory)
-            try LocalFiles.removeTree(directory)
-            try LocalFiles.makeDirectory(directory)
-        }
+        try await LogReplay.remove(directory)
+        try await BlockingTask.run { try LocalFiles.makeDirectory(directory) }
     }
-}
 
-extension LocalHost {
     /// The directory for stored objects that were sent for a new cluster.
     func objects(for cluster: String) -> String { "\(staging(of: cluster)).objects" }
 

@@ -54,8 +54,8 @@ extension LocalHost {
         let place = address.hasPrefix("127.") ? address : "127.0.0.1"
         let urls = ports.map { "http://\(place):\($0)" }
         let replay = LogReplay(
-            of: member, in: source, to: copy(of: member), with: binary,
-            at: MemberAddresses(client: urls[0], peer: urls[1]))
+            identity: member, source: source, copy: copy(of: member), binary: binary,
+            addresses: MemberAddresses(client: urls[0], peer: urls[1]))
         do {
             try await replay.makeCopy()
             var database = SurvivingDatabase(
@@ -72,7 +72,7 @@ extension LocalHost {
                 return (database, nil)
             }
         } catch {
-            try? await replay.removeCopy()  // `removeStaged` removes it at the latest.
+            try? await LogReplay.remove(replay.copy)  // `removeStaged` removes it at the latest.
             throw error
         }
     }

@@ -61,6 +61,15 @@ enum ProcessTable {
         }
     }
 
+    /// Kills the processes with an argument that names a directory, and blocks until they have ended.
+    static func end(using directory: String, argument isWanted: (String) -> Bool) throws(NodeError) {
+        for process in processes(where: { $0.contains(where: isWanted) }) {
+            guard let handle = try ProcessHandle(process) else { continue }
+            handle.signal(SIGKILL)
+            guard handle.hasEnded(within: .seconds(10)) else { throw .inUse(directory: directory, pid: process.pid) }
+        }
+    }
+
     /// The processes whose program may be etcd, at the cost of one read for each process of the host.
     private static func candidates() -> [Int32] {
         guard let directory = opendir("/proc") else { return [] }

@@ -9,33 +9,25 @@ internal import Threads
 /// The tool writes to a temporary directory. After this directory was verified and synced to disk, one rename makes it
 /// the data directory. The data directory is therefore complete or missing, even if the controller is killed. The home
 /// must belong to the member and contain no data.
-public struct DataDirectoryRestore: Sendable {
+struct DataDirectoryRestore: Sendable {
     /// The member, as it will be started.
     ///
     /// Its cluster token and its peers are written into the data directory.
-    public var spec: PlacedMember
+    var spec: PlacedMember
     /// The path of the snapshot, which must end with its SHA-256.
-    public var snapshot: String
+    var snapshot: String
     /// The program that restores the snapshot.
-    public var tool: RestoreTool
+    var tool: RestoreTool
     /// The time limit of the program.
-    public var timeout: Duration
+    var timeout: Duration = .seconds(3600)
     /// The verified database of another member of the same new cluster; nil if this is the first one.
     ///
     /// The restore tool writes the same bytes for each member: only the write-ahead log names the member.
-    public var twin: String?
-
+    var twin: String?
     /// What may be done with the snapshot instead of giving it to the tool.
     var shortcut: VerifiedSnapshots.Use?
     /// The revision to which a database with a lower one is raised.
     var raisedRevision: Int64?
-
-    public init(spec: PlacedMember, snapshot: String, tool: RestoreTool, timeout: Duration = .seconds(3600)) {
-        self.spec = spec
-        self.snapshot = snapshot
-        self.tool = tool
-        self.timeout = timeout
-    }
 
     /// Creates and verifies the data directory.
     ///
@@ -48,7 +40,7 @@ public struct DataDirectoryRestore: Sendable {
     ///   removed then.
     /// - Throws: `NodeError` (`restoreFailed`, `inUse`, `locked`, `foreignData`), `CancellationError`, and every error
     ///   of `prove`.
-    public func run(prove: @Sendable @escaping (String) async throws -> Void) async throws {
+    func run(prove: @Sendable @escaping (String) async throws -> Void) async throws {
         try await BlockingTask.run {
             let directory = spec.directory
             try directory.claim(for: spec.identity)
@@ -128,12 +120,7 @@ public struct DataDirectoryRestore: Sendable {
         defer { try? LocalFiles.removeTree(small) }  // Otherwise the next attempt removes it.
         let original = try SystemContent(of: try DatabaseFile(path: snapshot))
         try original.writeWithoutKeys(to: small)
-        do {
-            try runTool(on: small, into: draft)
-        } catch NodeError.restoreFailed {
-            try LocalFiles.removeTree(draft)
-            return false
-        }
+        guard try toolAccepts(small, into: draft) else { return false }
         let database = "\(draft)/member/snap/db"
         var restored = try SystemContent(of: try DatabaseFile(path: database))
         // The tool of etcd 3.4 finishes a pending compaction, whose records it has not seen here.
@@ -153,17 +140,24 @@ public struct DataDirectoryRestore: Sendable {
         let empty = draftPath
         defer { try? LocalFiles.removeTree(empty) }  // Otherwise the next attempt removes it.
         try LocalFiles.replace(empty, with: EmptyDatabase.bytes)
-        do {
-            try runTool(on: empty, into: draft, ["--skip-hash-check"])  // Only snapshots end with a hash.
-        } catch NodeError.restoreFailed {
-            try LocalFiles.removeTree(draft)
-            return false
-        }
+        // Only snapshots end with a hash.
+        guard try toolAccepts(empty, into: draft, ["--skip-hash-check"]) else { return false }
         let database = "\(draft)/member/snap/db"
         try LocalFiles.removeTree(database)
         try LocalFiles.copyFile(twin, to: database)
         try Task.checkCancellation()
         return true
+    }
+
+    /// Runs the tool on a file that stands in for the snapshot; nothing is left if the tool refuses it.
+    private func toolAccepts(_ file: String, into draft: String, _ options: [String] = []) throws -> Bool {
+        do {
+            try runTool(on: file, into: draft, options)
+            return true
+        } catch NodeError.restoreFailed {
+            try LocalFiles.removeTree(draft)
+            return false
+        }
     }
 
     private static let draftPrefix = "restoring-"
@@ -194,13 +188,7 @@ public struct DataDirectoryRestore: Sendable {
     /// Kills restore tools that a killed controller has left running, and removes their temporary directories.
     private func removeUnfinished() throws(NodeError) {
         let prefix = "\(spec.directory.path)/\(Self.draftPrefix)"
-        for process in ProcessTable.processes(where: { $0.contains { $0.hasPrefix("--data-dir=\(prefix)") } }) {
-            guard let handle = try ProcessHandle(process) else { continue }
-            handle.signal(9)
-            guard handle.hasEnded(within: .seconds(10)) else {
-                throw .inUse(directory: spec.directory.path, pid: process.pid)
-            }
-        }
+        try ProcessTable.end(using: spec.directory.path) { $0.hasPrefix("--data-dir=\(prefix)") }
         for name in try LocalFiles.names(in: spec.directory.path) ?? [] where name.hasPrefix(Self.draftPrefix) {
             try LocalFiles.removeTree("\(spec.directory.path)/\(name)")
         }

@@ -7,33 +7,22 @@ internal import Threads
 ///
 /// The database of a member is older than its log, and only etcd knows how entries are applied. It runs on the copy
 /// alone, as the only member, at an address that no client knows. The files of the member are only read.
-public struct LogReplay: Sendable {
-    public var identity: MemberIdentity
+struct LogReplay: Sendable {
+    let identity: MemberIdentity
     /// The home of the member.
-    public var source: MemberDirectory
-    public var copy: String
+    let source: MemberDirectory
+    let copy: String
     /// The etcd binary, of the version that wrote the data.
-    public var binary: EtcdBinary
+    let binary: EtcdBinary
     /// The URLs at which etcd listens.
-    public var addresses: MemberAddresses
+    let addresses: MemberAddresses
 
-    public init(
-        of identity: MemberIdentity, in source: MemberDirectory, to copy: String, with binary: EtcdBinary,
-        at addresses: MemberAddresses
-    ) {
-        self.identity = identity
-        self.source = source
-        self.copy = copy
-        self.binary = binary
-        self.addresses = addresses
-    }
-
-    public var database: String { Self.database(in: copy) }
+    var database: String { Self.database(in: copy) }
 
     static func database(in copy: String) -> String { "\(copy)/member/snap/db" }
 
     /// The copied files of the write-ahead log, in order.
-    public var logFiles: [String] {
+    var logFiles: [String] {
         let names = (try? LocalFiles.names(in: "\(copy)/member/wal")) ?? []  // An unreadable log counts as missing.
         return names.filter { $0.hasSuffix(".wal") }.map { "\(copy)/member/wal/\($0)" }
     }
@@ -41,10 +30,9 @@ public struct LogReplay: Sendable {
     /// Copies the data of the member; an earlier copy is removed first.
     ///
     /// - Throws: `insufficientSpace`, `inUse`, `system`.
-    public func makeCopy() async throws {
+    func makeCopy() async throws {
+        try await Self.remove(copy)
         try await BlockingTask.run {
-            try endLeftovers()
-            try LocalFiles.removeTree(copy)
             if let process = ProcessTable.process(using: source) {
                 throw NodeError.inUse(directory: source.path, pid: process.pid)
             }
@@ -65,7 +53,7 @@ public struct LogReplay: Sendable {
     ///   - probe: Returns an answer when etcd serves requests and has applied the log; nil before.
     /// - Returns: The answer.
     /// - Throws: `replayFailed` if etcd ends by itself or does not serve in time.
-    public func run<Answer: Sendable>(
+    func run<Answer: Sendable>(
         timeout: Duration = .seconds(900), until probe: @escaping @Sendable () async -> Answer?
     ) async throws -> Answer {
         let arguments = arguments
@@ -102,14 +90,6 @@ public struct LogReplay: Sendable {
         case ended(ProcessExitStatus, String)
     }
 
-    /// Removes the copy, and ends a process that a killed controller has left running on it.
-    public func removeCopy() async throws {
-        try await BlockingTask.run {
-            try endLeftovers()
-            try LocalFiles.removeTree(copy)
-        }
-    }
-
     private var arguments: [String] {
         [
             "--name=\(identity.member)", "--data-dir=\(copy)", "--force-new-cluster=true",
@@ -128,17 +108,13 @@ public struct LogReplay: Sendable {
         return .replayFailed(member: identity.description, reason: reason, evidence: evidence)
     }
 
-    private func endLeftovers() throws(NodeError) { try Self.endProcesses(below: copy) }
-
-    /// Ends the processes that a killed controller has left running on copies in a directory.
-    public static func endProcesses(below directory: String) throws(NodeError) {
-        let isWanted = { (commandLine: [String]) in
-            commandLine.contains { $0 == "--data-dir=\(directory)" || $0.hasPrefix("--data-dir=\(directory)/") }
-        }
-        for process in ProcessTable.processes(where: isWanted) {
-            guard let handle = try ProcessHandle(process) else { continue }
-            handle.signal(SIGKILL)
-            guard handle.hasEnded(within: .seconds(10)) else { throw .inUse(directory: directory, pid: process.pid) }
+    /// Removes a copy or a directory of copies, and ends the processes that a killed controller has left running there.
+    static func remove(_ directory: String) async throws {
+        try await BlockingTask.run {
+            try ProcessTable.end(using: directory) {
+                $0 == "--data-dir=\(directory)" || $0.hasPrefix("--data-dir=\(directory)/")
+            }
+            try LocalFiles.removeTree(directory)
         }
     }
 }
