@@ -48,19 +48,17 @@ struct LogReplay: Sendable {
 
     /// Runs etcd on the copy until it has applied the log, and stops it.
     ///
-    /// - Parameters:
-    ///   - timeout: How long etcd may take.
-    ///   - probe: Returns an answer when etcd serves requests and has applied the log; nil before.
-    /// - Returns: The answer.
+    /// `probe` returns the revision when etcd serves requests and has applied the log; nil before.
+    ///
     /// - Throws: `replayFailed` if etcd ends by itself or does not serve in time.
-    func run<Answer: Sendable>(
-        timeout: Duration = .seconds(900), until probe: @escaping @Sendable () async -> Answer?
-    ) async throws -> Answer {
+    func run(until probe: @escaping @Sendable () async -> Int64?) async throws -> Int64 {
         let arguments = arguments
-        return try await withThrowingTaskGroup(of: Event<Answer>.self) { group in
+        return try await withThrowingTaskGroup(of: Event.self) { group in
             defer { group.cancelAll() }
             group.addTask {
-                let result = try await BlockingTask.run { try Spawn.run(binary.path, arguments, timeout: timeout) }
+                let result = try await BlockingTask.run {
+                    try Spawn.run(binary.path, arguments, timeout: .seconds(900))
+                }
                 return .ended(result.status, result.output)
             }
             group.addTask {
@@ -69,7 +67,7 @@ struct LogReplay: Sendable {
                     try await Task.sleep(for: .milliseconds(100))
                 }
             }
-            var answer: Answer?
+            var answer: Int64?
             for try await event in group {
                 switch event {
                 case .ready(let given):
@@ -85,8 +83,8 @@ struct LogReplay: Sendable {
         }
     }
 
-    private enum Event<Answer: Sendable> {
-        case ready(Answer)
+    private enum Event {
+        case ready(Int64)
         case ended(ProcessExitStatus, String)
     }
 
