@@ -5,17 +5,7 @@ package import Model
 /// Each phase is stored before its work starts, and its work can be repeated from the start. So after a crash at any
 /// moment, the next controller repeats the stored phase, with the same result.
 package enum RestorePlan {
-    /// The state of the current phase's work.
-    package enum Work: Equatable {
-        /// The work has not started.
-        case none
-        /// The work is running, or waits for other restores.
-        case underway
-        case done
-        case failed(RestoreFailure)
-        /// The controller is stopping, or the record is being deleted.
-        case interrupted
-    }
+    package typealias Work = JobState<RestoreProgress, RestoreResult>
 
     package enum Action: Equatable {
         /// Choose the backup, and store the choice.
@@ -34,40 +24,42 @@ package enum RestorePlan {
         case nothing
     }
 
+    private static let backoff: Backoff = Backoff(first: .seconds(1), cap: .seconds(60))
+
     /// The next action; a cluster that a migration fills starts to serve when the migration requires it.
     ///
-    /// With `opensInPlace`, the verified members continue to run and get clients.
+    /// With `opensInPlace`, the verified members continue to run and get clients. `isRaised` is true after a failover.
     package static func next(
-        in phase: RestorePhase, _ work: Work, failures: Int64, isMigration: Bool = false, opensInPlace: Bool = false
+        in phase: RestorePhase, _ work: Work, failures: Int64, isMigration: Bool = false, isRaised: Bool = false,
+        opensInPlace: Bool = false
     ) -> Action {
         switch (phase, work) {
         case (.succeeded, _), (.failed, _): .nothing
-        case (_, .failed(let failure)): next(after: failure, in: phase, failures: failures)
+        case (_, .failed(let error)): next(after: error, in: phase, failures: failures, isRaised: isRaised)
         case (.pending, _): .choose
-        case (_, .none), (_, .interrupted): .begin
-        case (_, .underway): .wait
-        case (.fetching, .done): .advance(.restoring)
-        case (.restoring, .done): .advance(.starting)
-        case (.starting, .done): .advance(isMigration ? .following : opensInPlace ? .succeeded : .proving)
-        case (.following, .done): .wait
-        case (.opening, .done): .advance(.opening)
-        case (.proving, .done): .advance(.succeeded)
+        case (_, .absent), (_, .cancelled): .begin
+        case (_, .waiting), (_, .running): .wait
+        case (.fetching, .succeeded): .advance(.restoring)
+        case (.restoring, .succeeded): .advance(.starting)
+        case (.starting, .succeeded): .advance(isMigration ? .following : opensInPlace ? .succeeded : .proving)
+        case (.following, .succeeded): .wait
+        case (.opening, .succeeded): .advance(.opening)
+        case (.proving, .succeeded): .advance(.succeeded)
         }
     }
 
-    private static func next(after failure: RestoreFailure, in phase: RestorePhase, failures: Int64) -> Action {
-        switch failure.course {
+    private static func next(after error: any Error, in phase: RestorePhase, failures: Int64, isRaised: Bool) -> Action
+    {
+        var failure: RestoreFailure = error as? RestoreFailure ?? RestoreFailure(delayedBy: error)
+        // After a failover, this is the only copy of the data: it is neither given up nor fetched again.
+        if isRaised { failure.course = .again }
+        return switch failure.course {
         case .over: .giveUp(failure)
         // The copy is fetched again only after every second failure, as it may be intact, and only before members have
         // run.
         case .fetchAgain where phase == .restoring && failures % 2 == 0: .advance(.fetching)
-        case .again, .fetchAgain: .retry(failure, after: wait(after: failures))
+        case .again, .fetchAgain: .retry(failure, after: backoff.delay(afterFailures: failures + 1))
         }
-    }
-
-    /// The delay doubles after each failure, up to a minute.
-    package static func wait(after failures: Int64) -> Duration {
-        Backoff(first: .seconds(1), cap: .seconds(60)).delay(afterFailures: failures + 1)
     }
 
     /// The progress of the whole restore in percent, from the completed part of a phase.

@@ -95,22 +95,10 @@ package enum RestoreStep {
     private static func work(_ draft: inout RestoreDraft) throws(Awaited<RestoreEffect>) -> Outcome {
         let (cluster, restore) = (draft.cluster, draft.restore)
         try draft.facts.after(.read(.job(restore.phase.rawValue)))
-        var work: RestorePlan.Work =
-            switch draft.facts.job {
-            case .absent: .none
-            case .waiting, .running: .underway
-            case .succeeded: .done
-            case .cancelled: .interrupted
-            case .failed(let error): .failed(error as? RestoreFailure ?? RestoreFailure(delayedBy: error))
-            }
-        // After a failover, this is the only copy of the data: it is neither given up nor fetched again.
-        if cluster.isRaised(restore), case .failed(let failure) = work {
-            work = .failed(RestoreFailure(failure.reason, failure.description, .again))
-        }
         let action = RestorePlan.next(
-            in: restore.phase, work, failures: restore.failures,
+            in: restore.phase, draft.facts.job, failures: restore.failures,
             isMigration: cluster.spec.restore?.migrationRef != nil && !cluster.isRaised(restore),
-            opensInPlace: restore.opensInPlace(cluster))
+            isRaised: cluster.isRaised(restore), opensInPlace: restore.opensInPlace(cluster))
         return try perform(action, &draft)
     }
 

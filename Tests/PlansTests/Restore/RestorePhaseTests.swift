@@ -4,6 +4,7 @@ import Testing
 @testable import Plans
 
 struct RestorePhaseTests {
+    private static let done = RestorePlan.Work.succeeded(RestoreResult())
     private static let over = RestoreFailure("BackupDamaged", "it is damaged", .over)
     private static let again = RestoreFailure("NoSpace", "the disk is full", .again)
     private static let fetchAgain = RestoreFailure("CopyGone", "the copy is gone", .fetchAgain)
@@ -14,16 +15,17 @@ struct RestorePhaseTests {
             [RestorePhase.fetching, .restoring, .starting, .proving],
             [RestorePhase.restoring, .starting, .proving, .succeeded]))
     func order(phase: RestorePhase, following: RestorePhase) {
-        #expect(RestorePlan.next(in: phase, .none, failures: 0) == .begin)
+        #expect(RestorePlan.next(in: phase, .absent, failures: 0) == .begin)
         // After a crash no work is running, so it starts again.
-        #expect(RestorePlan.next(in: phase, .interrupted, failures: 0) == .begin)
-        #expect(RestorePlan.next(in: phase, .underway, failures: 0) == .wait)
-        #expect(RestorePlan.next(in: phase, .done, failures: 0) == .advance(following))
+        #expect(RestorePlan.next(in: phase, .cancelled, failures: 0) == .begin)
+        #expect(RestorePlan.next(in: phase, .waiting, failures: 0) == .wait)
+        #expect(RestorePlan.next(in: phase, .running(nil), failures: 0) == .wait)
+        #expect(RestorePlan.next(in: phase, Self.done, failures: 0) == .advance(following))
     }
 
     @Test("Verified members that need no other settings get clients without a restart, at their private addresses")
     func openingInPlace() {
-        #expect(RestorePlan.next(in: .starting, .done, failures: 0, opensInPlace: true) == .advance(.succeeded))
+        #expect(RestorePlan.next(in: .starting, Self.done, failures: 0, opensInPlace: true) == .advance(.succeeded))
         var (cluster, restore) = (EtcdCluster(), ClusterRestoreStatus())
         var member = MemberStatus()
         (member.name, member.endpoint, member.peerURL) = ("a-0", "http://h:1", "http://h:2")
@@ -60,7 +62,7 @@ struct RestorePhaseTests {
     @Test(
         "After the end nothing follows, whatever the state of the work", arguments: [RestorePhase.succeeded, .failed])
     func end(phase: RestorePhase) {
-        for work in [RestorePlan.Work.none, .underway, .done, .interrupted, .failed(Self.again)] {
+        for work in [RestorePlan.Work.absent, .waiting, Self.done, .cancelled, .failed(Self.again)] {
             #expect(RestorePlan.next(in: phase, work, failures: 3) == .nothing)
         }
     }
@@ -73,7 +75,9 @@ struct RestorePhaseTests {
                 RestorePlan.next(in: phase, .failed(Self.again), failures: 2)
                     == .retry(Self.again, after: .seconds(4)))
         }
-        #expect(RestorePlan.wait(after: 60) == .seconds(60))
+        #expect(
+            RestorePlan.next(in: .fetching, .failed(Self.again), failures: 60)
+                == .retry(Self.again, after: .seconds(60)))
         #expect(RestorePlan.next(in: .restoring, .failed(Self.fetchAgain), failures: 0) == .advance(.fetching))
         // After members have run, the data directories are not created again.
         #expect(
