@@ -43,7 +43,7 @@ struct RestoreFetch {
                 let fetched: StagedSnapshot = try await fetchBackup(of: look, in: place, report)
                 staged = fetched
                 let result: RestoreResult = try await replay(look, on: fetched, in: place, report)
-                for (index, warning) in (result.choice?.warnings ?? []).enumerated() {
+                for (index, warning) in (result.backup?.warnings ?? []).enumerated() {
                     let isDoubt: Bool = index == 0 && look.choice.backup.isInDoubt
                     sources.events.warning(cluster, isDoubt ? "BackupInDoubt" : "BackupChosen", warning)
                 }
@@ -111,10 +111,7 @@ struct RestoreFetch {
             changes.segments = [:]
             replayed = try await local.staging.replay(changes, for: cluster) { _ in }
         }
-        var result: RestoreResult = RestoreResult(
-            backup: DataFigures(manifest), replayed: DataFigures(replayed), revisionBump: bump)
-        result.choice = chosen
-        return result
+        return RestoreResult(backup: chosen, replayed: DataFigures(replayed), revisionBump: bump)
     }
 
     /// By how much to raise a restored revision if the record does not say it; nil to keep it.

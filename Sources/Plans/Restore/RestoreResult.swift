@@ -27,10 +27,8 @@ package struct DataFigures: Sendable {
 
 /// The result of a phase's work.
 package struct RestoreResult: Sendable {
-    /// The figures in the manifest of the backup, after it is fetched and verified.
-    package var backup: DataFigures?
     /// The backup that was fetched, which can be another one than the chosen one, or in another storage.
-    package var choice: ChosenBackup?
+    package var backup: ChosenBackup?
     /// The figures of a snapshot that is no backup, such as the one that starts a migration.
     package var seed: DataFigures?
     /// The figures after the change log was replayed or the revision was raised.
@@ -47,7 +45,7 @@ package struct RestoreResult: Sendable {
     package var damagedMembers: [String]
 
     package init(
-        backup: DataFigures? = nil, seed: DataFigures? = nil, replayed: DataFigures? = nil, revisionBump: Int64? = nil,
+        backup: ChosenBackup? = nil, seed: DataFigures? = nil, replayed: DataFigures? = nil, revisionBump: Int64? = nil,
         clusterID: ClusterID? = nil, isKubernetes: Bool? = nil, choices: [RecoveryChoice] = [],
         damagedMembers: [String] = []
     ) {
@@ -58,18 +56,20 @@ package struct RestoreResult: Sendable {
 }
 
 extension ClusterRestoreStatus {
-    /// Notes which backup is restored, and from where.
+    /// Notes which backup is restored, from where, and with which figures.
     package mutating func take(_ choice: ChosenBackup) {
         (storage, copy, cluster) = (choice.storage, choice.copy, choice.owner)
         (backup, encryption) = (choice.name, choice.encryption)
         warnings = choice.warnings
+        backupRevision = nil
+        revisionBump = nil
+        take(choice.figures)
     }
 
     /// Copies the figures that the work has found; `wish` is the raise of the revision that the record asks for.
     package mutating func take(_ result: RestoreResult, bumpedBy wish: Int64?) {
-        if let choice = result.choice { take(choice) }
-        if result.backup != nil { (backupRevision, revisionBump) = (nil, nil) }
-        if let figures = result.backup ?? result.seed { take(figures) }
+        if let backup = result.backup { take(backup) }
+        if let seed = result.seed { take(seed) }
         guard let replayed = result.replayed else { return }
         let bump = result.revisionBump ?? wish
         (backupRevision, revisionBump) = (revision, bump == 0 ? nil : bump)

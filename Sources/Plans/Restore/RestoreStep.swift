@@ -147,10 +147,7 @@ package enum RestoreStep {
         try facts.after(.choose(plansFence: draft.restore.fence.isEmpty))
         draft.restore.startTime = draft.restore.startTime ?? draft.now.wholeSeconds
         guard !facts.isLooking else { return nil }
-        if let backup = facts.backup {
-            draft.restore.take(backup)
-            draft.restore.take(RestoreResult(backup: backup.figures), bumpedBy: nil)
-        }
+        if let backup = facts.backup { draft.restore.take(backup) }
         if let failure = facts.failure { return failure }
         if let snapshot = draft.cluster.spec.restore?.snapshot {
             (draft.restore.backup, draft.restore.message) = (snapshot.title, "verifying \(snapshot.title)")

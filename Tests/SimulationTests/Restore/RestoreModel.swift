@@ -222,9 +222,7 @@ final class RestoreModel {
             }
             let source = try source(restore.backup)
             if source.isDamaged { throw RestoreFailure("BackupDamaged", "\(restore.backup) is damaged", .over) }
-            var result = stage(source, bump, for: cluster)
-            if cluster.spec.restore?.snapshot == nil { (result.backup, result.seed) = (result.seed, nil) }
-            return result
+            return stage(source, bump, for: cluster)
         case .restoring: try createData(of: cluster)
         case .starting:
             if cluster.mayRecoverFormerUsers {
