@@ -321,7 +321,7 @@ public struct ControllerAssembly: Sendable {
 
     var restorer: RestoreExecutor {
         RestoreExecutor(
-            reader: RestoreReader(local: local, sources: restoreSources, jobs: restores), origins: origins,
+            local: local, sources: restoreSources, jobs: restores, origins: origins,
             destination: { [migrationEnds] in try await migrationEnds.destination(of: $0).endpoints },
             finder: members, observer: health, changes: changes, users: users)
     }

@@ -1,3 +1,4 @@
+import Archive
 import ControllerRuntime
 import Members
 import Model
@@ -8,15 +9,15 @@ import Store
 
 /// Does what `RestoreStep` decides.
 struct RestoreExecutor: Sendable {
-    let reader: RestoreReader
+    let local: LocalProvider
+    let sources: RestoreSources
+    let jobs: JobBoard<RestoreProgress, RestoreResult>
     let origins: BackupOrigins
     let destination: KubernetesKeySearch.Destination
     let finder: MemberFinder
     let observer: HealthObserver
     let changes: JobBoard<Never, ChangeResult>
     let users: UserKeeper
-
-    private var local: LocalProvider { reader.local }
 
     /// The facts before the first effect.
     var firstFacts: RestoreFacts { RestoreFacts(ownHost: local.hosts.own.name) }
@@ -26,7 +27,14 @@ struct RestoreExecutor: Sendable {
         var unformed = cluster
         unformed.status.clusterID = ""
         switch effect {
-        case .read(let question): try await reader.answer(question, of: cluster, in: &facts)
+        case .read(.migration(let name)):
+            facts.migration = try await sources.store.find(
+                EtcdMigration.self, named: name, in: cluster.metadata.namespace)
+        case .read(.receivedBytes): facts.receivedBytes = try await local.staging.receivedBytes(of: cluster)
+        case .read(.processes): facts.processes = Array(try await local.processes.views(of: cluster).values)
+        case .read(.job(let name)):
+            facts.job = await jobs.collect(name, for: cluster)
+            if case .failed(let error) = facts.job { facts.job = .failed(RestoreFailure(error)) }
         case .members(let effect): try await local.executor.perform(effect, for: cluster)
         case .planFence: facts.fence = try await local.planner.planFence(of: cluster)
         case .extendFence(let names):
@@ -46,25 +54,40 @@ struct RestoreExecutor: Sendable {
         case .replan: facts.members = try await local.planner.replan(unformed)?.members
         case .choose(let plansFence):
             do {
-                try await reader.choose(for: cluster, noting: &facts)
+                try await choose(for: cluster, noting: &facts)
                 if plansFence, !facts.isLooking { facts.fence = try await local.planner.planFence(of: cluster) }
             } catch  where !(error is CancellationError) {
                 facts.failure = RestoreFailure(error)
             }
         case .start(let job, let restore):
             let work = RestoreWork(
-                name: job, cluster: cluster, restore: restore, local: local, sources: reader.sources, origins: origins,
+                name: job, cluster: cluster, restore: restore, local: local, sources: sources, origins: origins,
                 finder: finder, observer: observer, users: users)
-            await reader.jobs.start(work, for: cluster)
+            await jobs.start(work, for: cluster)
         case .askForKubernetes(let job, let migration):
-            await reader.jobs.start(
+            await jobs.start(
                 KubernetesKeySearch(name: job, migration: migration, destination: destination), for: cluster)
-        case .endJobs: facts.areJobsGone = await reader.jobs.forget(cluster)
+        case .endJobs: facts.areJobsGone = await jobs.forget(cluster)
         }
     }
 
+    /// Notes the backup of a cluster once a job has found it, and checks that the hosts can restore it.
+    private func choose(for cluster: EtcdCluster, noting facts: inout RestoreFacts) async throws {
+        guard cluster.spec.restore?.snapshot == nil else {
+            return try await local.staging.requireRestoreTool(for: cluster)
+        }
+        guard let look = try await sources.firstLook(for: cluster) else {
+            facts.isLooking = true
+            return
+        }
+        try await local.staging.requireRoom(
+            for: cluster, backupSize: Int(look.choice.backup.file.size),
+            isReplayed: cluster.spec.restore?.isRewritten ?? false)
+        facts.backup = look.chosen
+    }
+
     private func deleteInspections(of cluster: EtcdCluster) async throws {
-        let (store, metadata) = (reader.sources.store, cluster.metadata)
+        let (store, metadata) = (sources.store, cluster.metadata)
         for type in InspectionType.allCases {
             let name = EtcdCluster.inspectionName(type, of: metadata.name)
             guard let inspection = try await store.find(EtcdInspection.self, named: name, in: metadata.namespace),

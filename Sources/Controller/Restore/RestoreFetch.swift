@@ -13,44 +13,45 @@ import Store
 /// A state between backups is rebuilt offline from the change log (`DatabaseReplay`), with the source's revisions and
 /// HashKV, because a running etcd cannot be given old revisions or lease IDs at a useful speed.
 struct RestoreFetch {
-    typealias Report = RestoreWork.Report
-
     let cluster: EtcdCluster
     let restore: ClusterRestoreStatus
     let local: LocalProvider
     let sources: RestoreSources
     let origins: BackupOrigins
-
-    private var store: RecordStore { sources.store }
+    /// Reports the completed part of the phase and the current activity.
+    let report: @Sendable (Double, String) -> Void
 
     /// Stages the data that a recovery has chosen, the file that a client has sent, or the backup.
-    func stage(_ report: @escaping Report) async throws -> RestoreResult {
+    func stage() async throws -> RestoreResult {
         if cluster.recoveredChoice?.isEmpty == true { return try await stageEmpty() }
-        if let choice = cluster.recoveredChoice, !choice.isBackup { return try await extract(choice, report) }
-        if let snapshot = cluster.spec.restore?.snapshot { return try await takeSnapshot(snapshot, report) }
+        if let choice = cluster.recoveredChoice, !choice.isBackup { return try await extract(choice) }
+        if let snapshot = cluster.spec.restore?.snapshot { return try await takeSnapshot(snapshot) }
         let first: RestoreLook? = await sources.takeLook(for: cluster)
-        return try await sources.read(for: cluster, following: restore, first) { try await fetch($0, report) }
+        return try await sources.read(for: cluster, following: restore, first) { try await fetch($0) }
     }
 
     /// Stages the state of a plan, and makes another plan if a backup or a segment turns out to be bad.
-    private func fetch(_ first: RestoreLook, _ report: @escaping Report) async throws -> RestoreResult {
+    private func fetch(_ first: RestoreLook) async throws -> RestoreResult {
         var look: RestoreLook = first
         let place: StoragePlace = try await sources.archives.place(
             look.source.storage, with: sources.access.secrets(of: cluster))
         while true {
-            var staged: StagedSnapshot?
+            var isFetched: Bool = false
             do {
-                let fetched: StagedSnapshot = try await fetchBackup(of: look, in: place, report)
-                staged = fetched
-                let result: RestoreResult = try await replay(look, on: fetched, in: place, report)
+                let staged: StagedSnapshot = try await fetchBackup(of: look, in: place)
+                isFetched = true
+                let result: RestoreResult = try await replay(look, on: staged, in: place)
                 for (index, warning) in (result.backup?.warnings ?? []).enumerated() {
                     let isDoubt: Bool = index == 0 && look.choice.backup.isInDoubt
                     sources.events.warning(cluster, isDoubt ? "BackupInDoubt" : "BackupChosen", warning)
                 }
                 return result
             } catch let error as ArchiveError {
-                look =
-                    try await staged == nil ? look.passingBackup(because: error) : look.passingSegment(because: error)
+                if isFetched {
+                    try await look.passSegment(because: error)
+                } else {
+                    try await look.passBackup(because: error)
+                }
             }
         }
     }
@@ -58,14 +59,11 @@ struct RestoreFetch {
     /// The part of the phase that fetches the backup.
     private var share: Double { cluster.spec.restore?.isRewritten ?? false ? 0.4 : 0.7 }
 
-    private func fetchBackup(of look: RestoreLook, in place: StoragePlace, _ report: @escaping Report) async throws
-        -> StagedSnapshot
-    {
+    private func fetchBackup(of look: RestoreLook, in place: StoragePlace) async throws -> StagedSnapshot {
         let id: BackupID = look.choice.backup.id
         let staged: StagedSnapshot = try await local.staging.stage(
             .backup(id, in: place, keys: look.keys), for: cluster
-        ) {
-            [share] received, expected in
+        ) { received, expected in
             report(
                 share * Double(received) / Double(max(1, expected)),
                 received >= expected ? "verifying \(id.name)" : "fetching \(id.name)")
@@ -79,10 +77,8 @@ struct RestoreFetch {
     }
 
     /// Replays the segments of a plan on its fetched backup, and raises the revision.
-    private func replay(
-        _ look: RestoreLook, on staged: StagedSnapshot, in place: StoragePlace, _ report: @escaping Report
-    )
-        async throws -> RestoreResult
+    private func replay(_ look: RestoreLook, on staged: StagedSnapshot, in place: StoragePlace) async throws
+        -> RestoreResult
     {
         guard let manifest = staged.manifest, let wish = cluster.spec.restore else { return RestoreResult() }
         let revision: Int64 = look.choice.revision
@@ -95,7 +91,7 @@ struct RestoreFetch {
         var replayed: SnapshotFigures?
         let isUnchanged: Bool = wish.latest && revision == manifest.content.revision && changes.revisionBump == 0
         if wish.isRewritten, !isUnchanged {
-            replayed = try await local.staging.replay(changes, for: cluster) { [share] part in
+            replayed = try await local.staging.replay(changes, for: cluster) { part in
                 report(share + (1 - share) * part, "replaying the change log")
             }
         }
@@ -122,7 +118,7 @@ struct RestoreFetch {
         guard cluster.spec.restore?.revisionBump == nil, !cluster.isDrill, cluster.recoveredChoice == nil else {
             return nil
         }
-        let record = try? await store.get(EtcdCluster.self, named: owner.name, in: owner.namespace)
+        let record = try? await sources.store.get(EtcdCluster.self, named: owner.name, in: owner.namespace)
         return RevisionRaise(
             mayBeBehind: true, keepsEndpoints: false, isKubernetes: isKubernetes ?? true,
             knownGap: (record?.status.revision ?? 0) - revision
@@ -130,7 +126,7 @@ struct RestoreFetch {
     }
 
     /// Verifies the file that the client sent, and reads its figures.
-    private func takeSnapshot(_ snapshot: SentSnapshotSpec, _ report: @escaping Report) async throws -> RestoreResult {
+    private func takeSnapshot(_ snapshot: SentSnapshotSpec) async throws -> RestoreResult {
         report(0, "verifying \(snapshot.title)")
         let version = try await local.hosts.version(for: cluster)
         let staged = try await local.staging.stage(
@@ -164,7 +160,7 @@ struct RestoreFetch {
     /// Makes a snapshot of the approved member's data, from which the new members are created.
     ///
     /// - Throws: `RestoreFailure` if the data is not what the user approved.
-    private func extract(_ choice: RecoveryChoice, _ report: Report) async throws -> RestoreResult {
+    private func extract(_ choice: RecoveryChoice) async throws -> RestoreResult {
         guard let member = cluster.hostedMembers.first(where: { $0.name == choice.name }) else {
             throw RestoreFailure("MemberMissing", "the record has no member \(choice.name)", .over)
         }
@@ -184,8 +180,8 @@ struct RestoreFetch {
     }
 
     /// Copies a snapshot of the source to the directory from which the members are created.
-    func seed(for migration: EtcdMigration, _ report: @escaping Report) async throws -> RestoreResult {
-        let source = try await store.get(
+    func seed(for migration: EtcdMigration) async throws -> RestoreResult {
+        let source = try await sources.store.get(
             EtcdCluster.self, named: migration.spec.sourceRef.name, in: cluster.metadata.namespace)
         let origin = try await origins.find(for: source, incarnation: source.status.incarnation)
         let id = origin.description.clusterID.text

@@ -99,38 +99,34 @@ struct RestoreLook: Sendable {
         return backup
     }
 
-    /// The next plan after the bytes of the backup have turned out to be bad.
+    /// Makes the next plan after the bytes of the backup have turned out to be bad.
     ///
     /// - Throws: The error, if no other backup may be tried; `RestoreFailure` if none gives the state.
-    func passingBackup(because error: ArchiveError) async throws -> RestoreLook {
+    mutating func passBackup(because error: ArchiveError) async throws {
         guard wish.target != nil, !wish.insists else { throw error }
-        var next: RestoreLook = self
-        try next.found.reader.catalog.reject(choice.backup.id, because: error)
-        return try await next.plannedAgain()
+        try found.reader.catalog.reject(choice.backup.id, because: error)
+        try await planAgain()
     }
 
     /// The same after a replay has failed; the error of another machine does not say which segment is damaged.
-    func passingSegment(because error: ArchiveError) async throws -> RestoreLook {
+    mutating func passSegment(because error: ArchiveError) async throws {
         if error.code == .incomplete { throw RestoreFailure("NotRecoverable", "\(error)", .over) }
         guard error.code == .contradiction else { throw error }
-        var next: RestoreLook = self
         let cluster: ClusterIncarnation = choice.backup.id.cluster
         if error.segment != nil {
-            try next.found.reader.catalog.rejectSegment(of: cluster, because: error, needsSubstitute: false)
-        } else if try await next.found.reader.verifyLog(of: choice) {
+            try found.reader.catalog.rejectSegment(of: cluster, because: error, needsSubstitute: false)
+        } else if try await found.reader.verifyLog(of: choice) {
             throw RestoreFailure(damagedLog: error)
         }
-        return try await next.plannedAgain()
+        try await planAgain()
     }
 
-    private func plannedAgain() async throws -> RestoreLook {
-        var next: RestoreLook = self
+    private mutating func planAgain() async throws {
         do {
-            next.found = try await found.reader.found(wish)
+            found = try await found.reader.found(wish)
         } catch let error as ArchiveError {
             throw RestoreFailure(ofPlan: error, canGetKey: true)
         }
-        return next
     }
 }
 

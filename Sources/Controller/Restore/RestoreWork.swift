@@ -21,9 +21,6 @@ struct RestoreWork: Job {
     let observer: HealthObserver
     let users: UserKeeper
 
-    /// Reports the completed part of the phase and the current activity.
-    typealias Report = @Sendable (Double, String) -> Void
-
     /// How long the members may take to form a cluster before the phase fails and is retried.
     private static let patience = Duration.seconds(180)
     /// After this time, the state of a process is no longer that of an earlier attempt.
@@ -31,12 +28,13 @@ struct RestoreWork: Job {
 
     /// Does the work of the stored phase.
     func run(_ handle: JobHandle<RestoreProgress>) async throws -> RestoreResult {
-        let report: Report = { handle.report($0, $1) }
-        let fetch = RestoreFetch(cluster: cluster, restore: restore, local: local, sources: sources, origins: origins)
+        let fetch = RestoreFetch(
+            cluster: cluster, restore: restore, local: local, sources: sources, origins: origins,
+            report: { handle.report($0, $1) })
         return switch restore.phase {
         case .fetching where cluster.isRaised(restore): try await raise(handle)
-        case .fetching where cluster.spec.restore?.migrationRef != nil: try await fetch.seed(for: migration(), report)
-        case .fetching: try await fetch.stage(report)
+        case .fetching where cluster.spec.restore?.migrationRef != nil: try await fetch.seed(for: migration())
+        case .fetching: try await fetch.stage()
         case .restoring: try await makeDirectories(handle)
         case .starting: try await start(handle)
         case .proving: try await prove(handle)
