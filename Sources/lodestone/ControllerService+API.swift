@@ -85,8 +85,9 @@ extension ControllerService {
             try await current.restorer.answer(
                 order.request, cluster: order.cluster, in: order.namespace, for: order.user)
         } read: { order, limit throws(KeyReadingError) in
-            try await current.restorer.content(
+            let found = try await current.restorer.selection(
                 of: order.request, at: order.request.point, cluster: order.cluster, in: order.namespace, limit: limit)
+            return (found.source, found.keys)
         }
         options.hosts = HostAdmission(machines)
         options.admission = Self.admission(RecordAdmission(store: store) { current.services.installedEtcd }, current)

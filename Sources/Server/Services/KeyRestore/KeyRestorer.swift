@@ -46,16 +46,10 @@ package struct KeyRestorer: Sendable {
         (self.store, self.browser, self.events, self.archive) = (store, browser, events, archive)
     }
 
-    /// Reads the selected keys of the past; `limit` is their largest size in bytes.
-    package func content(
-        of request: KeyRestoreRequest, at point: PastPoint, cluster: String, in namespace: String, limit: Int
-    ) async throws(KeyReadingError) -> (source: PastSource, keys: [KeyValue]) {
-        let content = try await selection(of: request, at: point, cluster: cluster, in: namespace, limit: limit)
-        return (content.source, content.keys)
-    }
-
     /// Reads the selected keys and searches their dependents; without `cascade`, only the direct ones, for a note.
-    private func selection(
+    ///
+    /// `limit` is their largest size in bytes.
+    package func selection(
         of request: KeyRestoreRequest, at point: PastPoint, cluster: String, in namespace: String, limit: Int
     ) async throws(KeyReadingError) -> (source: PastSource, keys: [KeyValue], search: DependentSearch) {
         if let file = request.file {
@@ -340,14 +334,16 @@ package struct KeyRestorer: Sendable {
                 throw KeyReadingError(.unavailable, "nothing was written, because no undo can be stored: \(error)")
             }
         }
-        var writer = RestoreWriter(writes, to: members)
-        await writer.write()
-        await writer.watch(registry: stamp?.registry) { keys in
+        var writer = GuardedWriter(writes, to: members)
+        await writer.run()
+        let watch: RestoreWatch = RestoreWatch(of: writer.written, registry: stamp?.registry)
+        var watcher: RestoreWatcher = RestoreWatcher(watch: watch, members: members) { keys in
             try await reader(of: cluster, members, at: try await revision(of: cluster, members)).values(of: keys)
         }
+        await watcher.run()
         if case (var record, let archive)? = undo {
             record.finish(writer.results)
-            record.amend(by: writer.attached)
+            record.amend(by: watcher.attached)
             // Without the revisions, an undo recognizes the writes by their values and versions.
             try? await archive.store(record.bytes, as: report.undo, isFinished: true, clusterID: clusterID)
         }
@@ -357,7 +353,8 @@ package struct KeyRestorer: Sendable {
             report.entries[index].outcome = outcomes[report.entries[index].key] ?? .conflict
         }
         if !outcomes.values.contains(where: { $0 == .written || $0 == .unknown }) { report.undo = "" }
-        (report.isApplied, report.failure) = (true, writer.failures.joined(separator: "; "))
+        report.isApplied = true
+        report.failure = ([writer.failure?.description].compactMap(\.self) + watcher.failures).joined(separator: "; ")
         report.notes += plan.notes
     }
 
