@@ -118,24 +118,19 @@ struct BackupDrillCommand: Command {
 
 /// The result of a trial restore as text.
 struct DrillFigures {
-    private let rows: [(String, String)]
+    private let rows: [(String, String?)]
 
     init(_ result: DrillResult, of cluster: String) {
         let order = ["Fetching", "Restoring", "Starting", "Proving"]
         let phases = order.compactMap { name in result.phases[name].map { "\(name.lowercased()) \($0.goText)" } }
-        let all: [(String, String?)] = [
+        rows = [
             ("Cluster", cluster), ("Backup", result.backup), ("Verdict", result.verdict.rawValue),
             ("Recovery", result.recoveryTime.map { time in ([time.goText] + phases).joined(separator: ", ") }),
             ("Revision", result.revision.map { String($0) }), ("Keys", result.keys.map { String($0) }),
             ("Leases", result.leases.map { String($0) }), ("HashKV", result.hashKV.map { String($0) }),
             ("Size", result.size?.rounded), ("etcd", result.version), ("Message", result.message),
         ]
-        rows = all.compactMap { name, value in value.flatMap { $0.isEmpty ? nil : (name, $0) } }
     }
 
-    func lines(_ paint: Paint) -> [String] {
-        rows.map { name, value in
-            paint(.dim, name + String(repeating: " ", count: max(0, 10 - name.count))) + value
-        }
-    }
+    func lines(_ paint: Paint) -> [String] { paint.figures(rows, width: 10) }
 }

@@ -130,13 +130,13 @@ extension EtcdMigrationStatus {
 
 /// The state and result of a migration as text.
 struct MigrationText {
-    private let rows: [(String, String)]
+    private let rows: [(String, String?)]
 
     init(_ migration: EtcdMigration) {
         let status = migration.status
         let proof = status.proof
         let took = status.startTime.flatMap { start in status.completionTime.map { ($0 - start).goText } }
-        let all: [(String, String?)] = [
+        rows = [
             ("Migration", migration.metadata.name),
             ("From", migration.spec.sourceRef.name), ("To", migration.spec.destinationRef.name),
             ("Method", migration.spec.method.rawValue), ("Phase", "\(status.phase.rawValue): \(status.message)"),
@@ -151,12 +151,7 @@ struct MigrationText {
             ("Destination", status.conditions[.destinationFrozen]?.message),
             ("Way back", status.phase == .rolledBack ? nil : migration.wayBackSummary), ("Took", took),
         ]
-        rows = all.compactMap { name, value in value.flatMap { $0.isEmpty ? nil : (name, $0) } }
     }
 
-    func lines(_ paint: Paint) -> [String] {
-        rows.map { name, value in
-            paint(.dim, name + String(repeating: " ", count: max(0, 12 - name.count))) + value
-        }
-    }
+    func lines(_ paint: Paint) -> [String] { paint.figures(rows, width: 12) }
 }

@@ -31,17 +31,15 @@ struct MemberRestoreReport {
             "dataDirectory": .string(directory), "formerData": kept.map { Value.string($0) } ?? Value.null,
             "nodeFiles": files?.document ?? Value.null,
         ])
-        let rows: [(String, String)] = [
+        let rows: [(String, String?)] = [
             ("Member", restore.name), ("Members", MemberChoice.list(restore.members)), ("Cluster ID", id),
             ("Backup", plan.backup.name), ("Revision", "\(plan.revision)\(raised)"),
-            ("State of", plan.shownTime ?? ""), ("Keys", "\(restore.summary.liveKeys)"),
-            ("Written", "\(directory)/member"), ("Former data", kept ?? ""),
+            ("State of", plan.shownTime), ("Keys", "\(restore.summary.liveKeys)"),
+            ("Written", "\(directory)/member"), ("Former data", kept),
             ("Tombstone", hadTombstone ? "renamed, so that the server keeps the restored data" : ""),
             ("Node files", files?.summary ?? unusedFiles),
         ]
-        for (name, text) in rows where !text.isEmpty {
-            try console.print(console.paint(.dim, name + String(repeating: " ", count: 13 - name.count)) + text.inert)
-        }
+        for line in console.paint.figures(rows.map { ($0, $1?.inert) }, width: 13) { try console.print(line) }
         try session.warn(ofState: plan.warnings)
         if let tokenProblem { try session.warnOnce(tokenProblem) }
         if let warning = server?.erasedWarning { try session.warnOnce(warning) }
@@ -96,7 +94,7 @@ struct MemberRestoreReport {
 
     /// The command that gives another member the same data and cluster ID at any later time.
     private func same(for member: String, in directory: String, _ session: Session) -> ShellCommand {
-        let owner = owner.map { ["--owner", $0] } ?? []
+        let owner = command.owner.map { ["--owner", $0.argument] } ?? []
         let own: ShellCommand =
             "--member \(member) --data-dir \(directory) \(owner) --initial-cluster \(MemberChoice.list(restore.members))"
         let state = plan.arguments(bump: outcome.bump) + (files?.restore.arguments ?? [])
@@ -116,8 +114,6 @@ struct MemberRestoreReport {
         let from = plan.location.isEmpty ? command.location ?? "" : plan.location
         return "lodestone restore member --from \(from) \(direct.accessArguments) \(own) \(state)"
     }
-
-    private var owner: String? { command.owner?.argument }
 }
 
 extension StatePlan {

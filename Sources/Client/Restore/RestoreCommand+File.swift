@@ -61,13 +61,14 @@ extension RestoreCommand {
                 + "\"lodestone controller --etcd-dir\"")
     }
 
-    /// Creates the record, or finds the one of an earlier run that was interrupted.
-    func create(_ document: Value, for snapshot: LocalSnapshot, _ connection: Connection) async throws -> Value {
+    /// Creates the record, or finds the one of an earlier run whose transfer was interrupted.
+    func create(_ document: Value, _ query: RecordQuery, for snapshot: LocalSnapshot?, _ connection: Connection)
+        async throws -> Value
+    {
         do {
-            return try await connection.client.create(
-                document, RecordQuery(EtcdCluster.kind, namespace: connection.namespace))
+            return try await connection.client.create(document, query)
         } catch let error as APIError where error.isAlreadyExists {
-            let query = RecordQuery(EtcdCluster.kind, namespace: connection.namespace, name: cluster)
+            guard let snapshot else { throw error }
             let found = try await connection.client.get(query)
             guard try EtcdCluster(answer: found).spec.restore?.snapshot?.sha256 == snapshot.spec.sha256 else {
                 throw error
@@ -77,8 +78,9 @@ extension RestoreCommand {
     }
 
     /// Sends the snapshot, and continues an interrupted transfer where it stopped.
-    func send(_ snapshot: LocalSnapshot, _ connection: Connection, _ session: Session) async throws {
-        let query = RecordQuery(EtcdCluster.kind, namespace: connection.namespace, name: cluster)
+    func send(_ snapshot: LocalSnapshot, _ query: RecordQuery, _ connection: Connection, _ session: Session)
+        async throws
+    {
         let total = snapshot.plain.byteCount
         var progress = RestoreProgressLine(console: session.console)
         var position = 0

@@ -14,7 +14,12 @@ extension RestoreCommand {
         record.spec.place(in: pool)
         var restore = ClusterRestore()
         (restore.inherit, restore.without) = (true, without.fieldNames)
+        restore.revision = revision.map { Int64($0) }
+        restore.time = time
+        restore.revisionBump = revisionBump.map { Int64($0) }
         if let local {
+            let raise = RevisionRaise(mayBeBehind: true, keepsEndpoints: false, isKubernetes: local.isKubernetes)
+            restore.revisionBump = restore.revisionBump ?? raise.amount
             restore.snapshot = local.spec
             record.spec.version = try await chosenVersion(for: local, connection)
         } else if let backup {
@@ -48,13 +53,6 @@ extension RestoreCommand {
                     "there is no record of the cluster \"\(sourceCluster)\"; correct the name, or give the etcd version "
                         + "of its backups with --etcd-version")
             }
-        }
-        restore.revision = revision.map { Int64($0) }
-        restore.time = time
-        restore.revisionBump = revisionBump.map { Int64($0) }
-        if let local {
-            let raise = RevisionRaise(mayBeBehind: true, keepsEndpoints: false, isKubernetes: local.isKubernetes)
-            restore.revisionBump = restore.revisionBump ?? raise.amount
         }
         if tls, record.spec.tls == nil {
             record.spec.tls = ClusterTLS()

@@ -159,33 +159,29 @@ struct RestoreCommand: Command {
         var local: LocalSnapshot?
         if let file { local = try await snapshot(file, in: session) }
         let connection = try await connection.connect(in: session)
-        let document = try await record(connection, local, environment: session.environment).document.withoutStatus
+        let query = RecordQuery(EtcdCluster.kind, namespace: connection.namespace, name: cluster)
+        var document: Value = try await record(connection, local, environment: session.environment).document
+        // Only the controller sets the status.
+        document["status"] = nil
         if dryRun {
-            _ = try await connection.client.create(
-                document, RecordQuery(EtcdCluster.kind, namespace: connection.namespace), dryRun: true)
+            _ = try await connection.client.create(document, query, dryRun: true)
             try session.console.write(OutputFormat.yaml.text(of: document))
             return .success
         }
-        let record: Value
-        if let local {
-            record = try await create(document, for: local, connection)
-            try await send(local, connection, session)
-        } else {
-            record = try await connection.client.create(
-                document, RecordQuery(EtcdCluster.kind, namespace: connection.namespace))
-        }
+        let record: Value = try await create(document, query, for: local, connection)
+        if let local { try await send(local, query, connection, session) }
         guard waits else {
             try session.console.print("etcdcluster/\(cluster) created")
             return .success
         }
-        let finished = try await settled(try await follow(record, connection, session), connection)
+        let finished = try await settled(try await follow(record, query, connection, session), query, connection)
         guard finished.status.restore?.phase == .succeeded else {
             let reason = finished.status.conditions[.restored]?.message ?? finished.status.restore?.message ?? ""
             throw CommandFailure(
                 "etcdcluster/\(cluster) is not restored: \(storage.isGiven ? StyleSetting.namingOption(in: reason) : reason)"
             )
         }
-        for line in RestoreFigures(finished).lines(session.console.paint) { try session.console.print(line) }
+        for line in Self.figures(of: finished, session.console.paint) { try session.console.print(line) }
         try session.warn(ofState: await choiceWarnings(of: finished, connection))
         for line in CopyNotes(cluster: finished).lines { try session.console.note(line) }
         if finished.spec.backup == nil {
@@ -194,6 +190,21 @@ struct RestoreCommand: Command {
                     + "\(finished.metadata.command("edit ec \(cluster)")) and set spec.backup")
         }
         return .success
+    }
+
+    private static func figures(of cluster: EtcdCluster, _ paint: Paint) -> [String] {
+        let restore = cluster.status.restore ?? ClusterRestoreStatus()
+        let took = restore.startTime.flatMap { start in restore.completionTime.map { $0 - start } }
+        let rows: [(String, String?)] = [
+            ("Cluster", cluster.displayName), ("Cluster ID", cluster.status.clusterID), ("Backup", restore.backup),
+            ("Replayed", restore.backupRevision.map { "from revision \($0)" }),
+            ("Revision", restore.revision.map { String($0) }), ("Keys", restore.keys.map { String($0) }),
+            ("Leases", restore.leases.map { String($0) }), ("HashKV", restore.hashKV.map { String($0) }),
+            ("Size", restore.size?.rounded),
+            ("Took", took.map { $0 < .seconds(1) ? "less than 1s" : $0.goText }),
+            ("Endpoints", cluster.status.members.map(\.endpoint).joined(separator: ",")),
+        ]
+        return paint.figures(rows, width: 12)
     }
 
     /// What the controller has said about its choice of the backup; an earlier release says it only in events.
@@ -206,9 +217,10 @@ struct RestoreCommand: Command {
     }
 
     /// Returns the record when it has settled, or after 15 seconds.
-    private func settled(_ record: EtcdCluster, _ connection: Connection) async throws -> EtcdCluster {
+    private func settled(_ record: EtcdCluster, _ query: RecordQuery, _ connection: Connection) async throws
+        -> EtcdCluster
+    {
         guard Self.isSettling(record) else { return record }
-        let query = RecordQuery(EtcdCluster.kind, namespace: connection.namespace, name: cluster)
         let latest: EtcdCluster? = try await pollState(every: .milliseconds(50), for: .seconds(15)) {
             try await connection.client.find(query).map(EtcdCluster.init(answer:))
         } until: { latest in
@@ -227,8 +239,9 @@ struct RestoreCommand: Command {
         return isApplying || isUnseen
     }
 
-    private func follow(_ record: Value, _ connection: Connection, _ session: Session) async throws -> EtcdCluster {
-        let query = RecordQuery(EtcdCluster.kind, namespace: connection.namespace, name: cluster)
+    private func follow(_ record: Value, _ query: RecordQuery, _ connection: Connection, _ session: Session)
+        async throws -> EtcdCluster
+    {
         var progress = RestoreProgressLine(console: session.console)
         return try await FollowedRecord<EtcdCluster>(
             client: connection.client, query: query, limit: timeout,
@@ -254,14 +267,5 @@ struct RestoreCommand: Command {
             try progress.finish()
             return true
         }.record
-    }
-}
-
-extension Value {
-    /// The document without its status, which only the controller sets.
-    fileprivate var withoutStatus: Value {
-        var document = self
-        document["status"] = nil
-        return document
     }
 }

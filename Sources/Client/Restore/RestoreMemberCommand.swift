@@ -30,6 +30,8 @@ struct RestoreMemberCommand: Command {
     private var installed: NodeDescription?
     /// The node files of the backup; nil if none are to be written.
     private var files: NodeFileRestore?
+    /// The absolute path of the data directory, once it is known.
+    private var target: String = ""
 
     /// The sources of a state; a snapshot file has none of them.
     private struct OpenState {
@@ -181,13 +183,12 @@ struct RestoreMemberCommand: Command {
                 "\(error)\nthe backup gives no node files; to restore only the data, add --data-dir and --node-files none"
             )
         }
-        dataDirectory = try dataDirectory ?? installed?.dataDirectory ?? files?.dataDirectory(of: member)
-        guard dataDirectory != nil else {
+        guard let named = try dataDirectory ?? installed?.dataDirectory ?? files?.dataDirectory(of: member) else {
             throw CommandFailure(
                 "\(installed?.file ?? "the backup") names no data directory; use --data-dir, or --manifest with that of "
                     + "etcd\(files == nil ? "" : ", or --only-node-files on a node without etcd")")
         }
-        let target: String? = dataDirectory.map(session.path)
+        target = session.path(named)
         files?.target = target
         try await restore(state.data, state.record, session)
     }
@@ -198,7 +199,7 @@ struct RestoreMemberCommand: Command {
         // directory.
         let installed: NodeDescription? = try? distribution.read(in: session)
         return (installed?.dataDirectory == nil ? nil : installed?.server)
-            ?? RancherServer.owning(session.path(dataDirectory ?? ""))
+            ?? RancherServer.owning(target)
     }
 
     private func restoreNodeFiles(_ session: Session) throws {
@@ -221,10 +222,10 @@ struct RestoreMemberCommand: Command {
         if member != nil || isDryRun, let known = [listed, recorded].first(where: { !$0.isEmpty })?.map(\.name) {
             member = try MemberChoice.own(member, among: known, host: NodeFiles.hostName)
         }
-        try DataDirectory.requireRightLevel(session.path(dataDirectory ?? ""))
-        try LinkGuard.require(session.path(dataDirectory ?? ""))
+        try DataDirectory.requireRightLevel(target)
+        try LinkGuard.require(target)
         guard !isDryRun else { return try await preview(feed, listed, record, as: member, session) }
-        let directory = try DataDirectory(session.path(dataDirectory ?? ""), owner: owner, server: server(in: session))
+        let directory = try DataDirectory(target, owner: owner, server: server(in: session))
         let (plan, summary, backup) = try await fetch(feed, to: "\(directory.draft)/snap/db", session)
         let (members, name) = try await BlockingTask.run {
             try choose(among: backup, listed: listed, record, in: directory.path, for: plan)
@@ -310,10 +311,9 @@ struct RestoreMemberCommand: Command {
         let engine: HTTPEngine = HTTPEngine()
         defer { engine.shutdown() }
         var survey: PeerSurvey = PeerSurvey(engine: engine)
-        let path: String = session.path(dataDirectory ?? "")
         var node: NodeDescription? = (try? distribution.read(in: session) ?? NodeReader(files: NodeFiles()).read())
-            .flatMap { $0.dataDirectory == path ? $0 : nil }
-        let disk: MemberDisk = MemberDisk(path, logDirectory: node?.logDirectory)
+            .flatMap { $0.dataDirectory == target ? $0 : nil }
+        let disk: MemberDisk = MemberDisk(target, logDirectory: node?.logDirectory)
         if let node {
             survey.identify(as: node, in: NodeFiles())
         } else if let set = files?.sets.first(where: { $0.node == listed?.name }) ?? files?.sets.first {
@@ -441,10 +441,9 @@ struct RestoreMemberCommand: Command {
             let backup: BackupMembers = BackupMembers(
                 reported: plan.backup.members, isOfBackup: true, stored: stored ?? StoredMembers(),
                 etcdVersion: plan.backup.etcdVersion)
-            let path: String = session.path(dataDirectory ?? "")
             do {
                 members = try await BlockingTask.run {
-                    try choose(among: backup, listed: listed, record, in: path, for: plan).voters
+                    try choose(among: backup, listed: listed, record, in: target, for: plan).voters
                 }
             } catch let question as NodeFailure {
                 try session.warnOnce("the restore \(stored == nil ? "may" : "would") stop: \(question)")
@@ -458,10 +457,10 @@ struct RestoreMemberCommand: Command {
         session.result?.add([
             "nodeFiles": report?.document ?? Value.null, "from": .string(from), "revision": .integer(plan.revision),
             "raisedRevision": .integer(plan.revision + bump(for: plan)),
-            "dataDirectory": .string(session.path(dataDirectory ?? "")),
+            "dataDirectory": .string(target),
         ])
         try session.console.print(
-            "\(session.path(dataDirectory ?? "")) would get revision \(plan.revision) from \(from)\(plan.shownTime.map { " (\($0))" } ?? ""), raised to "
+            "\(target) would get revision \(plan.revision) from \(from)\(plan.shownTime.map { " (\($0))" } ?? ""), raised to "
                 + "\(plan.revision + bump(for: plan)), with the members "
                 + (members.isEmpty ? "in the backup" : MemberChoice.list(members) + origin))
         try report?.list(isDryRun: true, in: session)

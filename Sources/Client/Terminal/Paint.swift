@@ -40,6 +40,14 @@ public struct Paint: Sendable {
         isEnabled && !text.isEmpty ? "\u{1B}[\(style.rawValue)\(seal)m\(text)\u{1B}[0\(seal)m" : text
     }
 
+    /// One line for each figure that has a value, with its name in a column of `width`.
+    func figures(_ rows: [(String, String?)], width: Int) -> [String] {
+        rows.compactMap { name, value in
+            guard let value, !value.isEmpty else { return nil }
+            return self(.dim, name.padded(to: width)) + value
+        }
+    }
+
     /// The same paint for a number of columns; below 40, a line would have too few words to read.
     func fitted(to columns: Int?) -> Paint {
         var paint: Paint = self
