@@ -81,7 +81,7 @@ extension ControllerService {
             try await current.keys.value(query)
         }
         options.keys.changes = { query throws(KeyReadingError) in try await current.keys.past.changes(query) }
-        options.restores = KeyRestores { order throws(KeyRestoreError) in
+        options.restores = KeyRestores { order throws(KeyReadingError) in
             try await current.restorer.answer(
                 order.request, cluster: order.cluster, in: order.namespace, for: order.user)
         } read: { order, limit throws(KeyReadingError) in

@@ -47,7 +47,7 @@ public struct StoredKey: Sendable, Equatable {
     public init() {}
 }
 
-/// The reason why keys could not be read.
+/// The reason why keys could not be read or restored.
 public struct KeyReadingError: Error, Equatable {
     /// The kinds of reasons, by which clients decide what to do.
     public enum Reason: Sendable {
@@ -56,6 +56,8 @@ public struct KeyReadingError: Error, Equatable {
         case compacted
         /// The request is not valid.
         case invalid
+        /// The state of the cluster does not allow a restore of keys, or is not that of its plan.
+        case conflict
         /// Too many requests wait for the cluster.
         case busy
         /// The cluster does not answer, or rejects the request.

@@ -13,8 +13,8 @@ struct KeyRestoreEndpointTests {
     private static let path = "\(Sample.clusters)/orders"
     private static let body: Value = ["atRevision": 3, "kubernetes": ["namespaces": ["default"]]]
 
-    private static let source = KeyRestores { order throws(KeyRestoreError) in
-        guard order.request.confirm != "old" else { throw .conflict("the keys have changed") }
+    private static let source = KeyRestores { order throws(KeyReadingError) in
+        guard order.request.confirm != "old" else { throw KeyReadingError(.conflict, "the keys have changed") }
         var report = KeyRestoreReport()
         report.notes = [order.user]
         return report

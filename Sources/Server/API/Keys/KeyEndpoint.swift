@@ -149,6 +149,7 @@ struct KeyEndpoint: Sendable {
         case .notFound: APIStatus(.notFound, error.message, details: details)
         case .compacted: APIStatus(.expired, error.message, details: details)
         case .invalid: APIStatus(.badRequest, error.message, details: details)
+        case .conflict: APIStatus(.conflict, error.message, details: details)
         case .busy: .tooMany(error.message, 1)
         case .unavailable: APIStatus(.serviceUnavailable, error.message, details: details)
         }

@@ -46,14 +46,10 @@ struct KeyRestoreEndpoint: Sendable {
                 .update, EtcdCluster.kind, namespace: namespace, name: cluster, subresource: "values")
             try access.require(writing, of: requester)
         }
-        do throws(KeyRestoreError) {
+        do throws(KeyReadingError) {
             return KeyEndpoint.response(try await restores.answer(order).encoded)
         } catch {
-            switch error {
-            case .reading(let error): throw KeyEndpoint.refusal(error, of: cluster)
-            case .conflict(let message):
-                throw APIStatus(.conflict, message, details: APIStatus.Details(EtcdCluster.kind, name: cluster))
-            }
+            throw KeyEndpoint.refusal(error, of: cluster)
         }
     }
 

@@ -16,19 +16,19 @@ package struct KeyRestores: Sendable {
     /// Reads the selected keys of the past, up to a number of bytes.
     package typealias Reader = @Sendable (Order, Int) async throws(KeyReadingError) -> (PastSource, [KeyValue])
 
-    let answer: @Sendable (Order) async throws(KeyRestoreError) -> KeyRestoreReport
+    let answer: @Sendable (Order) async throws(KeyReadingError) -> KeyRestoreReport
     let read: Reader
 
     /// Creates a source from a function that plans and restores, and one that reads.
     package init(
-        answer: @escaping @Sendable (Order) async throws(KeyRestoreError) -> KeyRestoreReport, read: @escaping Reader
+        answer: @escaping @Sendable (Order) async throws(KeyReadingError) -> KeyRestoreReport, read: @escaping Reader
     ) {
         (self.answer, self.read) = (answer, read)
     }
 
     /// The source of a server without clusters.
-    package static let nothing: KeyRestores = KeyRestores { order throws(KeyRestoreError) in
-        throw .reading(unknown(order))
+    package static let nothing: KeyRestores = KeyRestores { order throws(KeyReadingError) in
+        throw unknown(order)
     } read: { order, _ throws(KeyReadingError) in
         throw unknown(order)
     }

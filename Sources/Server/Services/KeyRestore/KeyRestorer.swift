@@ -121,24 +121,24 @@ package struct KeyRestorer: Sendable {
     /// Returns the plan for a request, and carries it out if the request confirms it.
     package func answer(
         _ request: KeyRestoreRequest, cluster name: String, in namespace: String, for user: String
-    ) async throws(KeyRestoreError) -> KeyRestoreReport {
+    ) async throws(KeyReadingError) -> KeyRestoreReport {
         var query = KeyQuery()
         (query.namespace, query.cluster) = (namespace, name)
         guard await turns.wait("\(namespace)/\(name)") else {
-            throw .reading(KeyReadingError(.busy, "too many restores of EtcdCluster \"\(name)\" are waiting"))
+            throw KeyReadingError(.busy, "too many restores of EtcdCluster \"\(name)\" are waiting")
         }
         defer { turns.release("\(namespace)/\(name)") }
         do {
             return try await answer(request, try await browser.cluster(query), for: user)
         } catch {
-            throw error as? KeyRestoreError ?? .reading(KeyReadingError(error, query))
+            throw KeyReadingError(error, query)
         }
     }
 
     private func answer(
         _ request: KeyRestoreRequest, _ cluster: EtcdCluster, for user: String
     ) async throws -> KeyRestoreReport {
-        if let obstacle = RestoreObstacle.ofMode(cluster) { throw KeyRestoreError.conflict(obstacle) }
+        if let obstacle = RestoreObstacle.ofMode(cluster) { throw KeyReadingError(.conflict, obstacle) }
         let token = request.confirm.flatMap(PlanToken.init)
         guard token != nil || request.confirm == nil else {
             throw KeyReadingError(.invalid, "confirm: this is not the token of a plan")
@@ -162,7 +162,7 @@ package struct KeyRestorer: Sendable {
             (report.entries, report.notes) = (plan.writes.map(\.entry) + plan.left, report.notes + plan.notes)
             return report
         }
-        guard report.obstacle.isEmpty else { throw KeyRestoreError.conflict(report.obstacle) }
+        guard report.obstacle.isEmpty else { throw KeyReadingError(.conflict, report.obstacle) }
         let valid = Set(plan.writes.map(\.digest))
         if plan.digest != token.digest {
             plan = try await shownPlan(token, subject, reader(of: cluster, members, at: token.revision))
@@ -235,7 +235,7 @@ package struct KeyRestorer: Sendable {
             throw KeyReadingError(.unavailable, "the undo record \(id) is damaged: its SHA-256 does not match")
         }
         guard record.clusterID == cluster.status.clusterID else {
-            throw KeyRestoreError.conflict("the restore \(id) wrote to another cluster, with ID \(record.clusterID)")
+            throw KeyReadingError(.conflict, "the restore \(id) wrote to another cluster, with ID \(record.clusterID)")
         }
         let planner = UndoPlanner(record, overwrites: request.overwrites)
         var subject = Subject(
@@ -256,7 +256,8 @@ package struct KeyRestorer: Sendable {
         } catch let error as EtcdError where [.compacted, .futureRevision].contains(error.code) {
             // The plan cannot be proven any more.
         }
-        throw KeyRestoreError.conflict(
+        throw KeyReadingError(
+            .conflict,
             "the keys have changed since the plan was shown, and nothing was written; run the restore again")
     }
 
@@ -275,7 +276,8 @@ package struct KeyRestorer: Sendable {
             try await client.range(RangeRequest(.key("health"), content: .countOnly)).header
         }
         guard cluster.status.knownClusterID == header.clusterID else {
-            throw KeyRestoreError.conflict(
+            throw KeyReadingError(
+                .conflict,
                 "the cluster at the endpoints of EtcdCluster \"\(cluster.metadata.name)\" is not the one in its status; "
                     + "see \(cluster.metadata.command("report \(cluster.metadata.name)"))")
         }
