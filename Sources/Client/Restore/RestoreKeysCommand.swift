@@ -187,7 +187,7 @@ struct RestoreKeysCommand: Command {
             try session.console.note(writes == 0 ? "there is nothing to write" : "nothing was changed (dry run)")
             return Self.code(of: plan.entries)
         }
-        let question = "Write \(writes) \(writes == 1 ? "key" : "keys") of etcdcluster/\(cluster)?"
+        let question = "Write \(writes.counted("key")) of etcdcluster/\(cluster)?"
         guard try isApproved || session.console.ask(question, to: "restore") else {
             try session.console.note("nothing was changed")
             return .failure

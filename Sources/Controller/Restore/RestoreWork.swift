@@ -60,11 +60,9 @@ struct RestoreWork: Job {
         var target = try await sources.access.target(for: cluster)
         target.knownMembers = restore.fence.sorted { $0.key < $1.key }.map { .init(name: $0.key, endpoint: $0.value) }
         target.expectedClusterID = nil
-        let name = "\(cluster.displayName) (fenced)"
-        defer { finder.forget(name) }
         // A raise replaces the data of all members, so it needs only the quorum that has failed over.
         let isFailover = try await isFailover() || restore.phase == .fetching
-        let health = try await waitUntilServing(target, named: name, isFailover: isFailover, handle) {
+        let health = try await waitUntilServing(target, isFailover: isFailover, handle) {
             try await local.executor.perform(.runFenced(restore.fence), for: cluster)
         }
         return (health, target)
@@ -113,9 +111,11 @@ struct RestoreWork: Job {
 
     /// Keeps the members running until all of them serve, or enough for a failover.
     private func waitUntilServing(
-        _ target: ClusterTarget, named name: String, isFailover: Bool = false, _ handle: JobHandle<RestoreProgress>,
+        _ target: ClusterTarget, isFailover: Bool, _ handle: JobHandle<RestoreProgress>,
         _ run: () async throws -> Void
     ) async throws -> HealthObservation {
+        let name: String = "\(cluster.displayName) (\(restore.phase == .opening ? "opening" : "fenced"))"
+        defer { finder.forget(name) }
         let start: ContinuousClock.Instant = handle.clock.instant
         // The fence can still name a member that has left just before the opening.
         let planned: Int = cluster.plannedMembers.count
@@ -302,9 +302,7 @@ struct RestoreWork: Job {
             try await local.executor.perform(.stop(grace: .milliseconds(200)), for: cluster)
         }
         let target = try await sources.access.target(for: cluster)
-        let name = "\(cluster.displayName) (opening)"
-        defer { finder.forget(name) }
-        let health = try await waitUntilServing(target, named: name, isFailover: isFailover, handle) {
+        let health = try await waitUntilServing(target, isFailover: isFailover, handle) {
             unstopped = try await stopReachable(unstopped)
             try await local.executor.perform(.run(), for: cluster)
         }

@@ -88,11 +88,10 @@ struct RestoreDraft {
                 "restored \(restore.backup)\(restore.cluster.map { " of \($0.name)" } ?? "")"
             }
         let took = restore.startTime.map { Duration.seconds((now - $0).components.seconds).goText } ?? ""
-        let members = cluster.plannedMembers.count
         restore.message =
             "\(what)\(restore.copy.asOrigin)\(restore.replayedText): revision \(restore.revision ?? 0), "
-            + "\((restore.keys ?? 0).counted("key")), \((restore.leases ?? 0).counted("lease")), HashKV \(restore.hashKV ?? 0) on \(members) "
-            + "\(members == 1 ? "member" : "members"), in \(took)"
+            + "\((restore.keys ?? 0).counted("key")), \((restore.leases ?? 0).counted("lease")), HashKV \(restore.hashKV ?? 0) "
+            + "on \(cluster.plannedMembers.count.counted("member")), in \(took)"
         cluster.status.phase = .creating
         set(Condition(.restored, .true, reason: "Proven", message: restore.message))
         step.normal("Restored", restore.message)
