@@ -132,7 +132,8 @@ package struct StateFile: Sendable {
                 }
                 let segment = try LogSegment(bytes: bytes, as: name)
                 try segment.require(plan.backup.id.cluster)
-                try writers?.add(segment)
+                // The segment after the state only has notes about leases.
+                if name.after < plan.revision { try writers?.add(segment) }
                 for entry in segment.entries { try replay?.add(entry.change) }
                 trail.add(segment)
                 for note in segment.memberNotes

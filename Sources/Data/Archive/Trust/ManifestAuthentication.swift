@@ -27,7 +27,7 @@ struct ManifestAuthentication: Structure {
 
     init() {}
 
-    /// Reads it from a manifest; nil if that has none. This proves nothing.
+    /// Reads it from a manifest, which proves nothing yet; nil if that has none.
     init?(of manifest: BackupManifest) {
         var decoding: Decoding = Decoding.ignoringUnknownFields
         guard let document = manifest.settings?[Self.member], let found = Self.decode(document, &decoding) else {

@@ -17,7 +17,7 @@ extension RemoteHost {
     ///   - place: the storage; a bucket with keys stays as it is.
     ///   - key: the names that begin the keys of the objects.
     ///   - cluster: the uid of the new cluster; the objects are removed with its staged snapshot.
-    ///   - isNeeded: whether the machine needs the object with a name.
+    ///   - listed: the objects that the machine needs; nil for all below the key.
     ///   - progress: receives the number of sent bytes and the number of all.
     /// - Returns: the place for the machine.
     /// - Throws: `ArchiveError` if the objects cannot be read, `HostError`, `NodeError`.
