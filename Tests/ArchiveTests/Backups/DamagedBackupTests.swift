@@ -43,7 +43,9 @@ private enum Damage: CaseIterable {
     /// The error codes that the archive may use.
     var codes: [ArchiveError.Code] {
         switch self {
-        case .flippedByte, .cut, .missingTrailer, .swappedObject, .renamedManifest: [.contradiction]
+        case .flippedByte, .cut, .missingTrailer, .swappedObject: [.contradiction]
+        // A key shows the change in the manifest itself.
+        case .renamedManifest: [.contradiction, .invalidManifest]
         // A manifest may refer to another object, to a missing key or to an unknown form.
         case .alteredFigure: [.contradiction, .notFound, .keyMissing, .invalidManifest]
         case .swappedManifest, .foreignIncarnation: [.invalidManifest]
