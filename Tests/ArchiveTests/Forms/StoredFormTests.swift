@@ -81,9 +81,10 @@ struct StoredFormTests {
             }
             if form.key != nil {
                 // An object that was encrypted for one backup is never accepted for another, even if manifest and bytes
-                // match.
+                // match, and no authentication shows the change.
                 let swapped = try readFile(path.replacing("/b1/", with: "/b2/"))
                 var manifest = try await setting.archive.manifest(of: setting.id)
+                manifest.settings = nil
                 manifest.stored.size = Int64(swapped.count)
                 manifest.stored.sha256 = Hex.encode(SHA256.hash(swapped))
                 try writeFile(swapped, to: path)
