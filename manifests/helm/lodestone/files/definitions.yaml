@@ -439,7 +439,7 @@ spec:
                             description: The region, which is part of the signature of requests.
                           pathStyle:
                             type: boolean
-                            description: Whether the bucket name is in the path of URLs; otherwise it is part of the host name.
+                            description: Whether the bucket name is in the path of URLs; otherwise it is part of the host name, as it always is at the endpoints of Alibaba OSS and Tencent COS.
                           credentialsSecretRef:
                             type: object
                             properties:
@@ -512,7 +512,7 @@ spec:
                         description: The name of the cluster.
                       incarnation:
                         type: string
-                        description: The incarnation; required if the storage has backups of several incarnations.
+                        description: The incarnation; required if the storage has several, and the point does not show which one is meant.
                     required:
                     - name
                     description: The cluster that the backup was made of, by the name of its record.
@@ -609,7 +609,7 @@ spec:
                             description: The region, which is part of the signature of requests.
                           pathStyle:
                             type: boolean
-                            description: Whether the bucket name is in the path of URLs; otherwise it is part of the host name.
+                            description: Whether the bucket name is in the path of URLs; otherwise it is part of the host name, as it always is at the endpoints of Alibaba OSS and Tencent COS.
                           credentialsSecretRef:
                             type: object
                             properties:
@@ -770,7 +770,7 @@ spec:
                                   description: The region, which is part of the signature of requests.
                                 pathStyle:
                                   type: boolean
-                                  description: Whether the bucket name is in the path of URLs; otherwise it is part of the host name.
+                                  description: Whether the bucket name is in the path of URLs; otherwise it is part of the host name, as it always is at the endpoints of Alibaba OSS and Tencent COS.
                                 credentialsSecretRef:
                                   type: object
                                   properties:
@@ -1572,7 +1572,7 @@ spec:
                         description: The region, which is part of the signature of requests.
                       pathStyle:
                         type: boolean
-                        description: Whether the bucket name is in the path of URLs; otherwise it is part of the host name.
+                        description: Whether the bucket name is in the path of URLs; otherwise it is part of the host name, as it always is at the endpoints of Alibaba OSS and Tencent COS.
                       credentialsSecretRef:
                         type: object
                         properties:
