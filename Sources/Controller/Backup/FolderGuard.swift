@@ -27,6 +27,8 @@ struct FolderGuard: Sendable {
     private let origins: BackupOrigins
     private let archives: BackupArchives
 
+    // Swift 6.3 crashes when it inlines this into an async function, and removes the copy of the record (see `Box`).
+    @inline(never)
     init(
         of cluster: EtcdCluster, _ incarnation: String, in place: BackupStorageSpec, _ origins: BackupOrigins,
         _ archives: BackupArchives
