@@ -221,10 +221,12 @@ struct NodeEvidence {
         let noted: [EtcdMember] = notes.map {
             EtcdMember(name: $0.member, peerURLs: $0.peerURLs, clientURLs: $0.clientURLs)
         }
-        let servers: [EtcdMember] = (node.endpoints + [options.join].compactMap(\.self)).map {
-            EtcdMember(clientURLs: [$0])
-        }
-        try await nodeSurvey.look(&facts, further: facts.remembered + noted + preparation.savedMembers + servers)
+        let servers: [EtcdMember] = node.endpoints.map { EtcdMember(clientURLs: [$0]) }
+        let named: [EtcdMember] = options.join.map { [EtcdMember(clientURLs: [$0])] } ?? []
+        let hasOwnFiles: Bool = preparation.writer == nil
+        let further: [EtcdMember] = facts.remembered + noted + (hasOwnFiles ? servers : []) + named
+        try await nodeSurvey.look(
+            &facts, further: further, unproven: preparation.savedMembers + (hasOwnFiles ? [] : servers))
         if let url = options.join { facts.chosen = await survey.ask(EtcdMember(clientURLs: [url])).member }
         if NodeChoice(facts).group == nil, let controller, controller.cluster == facts.disk.identity?.cluster {
             facts.outvoted = controller.record.status.outvotedMembers.map(

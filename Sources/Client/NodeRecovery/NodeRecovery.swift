@@ -155,7 +155,7 @@ struct NodeRecovery {
             try session.console.state("The former data is in \(run.progress.kept.listed).", besides: command.output)
         }
         if plan.isPlainStart, preparation.writer != nil { try await rereading().movePeerURL() }
-        await evidence.nodeSurvey.lookAgain(&facts, at: planned.sightings.map(\.member))
+        await evidence.nodeSurvey.lookAgain(&facts, at: planned.sightings)
         guard let group = facts.groups.first(where: { $0.isServed(by: facts.own) }) else {
             throw CommandFailure("\(facts.own.name.inert) has served, but serves no longer; run the command again")
         }

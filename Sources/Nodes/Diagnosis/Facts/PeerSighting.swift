@@ -35,6 +35,8 @@ package struct PeerSighting: Sendable, Equatable {
     package var isOnlyLocal: Bool = false
     /// Whether the member of this node answers at the peer URL that the list of members has for it.
     package var isAtListedPeerURL: Bool = false
+    /// Whether only saved files of nodes name its addresses, which therefore get no password.
+    package var isUnproven: Bool = false
 
     package init(
         member: EtcdMember, cluster: ClusterID? = nil, members: [EtcdMember] = [], revision: Int64? = nil,

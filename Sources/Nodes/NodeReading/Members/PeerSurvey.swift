@@ -81,7 +81,7 @@ package struct PeerSurvey: Sendable {
     }
 
     package func client(at url: String, isAnonymous: Bool = false) throws(EndpointError) -> EtcdClient {
-        // The URL may come from a storage or from the files of another node, and only TLS shows who answers there.
+        // The URL may come from a storage, and only TLS shows who answers there.
         let losesTLS: Bool = isEncrypted && !url.hasPrefix("https://") && !local.client.contains(url)
         return EtcdClient(
             engine: engine, endpoint: try endpoint(url, clientTLS),
@@ -111,6 +111,39 @@ package struct PeerSurvey: Sendable {
         for sighting in seen.filter(\.serves) + seen.filter({ $0.cluster != nil }) + seen
         where !distinct.contains(where: { $0.member.hasAddress(of: sighting.member) }) { distinct.append(sighting) }
         return distinct.sorted { $0.member.label < $1.member.label }
+    }
+
+    /// Asks some members, but sends the password only to the `proven` ones among them, and to those that these list.
+    ///
+    /// The token of one node is enough to write any address into its saved files, and a certificate of the cluster's
+    /// authority does not show a member.
+    func ask(_ all: [EtcdMember], proven: [EtcdMember]) async -> [PeerSighting] {
+        guard credentials != nil else { return await ask(all) }
+        var sightings: [PeerSighting] = await ask(proven)
+        let asked: Set<String> = Set((proven + sightings.map(\.member)).flatMap { $0.peerURLs + $0.clientURLs })
+        let rest: [EtcdMember] = all.filter { member in
+            !asked.isSuperset(of: member.peerURLs + member.clientURLs)
+                && !sightings.contains { $0.serves && $0.member.hasAddress(of: member) }
+        }
+        var anonymous: PeerSurvey = self
+        anonymous.credentials = nil
+        for var seen in await anonymous.ask(rest) {
+            if seen.serves || seen.demandsUser {
+                let url: String = (seen.servingURL ?? seen.member.clientURLs.first ?? "URL").inert
+                let problem: String =
+                    "only saved files of nodes name it, so it gets no password; if it is a member, add --join \(url)"
+                seen = PeerSighting(member: seen.member, distrust: problem)
+            }
+            seen.isUnproven = true
+            if let index = sightings.firstIndex(where: { $0.member.hasAddress(of: seen.member) }) {
+                if sightings[index].cluster == nil, sightings[index].distrust == nil {
+                    sightings[index].distrust = seen.distrust
+                }
+            } else {
+                sightings.append(seen)
+            }
+        }
+        return sightings.sorted { $0.member.label < $1.member.label }
     }
 
     /// An etcd that ends at each start seems to reject the certificate if it cuts a handshake, so it is asked again.

@@ -36,7 +36,9 @@ package struct NodeSurvey: Sendable {
     package var disk: MemberDisk { MemberDisk(node.dataDirectory ?? "", logDirectory: node.logDirectory) }
 
     /// Adds the answers of the members and the state of the disk; `further` members are asked besides the node's own.
-    package func look(_ facts: inout NodeFacts, further: [EtcdMember]) async throws {
+    ///
+    /// The `unproven` members are from saved files of nodes, and are asked without the password.
+    package func look(_ facts: inout NodeFacts, further: [EtcdMember], unproven: [EtcdMember] = []) async throws {
         let disk: MemberDisk = disk
         let stored: StoredMembers? = try await BlockingTask.run { disk.stored }
         facts.disk = NodeFacts.Disk(identity: disk.identity, members: stored?.members ?? [], text: "in use")
@@ -57,7 +59,7 @@ package struct NodeSurvey: Sendable {
         facts.remembered = facts.remembered.map { $0.completed(by: facts.disk.members + logged) }
         let known: [EtcdMember] = facts.disk.members + further + (machine.isPlanned ? [] : node.initialMembers) + logged
         let id: MemberID? = facts.disk.identity?.member
-        await sight(known, as: id, &facts)
+        await sight(known, unproven: unproven, as: id, &facts)
         if !isOfPackage, facts.ownSighting?.serves != true {
             facts.disk = try await BlockingTask.run { NodeFacts.Disk(reading: disk, stored: stored) }
         }
@@ -67,13 +69,15 @@ package struct NodeSurvey: Sendable {
             (node.flags["max-learners"] ?? node.flags["experimental-max-learners"]).flatMap { Int($0) } ?? 1
         // A member that catches up has passed the answers from before the disk was read.
         if facts.peers.contains(where: { $0.serves && $0.revision ?? .max < facts.disk.revision ?? 0 }) {
-            await sight(known, as: id, &facts)
+            await sight(known, unproven: unproven, as: id, &facts)
         }
     }
 
     /// Asks the members again, after the data of this node has changed.
-    package func lookAgain(_ facts: inout NodeFacts, at members: [EtcdMember]) async {
-        await sight(members, as: disk.identity?.member, &facts)
+    package func lookAgain(_ facts: inout NodeFacts, at former: [PeerSighting]) async {
+        await sight(
+            former.filter { !$0.isUnproven }.map(\.member), unproven: former.filter(\.isUnproven).map(\.member),
+            as: disk.identity?.member, &facts)
     }
 
     /// Whether the member of this node serves.
@@ -90,17 +94,25 @@ package struct NodeSurvey: Sendable {
     /// Whether an etcd has the database open; it has opened its ports before, so these lead to it.
     private var holdsData: Bool { EtcdProcess.all(in: files).contains { $0.serves(node.dataDirectory ?? "") } }
 
+    /// Whether the member of this node may get the password at its URLs; planned files can be those of another node.
+    private var isOwnProven: Bool {
+        !machine.isPlanned || peers.credentials == nil
+            || (node.member.peerURLs + node.member.clientURLs).allSatisfy { LocalAddress.isOwn(anyOf: [$0]) }
+    }
+
     private func askLocally(as id: MemberID?) async -> PeerSighting? {
         guard let id else { return nil }
         return await peers.askLocally(node.member, as: id)
     }
 
     /// The member of this node is the one with the ID of its data, whatever its addresses are.
-    private func sight(_ known: [EtcdMember], as id: MemberID?, _ facts: inout NodeFacts) async {
+    private func sight(_ known: [EtcdMember], unproven: [EtcdMember], as id: MemberID?, _ facts: inout NodeFacts) async
+    {
         facts.own = node.member
         let isRunning: Bool = holdsData
         async let asked: PeerSighting? = isRunning ? askLocally(as: id) : nil
-        facts.sightings = await peers.ask([facts.own] + known)
+        let proven: [EtcdMember] = isOwnProven ? [facts.own] + known : known
+        facts.sightings = await peers.ask([facts.own] + known + unproven, proven: proven)
         guard let id else { return }
         let advertised: PeerSighting? = facts.ownSighting
         let listed: PeerSighting? = facts.sightings.first { $0.cluster != nil && $0.member.id == id }

@@ -137,7 +137,7 @@ package struct RepairRun {
         var isAnnounced: Bool = false
         while true {
             var now: NodeFacts = facts
-            await survey.lookAgain(&now, at: facts.sightings.map(\.member))
+            await survey.lookAgain(&now, at: facts.sightings)
             switch FoundingTurn(planned: facts, now: now) {
             case .go: return
             case .changed(let peer):
