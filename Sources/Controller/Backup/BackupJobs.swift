@@ -78,6 +78,7 @@ struct BackupTransfer: Job {
         description.marks = stored.marks
         description.stamp = standing?.stamp
         description.isFirst = standing?.state == .empty(isClaimed: false)
+        if case .empty? = standing?.state { description.foundNoBackup = true }
         description.witness = origins.comparer(of: to.cluster, origin.description)
         description.settings = try await settings(to.cluster, origin.client, description.endpoint)
         if let policy = to.cluster.spec.backup, let name = policy.nodeFiles?.secretRef.name {

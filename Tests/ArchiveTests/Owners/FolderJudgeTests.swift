@@ -91,6 +91,23 @@ struct FolderJudgeTests {
         }
     }
 
+    @Test("A first backup that ends after that of another record is not stored, also if it has the claim")
+    func slowUpload() async throws {
+        try await withLogSource { source in
+            try await BackupClaim.take(
+                source.clusterID.text, of: orders, in: source.storage, writer: "test", stamp: Self.first)
+            try await Self.backUp(source, "b2", into: source, as: Self.second, foundNoBackup: true)
+            let error = await #expect(throws: ArchiveError.self) {
+                try await Self.backUp(source, "b1", into: source, as: Self.first, isFirst: true, foundNoBackup: true)
+            }
+            #expect(error?.isRetryable == true)
+            #expect(try await source.storage.list(below: BackupID(cluster: orders, name: "b1").key()).isEmpty)
+            // A record is not its own rival.
+            try await Self.backUp(source, "b3", into: source, as: Self.second, foundNoBackup: true)
+            #expect(try await Self.folder(of: source).names == ["b2", "b3"])
+        }
+    }
+
     @Test(
         "A segment that exists is taken only if it has the same changes, and a replay refuses that of another cluster")
     func segments() async throws {
@@ -178,13 +195,15 @@ struct FolderJudgeTests {
 
     @discardableResult
     private static func backUp(
-        _ source: LogSource, _ name: String, into place: LogSource, as stamp: WriterStamp?, isFirst: Bool = false
+        _ source: LogSource, _ name: String, into place: LogSource, as stamp: WriterStamp?, isFirst: Bool = false,
+        foundNoBackup: Bool = false
     ) async throws -> BackupManifest {
         var origin = BackupPipeline.Origin(
             clusterID: place.clusterID, memberName: "m", memberID: 1, endpoint: source.etcd.endpoints[0],
             etcdVersion: "3.4.23")
         origin.stamp = stamp
         origin.isFirst = isFirst
+        origin.foundNoBackup = foundNoBackup
         return try await BackupPipeline(storage: place.storage, writer: "test", scratch: source.directory).run(
             BackupID(cluster: orders, name: name), from: origin, try await source.client.snapshot())
     }

@@ -39,6 +39,8 @@ public struct BackupPipeline: Sendable {
         package var stamp: WriterStamp?
         /// Whether the folder was empty, so that a claim of another record has come first and ends this backup.
         package var isFirst: Bool = false
+        /// Whether the folder had no backup, so that no data was compared; a backup of another record then ends this one.
+        package var foundNoBackup: Bool = false
         /// The files of the control-plane nodes; nil if the cluster does not ask for them.
         package var nodeFiles: NodeFileSupply?
         /// Asks the cluster for its members; the result is nil if it does not answer.
@@ -165,7 +167,7 @@ public struct BackupPipeline: Sendable {
         progress(BackupProgress(phase: .publishing, received: size, expected: size))
         try await claim(id.cluster, for: origin)
         try await origin.nodeFiles?.store(for: &manifest, database: outline, in: storage, key: form.key)
-        try await publish(staged, &manifest, id, marks: origin.marks)
+        try await publish(staged, &manifest, id, from: origin)
         return manifest
     }
 
@@ -232,10 +234,21 @@ public struct BackupPipeline: Sendable {
         if origin.isFirst, claim?.token != origin.stamp?.writer { throw BackupClaim.contested(cluster, storage) }
     }
 
+    /// Fails if another record has stored a backup since this one has found none.
+    ///
+    /// The claim cannot decide that, because a slow upload looks like the rest of a failed one.
+    private func requireNoRival(of id: BackupID, _ origin: Origin) async throws {
+        guard origin.foundNoBackup else { return }
+        let listing: BackupListing = try await BackupArchive(storage: storage).backupsAlone(of: id.cluster)
+        let folder: FolderContents = FolderContents(of: id.cluster, in: listing)
+        let own: [String] = folder.manifests.filter { $0.stamp?.writer == origin.stamp?.writer }.map(\.name)
+        guard folder.names.isSubset(of: own + [id.name]) else { throw BackupClaim.contested(id.cluster, storage) }
+    }
+
     /// Publishes the snapshot, then the manifest.
     ///
     /// Deletes the snapshot again if the manifest cannot be written, but never while a manifest may name it.
-    private func publish(_ staged: StagingFile, _ manifest: inout BackupManifest, _ id: BackupID, marks: [String])
+    private func publish(_ staged: StagingFile, _ manifest: inout BackupManifest, _ id: BackupID, from origin: Origin)
         async throws
     {
         let snapshot = try id.key(of: manifest.stored.name)
@@ -245,10 +258,11 @@ public struct BackupPipeline: Sendable {
         }
         _ = try await storage.publish(staged, as: snapshot)
         do {
+            try await requireNoRival(of: id, origin)
             manifest.finished = .nowAsStored
             if let key = form.key {
                 var authentication: ManifestAuthentication = ManifestAuthentication()
-                authentication.marks = marks
+                authentication.marks = origin.marks
                 try authentication.sign(&manifest, with: key)
             }
             let key = try id.key(of: BackupID.manifestName)
@@ -256,6 +270,8 @@ public struct BackupPipeline: Sendable {
             defer { file.discard() }
             try file.append(manifest.bytes)
             _ = try await storage.publish(file, as: key)
+            // Of two manifests that appear together, at least one writer sees the other.
+            try await requireNoRival(of: id, origin)
         } catch {
             // Without a manifest the snapshot is ignored. If it cannot be deleted now, the next attempt deletes it.
             if await withdrawManifest(of: id, after: error) { try? await storage.delete(snapshot) }

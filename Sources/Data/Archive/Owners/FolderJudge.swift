@@ -5,7 +5,7 @@ import Threads
 ///
 /// A folder that has only the record's own backups needs no request.
 package struct FolderJudge: Sendable {
-    /// How long the first backup may follow its claim; a claim that stays alone is the rest of a failed one.
+    /// How long another record waits for the backup that follows a claim; after that, the first manifest decides.
     private static let claimPatience: Duration = .seconds(15)
     private static let keyHint: String =
         "; if the backups are of this cluster, import it with their --key-file and a new name for --encryption-secret"
