@@ -166,9 +166,10 @@ struct MapPlan {
         if let retention = cluster.spec.backup?.log?.retention { parts.append(retention.goText) }
         // After a crash, the log can have more than the map shows, and without a quorum no recorder starts and says so.
         if log != nil, [.quorumLost, .unknown].contains(cluster.status.phase) { parts.append("stopped") }
-        if map.unauthenticatedBackups > 0 || !map.unproven.isEmpty {
-            // A sealing changes this message.
-            parts.append(cluster.status.conditions[.encrypted]?.message ?? "")
+        let encrypted: Condition? = cluster.status.conditions[.encrypted]
+        if map.unauthenticatedBackups > 0 || !map.unproven.isEmpty || encrypted?.status == .false {
+            // A sealing changes this message, also if it is refused; only a check shows which objects are unproven.
+            parts.append(encrypted?.message ?? "")
         }
         parts += donors.map(\.location) + [failedDrill?.completionTime?.description ?? ""]
         return String(UInt64(StableHash.share(of: parts.joined(separator: "\n")) * 0x1p53), radix: 36)

@@ -38,6 +38,13 @@ struct QuietLogTests {
         return RestoreMapStage.step(next, maps, in: &pass).record
     }
 
+    private func order(of cluster: EtcdCluster) -> CheckOrder? {
+        var pass = ClusterPass(over: cluster, at: Self.later)
+        let facts = RestoreMapFacts([backup], of: cluster, defaultDirectory: "/", recording: .absent, at: Self.later)
+        for case .check(let order) in RestoreMapStage.step(cluster, facts, in: &pass).effects { return order }
+        return nil
+    }
+
     private var shown: EtcdCluster { QuietLog(progress, in: place, of: "a").shown(in: cluster, at: progress.time) }
 
     @Test("Readers get what a pass would write, and only a promise that shrinks must be stored")
@@ -90,13 +97,6 @@ struct QuietLogTests {
 
     @Test("The storage is checked when the quorum is lost, because no recorder shows the end of the log then")
     mutating func lostQuorum() throws {
-        func order(of cluster: EtcdCluster) -> CheckOrder? {
-            var pass = ClusterPass(over: cluster, at: Self.later)
-            let facts = RestoreMapFacts(
-                [backup], of: cluster, defaultDirectory: "/", recording: .absent, at: Self.later)
-            for case .check(let order) in RestoreMapStage.step(cluster, facts, in: &pass).effects { return order }
-            return nil
-        }
         cluster.status.backup?.maps[0].nextTime = Self.later + .seconds(600)
         for phase in [ClusterPhase.running, .quorumLost] {
             cluster.status.phase = phase
@@ -104,6 +104,21 @@ struct QuietLogTests {
             cluster.status.backup?.maps[0].checks.state = state
             #expect(order(of: cluster) == nil)
         }
+    }
+
+    @Test(
+        "The storage is checked after a sealing has left unencrypted objects, so that the report can name the cause",
+        arguments: [ConditionStatus.false, .true])
+    mutating func refusedSealing(status: ConditionStatus) throws {
+        cluster.status.backup?.maps[0].nextTime = Self.later + .seconds(600)
+        var condition = Condition(.encrypted, status, reason: "Any", message: "before the sealing")
+        cluster.status.conditions.set(condition, at: Self.start, generation: nil)
+        let state = try #require(order(of: cluster)).state
+        cluster.status.backup?.maps[0].checks.state = state
+        #expect(order(of: cluster) == nil)
+        condition.message = "after the sealing"
+        cluster.status.conditions.set(condition, at: Self.later, generation: nil)
+        #expect((order(of: cluster) != nil) == (status == .false))
     }
 
     @Test("All other progress waits for a pass")
