@@ -141,8 +141,9 @@ struct BackupRemoval: Job {
     var retries: Backoff { Backoff(first: .seconds(5), cap: .seconds(6 * 3600)) }
 
     @concurrent func run(_ handle: JobHandle<Never>) async throws -> RetentionListing {
+        // A log that continues needs the claim.
         try await archives.archive(storage, with: secrets).delete(
-            id, of: clusterID.isEmpty ? nil : clusterID, endsLog: endsLog)
+            id, of: clusterID.isEmpty ? nil : clusterID, endsLog: endsLog, keepsClaim: !endsLog)
         return RetentionListing()
     }
 }

@@ -67,6 +67,16 @@ struct BackupClaimTests {
         }
     }
 
+    @Test("A location in which a log is recorded keeps its claim after the last backup")
+    func recorded() async throws {
+        try await withArchive { setting in
+            _ = try await setting.pipeline.run(setting.id, from: origin, pieces(of: setting.snapshot.bytes))
+            try await setting.archive.delete(setting.id, of: "cdf818a4", keepsClaim: true)
+            let left = try await setting.storage.list(below: orders.key())
+            #expect(left.map(\.key.components.last) == [BackupClaim.objectName])
+        }
+    }
+
     @Test("A claim that cannot be read still protects the location")
     func unreadable() async throws {
         try await withArchive { setting in

@@ -305,11 +305,14 @@ public struct BackupArchive: Sendable {
     /// Deletes a backup: first its manifest, so that the backup is no longer listed, then its data.
     ///
     /// `clusterID` is the expected etcd cluster ID in hexadecimal. With `endsLog`, the change log is deleted together
-    /// with the last backup, because it can be replayed only on one.
+    /// with the last backup, because it can be replayed only on one. With `keepsClaim`, the location stays that of the
+    /// cluster even if nothing else is left, which saves a listing.
     ///
     /// - Throws: `ArchiveError` with the code `notFound` if the backup does not exist, `fenced` if the location belongs
     ///   to another cluster.
-    public func delete(_ id: BackupID, of clusterID: String? = nil, endsLog: Bool = false) async throws {
+    public func delete(_ id: BackupID, of clusterID: String? = nil, endsLog: Bool = false, keepsClaim: Bool = false)
+        async throws
+    {
         let storage = storage
         try await BlockingTask.run {
             if let clusterID { try await BackupClaim.require(clusterID, of: id.cluster, in: storage) }
@@ -327,7 +330,7 @@ public struct BackupArchive: Sendable {
                     _ = try await UndoArchive.remove(among: left, in: storage)
                 }
             }
-            try await BackupClaim.release(id.cluster, in: storage)
+            if !keepsClaim { try await BackupClaim.release(id.cluster, in: storage) }
             if let missing { throw missing }
         }
     }
