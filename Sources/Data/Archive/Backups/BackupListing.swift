@@ -43,15 +43,28 @@ public struct BackupListing: Sendable, Equatable {
 
     /// Lists a storage without reading its manifests.
     init(below prefix: ObjectKey, _ scope: ListingScope, in storage: any BackupStorage) async throws {
-        var (objects, logs): ([StoredObject], [ClusterIncarnation: LogListing]) = ([], [:])
-        try await storage.scan(below: prefix, scope) { object in
-            guard let id = BackupID(objectKey: object.key), id.name == ChangeLog.place else {
-                return objects.append(object)
-            }
-            logs[id.cluster, default: LogListing()].add(object)
+        var listing: BackupListing = BackupListing()
+        try await storage.scan(below: prefix, scope) { listing.add($0) }
+        listing.finish()
+        self = listing
+    }
+
+    /// Sorts objects that are listed already.
+    init(of listed: [StoredObject]) {
+        for object in listed { add(object) }
+        finish()
+    }
+
+    private mutating func add(_ object: StoredObject) {
+        guard let id = BackupID(objectKey: object.key), id.name == ChangeLog.place else {
+            return objects.append(object)
         }
+        logs[id.cluster, default: LogListing()].add(object)
+    }
+
+    private mutating func finish() {
         for cluster in Array(logs.keys) { logs[cluster]?.finish() }
-        (self.objects, self.logs) = (objects.sorted { $0.key < $1.key }, logs)
+        objects.sort { $0.key < $1.key }
     }
 
     /// Corrects the backups that took the higher revisions of a wrong member for a sign that the data was replaced.

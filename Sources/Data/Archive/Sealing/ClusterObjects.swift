@@ -79,9 +79,13 @@ package struct ClusterObjects: Sendable {
         HistoryChoices(of: name, namespace: namespace, in: storage, keys: keys)
     }
 
-    /// The backups and logs as a reader finds them.
-    func listing(by trust: StorageTrust) async throws -> BackupListing {
-        try await BackupArchive(storage: storage, trust: trust).backups(namespace: namespace, cluster: name)
+    /// The keys of all objects, and from the same listing the backups and logs as a reader finds them.
+    func listing(by trust: StorageTrust) async throws -> (all: [ObjectKey], read: BackupListing) {
+        let listed: [StoredObject] = try await storage.list(below: try ObjectKey([namespace, name]))
+        let reader: BackupManifestReader = BackupManifestReader(storage: storage, trust: trust)
+        return (
+            listed.map(\.key).filter { owner(of: $0) != nil }, try await reader.completing(BackupListing(of: listed))
+        )
     }
 
     /// All objects, also manifests and claims.

@@ -38,6 +38,10 @@ package struct StorageSealer: Sendable {
             sealedBackups += other.sealedBackups
         }
 
+        func keepsUnencrypted(besides refused: Set<ObjectKey>) -> Bool {
+            kept.contains { ClusterObjects.isPlain($0) && !refused.contains($0) }
+        }
+
         mutating func keep(_ keys: [ObjectKey], because error: any Error) throws {
             try Task.checkCancellation()
             kept.formUnion(keys)
@@ -71,14 +75,13 @@ package struct StorageSealer: Sendable {
     /// - Throws: `ArchiveError` if the storage cannot be listed, or a location belongs to another cluster.
     package func run() async throws -> SealingTally {
         try await BlockingTask.run {
-            let all: [ObjectKey] = try await objects.all().map(\.key)
+            let (all, listing): ([ObjectKey], BackupListing) = try await objects.listing(by: trust)
             for first in Dictionary(grouping: all, by: { $0.components[2] }).values.compactMap(\.first) {
                 guard let (incarnation, id) = objects.owner(of: first) else { continue }
                 try await BackupClaim.require(id, of: incarnation, in: storage)
                 // The staging file of an interrupted backup has data too.
                 _ = try? await storage.removeLeftovers(below: try incarnation.key())
             }
-            let listing: BackupListing = try await objects.listing(by: trust)
             var result: Result = try refuse(among: all, by: listing.proof)
             let refused: Set<ObjectKey> = result.kept
             // A reader accepts these without a proof only while no backup is encrypted or authenticated.
@@ -100,14 +103,19 @@ package struct StorageSealer: Sendable {
             }
             result.add(try await each(Array(others.values)) { try await seal(single: $0) })
             let waiting: Set<String> = result.tally.left > 0 ? ofFormerSecrets : []
+            let judged: [BackupID: BackupManifest] = Dictionary(
+                (listing.manifests + listing.withdrawn).map { ($0.id, $0) }
+            ) { first, _ in first }
+            var leavesUnencrypted: Bool = result.keepsUnencrypted(besides: refused)
             for id in backups.sorted(by: { $0.name > $1.name }) {
                 var authentication: ManifestAuthentication = ManifestAuthentication()
                 authentication.marks = listing.proof.marks[id.cluster] ?? []
-                authentication.precedesUnencrypted = result.kept.subtracting(refused).contains(
-                    where: ClusterObjects.isPlain)
+                authentication.precedesUnencrypted = leavesUnencrypted
                 let changesKey: Bool = includesFormerKeys && !waiting.contains(id.name)
-                let judged: BackupManifest? = (listing.manifests + listing.withdrawn).first { $0.id == id }
-                result.add(try await seal(backup: id, as: judged, changesKey: changesKey, stating: authentication))
+                let own: Result = try await seal(
+                    backup: id, as: judged[id], changesKey: changesKey, stating: authentication)
+                leavesUnencrypted = leavesUnencrypted || own.keepsUnencrypted(besides: refused)
+                result.add(own)
             }
             result.add(try await removeVersions(after: result))
             return result.tally
