@@ -42,10 +42,7 @@ package struct KeyCountPace: Sendable, Equatable {
             count = KeyCount(known.keys, at: status.revision, time: now)
             return nil
         }
-        let bytes: Int64 = status.dbSizeInUse > 0 ? status.dbSizeInUse : status.dbSize
-        let grown: Int64? = count.map { $0.keys + CostlyCall.mostKeys(inBytes: bytes - bytesBefore) }
-        let most: Int64 = min(grown ?? .max, CostlyCall.mostKeys(inBytes: bytes))
-        let isSmall: Bool = HoldRule(limit: holdLimit).withoutCostlyCalls.allows(.range(keys: most))
+        let isSmall: Bool = hasFewKeys(status, holdLimit: holdLimit)
         let isDue: Bool = lastAttempt.map { now < $0 || now - $0 + pause > Self.interval } ?? true
         // After the last write, one more count lasts until the next one.
         let hasSettled: Bool =
@@ -54,11 +51,26 @@ package struct KeyCountPace: Sendable, Equatable {
         return isSmall ? .range(isIdle ? status.revision : common ?? status.revision) : .gauge
     }
 
+    /// Returns how to count early, beside a member that is counted again at `common`; nil if that would gain nothing.
+    ///
+    /// A restarted member begins its own rhythm. Under steady writes, its counts would never share a revision with others.
+    package func way(joining common: Int64, after status: StatusSample, holdLimit: Duration) -> Way? {
+        let isCurrent: Bool = count?.revision == status.revision || count?.revision == common
+        return !isCurrent && hasFewKeys(status, holdLimit: holdLimit) ? .range(common) : nil
+    }
+
     /// Takes the result of a count that followed a Status; nil if it has failed.
     package mutating func take(_ result: KeyCount?, after status: StatusSample) {
         lastAttempt = lastProbe
         guard let result else { return }
         (count, revisionBefore) = (result, status.revision)
         bytesBefore = status.dbSizeInUse > 0 ? status.dbSizeInUse : status.dbSize
+    }
+
+    private func hasFewKeys(_ status: StatusSample, holdLimit: Duration) -> Bool {
+        let bytes: Int64 = status.dbSizeInUse > 0 ? status.dbSizeInUse : status.dbSize
+        let grown: Int64? = count.map { $0.keys + CostlyCall.mostKeys(inBytes: bytes - bytesBefore) }
+        let most: Int64 = min(grown ?? .max, CostlyCall.mostKeys(inBytes: bytes))
+        return HoldRule(limit: holdLimit).withoutCostlyCalls.allows(.range(keys: most))
     }
 }

@@ -5,14 +5,18 @@ import Testing
 struct KeyCountPaceTests {
     private let start = Timestamp(secondsSinceEpoch: 1_800_000_000)
 
+    private func sample(at revision: Int64, bytes: Int64) -> StatusSample {
+        StatusSample(
+            clusterID: 1, memberID: 1, version: "3.5.30", leader: 1, raftTerm: 1, raftIndex: 1, raftAppliedIndex: 1,
+            revision: revision, dbSize: bytes, dbSizeInUse: bytes, isLearner: false)
+    }
+
     /// Probes every 10 seconds at these revisions: "r" is a Range, "g" the gauge, and "." no request.
     private func probe(_ revisions: [Int64], keys: Int64?, bytes: Int64) -> (ways: String, count: KeyCount?) {
         var (pace, ways) = (KeyCountPace(), "")
         for (index, revision) in revisions.enumerated() {
             let now = start + .seconds(10 * index)
-            let status = StatusSample(
-                clusterID: 1, memberID: 1, version: "3.5.30", leader: 1, raftTerm: 1, raftIndex: 1, raftAppliedIndex: 1,
-                revision: revision, dbSize: bytes, dbSizeInUse: bytes, isLearner: false)
+            let status = sample(at: revision, bytes: bytes)
             let way = pace.way(after: status, common: revision, holdLimit: HoldRule.standardLimit, at: now)
             ways += way == nil ? "." : way == .gauge ? "g" : "r"
             guard let way else { continue }
@@ -30,6 +34,18 @@ struct KeyCountPaceTests {
         ] as [([Int64], Int64?, Int64, String)])
     func ways(revisions: [Int64], keys: Int64?, bytes: Int64, expected: String) {
         #expect(probe(revisions, keys: keys, bytes: bytes).ways == expected)
+    }
+
+    @Test(
+        "A member joins the count of others, unless it is idle, has that count already, or has many keys",
+        arguments: [(5, 9, 10, true), (5, 5, 10, false), (8, 9, 10, false), (5, 9, 30_000, false)]
+            as [(Int64, Int64, Int64, Bool)])
+    func joining(counted: Int64, revision: Int64, keys: Int64, joins: Bool) {
+        var pace = KeyCountPace()
+        pace.take(KeyCount(keys, at: counted, time: start), after: sample(at: counted, bytes: 1 << 30))
+        let way = pace.way(joining: 8, after: sample(at: revision, bytes: 1 << 30), holdLimit: HoldRule.standardLimit)
+        let expected: KeyCountPace.Way? = joins ? .range(8) : nil
+        #expect(way == expected)
     }
 
     @Test("The gauge has a revision only if no write came between two probes")

@@ -50,6 +50,17 @@ final class KeyCounter: Sendable {
             members[index].keyCount = count
             if let way { orders.append(Order(index: index, status: status, way: way)) }
         }
+        // A first count takes no other member along, because an unstable connection would repeat it in each probe.
+        if let common, orders.contains(where: { $0.way == .range(common) && members[$0.index].keyCount != nil }) {
+            let ordered: Set<Int> = Set(orders.map(\.index))
+            for index in members.indices where !ordered.contains(index) {
+                guard let status = members[index].status.answer?.answer else { continue }
+                let way: KeyCountPace.Way? = withPace(of: members[index], status, in: name, at: now) {
+                    $0.way(joining: common, after: status, holdLimit: target.holdLimit)
+                }
+                if let way { orders.append(Order(index: index, status: status, way: way)) }
+            }
+        }
         let end: ContinuousClock.Instant = min(deadline, .now + Self.patience)
         guard !orders.isEmpty, end - .now >= .milliseconds(50) else { return }
         let results: [Evidence<KeyCount>] = await orders.atOnce {
