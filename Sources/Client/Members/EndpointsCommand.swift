@@ -82,7 +82,7 @@ struct EndpointsCommand: Command {
         if output.isDocument {
             try session.console.write(output.text(of: access.encoded))
         } else {
-            let lines = isForShell ? access.shellLines(certificates: files) : nil
+            let lines = isForShell ? access.shellLines(certificates: files, version: record.status.version) : nil
             for line in lines ?? [access.endpoints.joined(separator: ",")] { try session.console.print(line) }
         }
         if let directory, files.contains("\(directory)/tls.crt"), let exported = ExportedFiles(in: directory) {
@@ -162,15 +162,19 @@ struct ClientAccess: Structure {
 
     /// Commands for a POSIX shell.
     ///
-    /// - Parameter files: The paths of the certificates and the key that were written.
+    /// - Parameters:
+    ///   - files: The paths of the certificates and the key that were written.
+    ///   - version: The version of the cluster's etcd; empty if it is unknown.
     /// - Returns: The commands.
-    func shellLines(certificates files: [String]) -> [String] {
+    func shellLines(certificates files: [String], version: String = "") -> [String] {
+        // From 3.6 on, etcdctl has only one API, and warns of the variable in each command.
+        let hasOneAPI: Bool = EtcdVersion(version).map { $0 >= EtcdVersion(3, 6, 0) } ?? false
         let variables =
             [("ENDPOINTS", endpoints.joined(separator: ","))]
             + Self.variables.compactMap { variable in
                 files.first { $0.hasSuffix("/\(variable.file)") }.map { (variable.name, $0) }
             }
-        return ["export ETCDCTL_API=3"]
+        return [hasOneAPI ? "unset ETCDCTL_API" : "export ETCDCTL_API=3"]
             + variables.map { name, value in
                 let quoted = value.split(separator: "'", omittingEmptySubsequences: false).joined(separator: "'\\''")
                 return "export ETCDCTL_\(name)='\(quoted)'"

@@ -41,6 +41,8 @@ struct APIErrorTests {
             access.shellLines(certificates: []) == [
                 "export ETCDCTL_API=3", "export ETCDCTL_ENDPOINTS='http://127.0.0.1:1,http://127.0.0.1:1'",
             ])
+        #expect(access.shellLines(certificates: [], version: "3.5.30").first == "export ETCDCTL_API=3")
+        #expect(access.shellLines(certificates: [], version: "3.6.14").first == "unset ETCDCTL_API")
 
         member.endpoint = "https://127.0.0.1:1"
         cluster.status.members = [member]
