@@ -225,7 +225,9 @@ struct NodeRecovery {
         else {
             return false
         }
-        try session.console.note("no majority answers; checking that the storage gets no new changes")
+        try session.console.note(
+            "no majority answers; checking that the storage gets no new changes, for at least \(LogGrowth.window.ageText)"
+        )
         guard try await storage.keepsGrowing(facts) else { return true }
         throw refusal(
             "the cluster still writes: its change log has grown to revision \(storage.plan.revision)\n"

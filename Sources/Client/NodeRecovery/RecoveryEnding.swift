@@ -83,7 +83,9 @@ struct RecoveryEnding {
             try say(
                 "If the controller does not follow by itself, run `lodestone recover \(evidence.cluster ?? "NAME") --here` on a node with its kubeconfig."
             )
-            try say("If the controller's machine was lost, there are no backups until you restore the controller.")
+            try say(
+                "If the controller's machine was lost, no new backups are made; see `lodestone controller restore --help`."
+            )
             return .success
         }
         let isChosen: Bool =

@@ -110,6 +110,7 @@ struct DistributionReaderTests {
             refusal { try KubeadmReader(files: files).read(manifest: manifest) }
         }
         #expect(read(node([:])).contains("run the command on a control-plane node"))
+        #expect(read(node([:])).contains("if this node was erased, run `lodestone recover NAME --here --from"))
         #expect(read(node([:]), "/x.yaml") == "\"--manifest\": /x.yaml does not exist")
         #expect(read(node([Self.etcdPod: "kind: Secret"])).contains("is not the manifest of a Pod"))
         #expect(read(node([Self.etcdPod: "kind: ["])).hasPrefix("\(Self.etcdPod): line "))

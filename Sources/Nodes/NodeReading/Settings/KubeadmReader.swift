@@ -29,7 +29,8 @@ struct KubeadmReader: Sendable {
         if let manifest { throw NodeFailure("\"--manifest\": \(manifest.inert) does not exist") }
         throw NodeFailure(
             "\(files.path(NodeLayout.manifests).inert) has neither etcd.yaml nor kube-apiserver.yaml; run the command on a "
-                + "control-plane node, or name the manifest with --manifest FILE")
+                + "control-plane node, or name the manifest with --manifest FILE; if this node was erased, run "
+                + "`lodestone recover NAME --here --from LOCATION --key-file FILE`")
     }
 
     /// Adds the member that runs as a service beside kube-apiserver, as with Kubespray.
