@@ -116,7 +116,7 @@ struct RestoreKeysCommand: Command {
             "lodestone restore keys prod --at-time 1h --kubernetes-namespace shop --kind deploy --name web -o yaml",
             "Print a Deployment of an hour ago."),
         CommandExample(
-            "lodestone restore keys prod --from-file /var/lib/etcd/member.before-20270104T084327Z "
+            "lodestone restore keys prod --from-file /var/lib/etcd/member.before-20270104084327 "
                 + "--after-revision 1234 --overwrite",
             "Restore the writes that only a disk has, after a repair has set it aside."),
         CommandExample("lodestone restore keys orders --undo latest", "Undo the last restore."),
