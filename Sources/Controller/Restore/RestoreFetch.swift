@@ -152,7 +152,8 @@ struct RestoreFetch {
     private func stageEmpty() async throws -> RestoreResult {
         let version = try await local.hosts.version(for: cluster)
         let staged = try await local.staging.stageEmpty(
-            for: cluster, etcdVersion: version, bumpedBy: cluster.spec.restore?.revisionBump ?? 0)
+            for: cluster, etcdVersion: version, bumpedBy: cluster.spec.restore?.revisionBump ?? 0,
+            scratch: sources.archives.scratchDirectory)
         return RestoreResult(
             seed: DataFigures(staged.figures, etcdVersion: version), replayed: DataFigures(staged.bumped))
     }

@@ -34,14 +34,30 @@ public struct PlainSnapshot: Sendable {
                     Hex.encode(digest), false
                 )
             }
-            try FileTree.makeDirectories(scratch)
-            let place = "\(scratch)/\(StagingFile.prefix)plain-\(String(UInt64.random(in: 0 ... .max), radix: 36))"
+            let place: String = try Self.newPath(in: scratch)
             defer { LinkGuard.unlink(place) }
             let digest = try DatabaseReplay(of: database, at: try database.summary().revision, to: place).finish()
             let copy = try FileReader(path: place, subject: database.path)
             return (copy, try copy.byteCount(), Hex.encode(digest), true)
         }
         self.source = source
+    }
+
+    /// The bytes of a snapshot from which a cluster without data is created.
+    package static func empty(scratch: String) async throws -> [UInt8] {
+        try await BlockingTask.run {
+            let place: String = try newPath(in: scratch)
+            defer { LinkGuard.unlink(place) }
+            try SystemContent.empty.writeWithoutKeys(to: place)
+            let file: FileReader = try FileReader(path: place, subject: "the empty snapshot")
+            return try file.bytes(at: 0, try file.byteCount())
+        }
+    }
+
+    /// The next start removes a file with such a name that a killed process has left.
+    private static func newPath(in scratch: String) throws(ArchiveError) -> String {
+        try FileTree.makeDirectories(scratch)
+        return "\(scratch)/\(StagingFile.prefix)plain-\(String(UInt64.random(in: 0 ... .max), radix: 36))"
     }
 
     /// The bytes at a position; fewer than `count` only at the end.

@@ -116,11 +116,8 @@ struct DataDirectoryRestore: Sendable {
     ///
     /// - Returns: whether the tool of this version can do this.
     private func graft(into draft: String, _ use: VerifiedSnapshots.Use) throws -> Bool {
-        let small = draftPath
-        defer { try? LocalFiles.removeTree(small) }  // Otherwise the next attempt removes it.
         let original = try SystemContent(of: try DatabaseFile(path: snapshot))
-        try original.writeWithoutKeys(to: small)
-        guard try toolAccepts(small, into: draft) else { return false }
+        guard try toolAccepts(original, into: draft) else { return false }
         let database = "\(draft)/member/snap/db"
         var restored = try SystemContent(of: try DatabaseFile(path: database))
         // The tool of etcd 3.4 finishes a pending compaction, whose records it has not seen here.
@@ -137,11 +134,7 @@ struct DataDirectoryRestore: Sendable {
     ///
     /// - Returns: whether the tool of this version can do this.
     private func copy(_ twin: String, into draft: String) throws -> Bool {
-        let empty = draftPath
-        defer { try? LocalFiles.removeTree(empty) }  // Otherwise the next attempt removes it.
-        try LocalFiles.replace(empty, with: EmptyDatabase.bytes)
-        // Only snapshots end with a hash.
-        guard try toolAccepts(empty, into: draft, ["--skip-hash-check"]) else { return false }
+        guard try toolAccepts(.empty, into: draft) else { return false }
         let database = "\(draft)/member/snap/db"
         try LocalFiles.removeTree(database)
         try LocalFiles.copyFile(twin, to: database)
@@ -149,10 +142,13 @@ struct DataDirectoryRestore: Sendable {
         return true
     }
 
-    /// Runs the tool on a file that stands in for the snapshot; nothing is left if the tool refuses it.
-    private func toolAccepts(_ file: String, into draft: String, _ options: [String] = []) throws -> Bool {
+    /// Runs the tool on a snapshot without keys; nothing is left if the tool refuses it.
+    private func toolAccepts(_ content: SystemContent, into draft: String) throws -> Bool {
+        let small: String = draftPath
+        defer { try? LocalFiles.removeTree(small) }  // Otherwise the next attempt removes it.
+        try content.writeWithoutKeys(to: small)
         do {
-            try runTool(on: file, into: draft, options)
+            try runTool(on: small, into: draft)
             return true
         } catch NodeError.restoreFailed {
             try LocalFiles.removeTree(draft)
@@ -167,14 +163,14 @@ struct DataDirectoryRestore: Sendable {
         "\(spec.directory.path)/\(Self.draftPrefix)\(String(UInt64.random(in: 0 ... .max), radix: 36))"
     }
 
-    private func runTool(on snapshot: String, into draft: String, _ options: [String] = []) throws {
+    private func runTool(on snapshot: String, into draft: String) throws {
         let peers = spec.initialCluster.map { "\($0.name)=\($0.url)" }.joined(separator: ",")
         let arguments = [
             "snapshot", "restore", snapshot, "--name=\(spec.identity.member)", "--initial-cluster=\(peers)",
             "--initial-cluster-token=\(spec.identity.incarnation)", "--initial-advertise-peer-urls=\(spec.peerURL)",
             "--data-dir=\(draft)",
         ]
-        let result = try Spawn.run(tool.path, arguments + options, timeout: timeout)
+        let result = try Spawn.run(tool.path, arguments, timeout: timeout)
         try Task.checkCancellation()
         guard result.status == .code(0) else {
             let lines = result.output.split(separator: "\n")

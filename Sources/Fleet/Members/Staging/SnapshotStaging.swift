@@ -76,12 +76,12 @@ package struct SnapshotStaging: Sendable {
         !HostName.isLoopback(address) || HostName.isLoopback(own)
     }
 
-    /// Stages a snapshot without data, whose revision is raised.
+    /// Stages a snapshot without data, whose revision is raised; it is first written in the directory `scratch`.
     package func stageEmpty(
-        for cluster: EtcdCluster, etcdVersion: String, bumpedBy bump: Int64
+        for cluster: EtcdCluster, etcdVersion: String, bumpedBy bump: Int64, scratch: String
     ) async throws -> StagedSnapshot {
         try await removeStaging(of: cluster)
-        let bytes = EmptyDatabase.snapshot
+        let bytes: [UInt8] = try await PlainSnapshot.empty(scratch: scratch)
         _ = try await receive(bytes, at: 0, for: cluster)
         let file = SnapshotSource.SentFile(
             name: "the empty snapshot", sha256: Hex.encode(SHA256.hash(bytes)), etcdVersion: etcdVersion,

@@ -12,6 +12,9 @@ package struct SystemContent: Sendable, Equatable {
     /// The buckets that stay as they are.
     private static let large: [String] = ["key", "lease"]
 
+    /// The content of a cluster that has never run; etcd 3.5 expects the bucket `meta`.
+    package static let empty: SystemContent = SystemContent(buckets: ["meta": [:]])
+
     init(buckets: [String: [[UInt8]: [UInt8]]]) { self.buckets = buckets }
 
     /// Reads the buckets of a file.
