@@ -1,6 +1,5 @@
 import Archive
 import Model
-import Plans
 
 extension DataFigures {
     init(_ manifest: BackupManifest) {
@@ -18,14 +17,5 @@ extension DataFigures {
         (revision, compactRevision, hashKV) = (content.revision, content.compactRevision, content.hashKV)
         (keys, leases, authEnabled) = (content.liveKeys, content.leases, content.authEnabled)
         (size, etcdVersion) = (bytes, version)
-    }
-}
-
-extension ClusterRestoreStatus {
-    /// The figures that every restored member must have.
-    var figures: RestoredDatabase.Figures {
-        RestoredDatabase.Figures(
-            revision: revision ?? 0, compactRevision: compactRevision, liveKeys: keys ?? 0, leases: leases ?? 0,
-            authEnabled: authEnabled, hashKV: hashKV ?? 0, etcdVersion: etcdVersion)
     }
 }

@@ -9,22 +9,6 @@ package struct RestoreProgress: Sendable, Equatable {
     package init(part: Double, message: String) { (self.part, self.message) = (part, message) }
 }
 
-/// What was read from a database file.
-package struct DataFigures: Sendable {
-    package var revision: Int64 = 0
-    package var compactRevision: Int64?
-    package var keys: Int64 = 0
-    package var leases: Int64 = 0
-    package var authEnabled: Bool = false
-    package var hashKV: Int64 = 0
-    /// The size of the file in bytes.
-    package var size: Int64 = 0
-    /// The version of the member that wrote the file; nil if it is that of the file from which this one was made.
-    package var etcdVersion: String?
-
-    package init() {}
-}
-
 /// The result of a phase's work.
 package struct RestoreResult: Sendable {
     /// The backup that was fetched, which can be another one than the chosen one, or in another storage.
@@ -63,22 +47,16 @@ extension ClusterRestoreStatus {
         warnings = choice.warnings
         backupRevision = nil
         revisionBump = nil
-        take(choice.figures)
+        figures = choice.figures
     }
 
     /// Copies the figures that the work has found; `wish` is the raise of the revision that the record asks for.
     package mutating func take(_ result: RestoreResult, bumpedBy wish: Int64?) {
         if let backup = result.backup { take(backup) }
-        if let seed = result.seed { take(seed) }
+        if let seed = result.seed { figures = seed }
         guard let replayed = result.replayed else { return }
         let bump = result.revisionBump ?? wish
         (backupRevision, revisionBump) = (revision, bump == 0 ? nil : bump)
-        take(replayed)
-    }
-
-    private mutating func take(_ figures: DataFigures) {
-        (revision, compactRevision, hashKV) = (figures.revision, figures.compactRevision, figures.hashKV)
-        (keys, leases, authEnabled) = (figures.keys, figures.leases, figures.authEnabled)
-        (size, etcdVersion) = (ByteCount(figures.size), figures.etcdVersion ?? etcdVersion)
+        figures = replayed
     }
 }

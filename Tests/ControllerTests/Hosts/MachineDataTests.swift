@@ -73,10 +73,8 @@ struct MachineDataTests {
                 keys: nil, through: 51, etcdVersion: TestFleet.version, revisionBump: 1000)
             let raised = try await local.staging.replay(changes, for: copy) { _ in }.content
             copy.status.members[0].host = "b"
-            let figures = RestoredDatabase.Figures(
-                revision: 1051, compactRevision: 1051, liveKeys: 50, leases: 0, authEnabled: false,
-                hashKV: raised.hashKV,
-                etcdVersion: TestFleet.version)
+            #expect(raised.revision == 1051 && raised.compactRevision == 1051 && raised.liveKeys == 50)
+            let figures = DataFigures(of: raised, etcdVersion: TestFleet.version)
             try await local.staging.createData(of: copy, matching: figures) { _ in }
             await #expect(throws: Never.self) {
                 try await machine.verifyData(of: copy.identity(of: copy.status.members[0]), matching: figures)

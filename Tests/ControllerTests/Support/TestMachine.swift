@@ -137,12 +137,12 @@ final class TestMachine: MemberHost {
         try await answering().requireRestoreTool(for: version)
     }
     func createData(
-        of members: [MemberSpec], matching figures: RestoredDatabase.Figures,
+        of members: [MemberSpec], matching figures: DataFigures,
         progress: @escaping @Sendable (Int) -> Void
     ) async throws {
         try await answering().createData(of: members, matching: figures, progress: progress)
     }
-    func verifyData(of member: MemberIdentity, matching figures: RestoredDatabase.Figures) async throws {
+    func verifyData(of member: MemberIdentity, matching figures: DataFigures) async throws {
         try await answering().verifyData(of: member, matching: figures)
     }
     func staged(for cluster: String, from offset: Int64, limit: Int) async throws -> StagedPiece {

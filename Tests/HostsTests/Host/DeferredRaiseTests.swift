@@ -1,5 +1,6 @@
 import Archive
 import Etcd
+import Model
 import TestSupport
 import Testing
 import Transport
@@ -50,9 +51,7 @@ struct DeferredRaiseTests {
             identity: MemberIdentity(cluster: "default/copy", clusterUID: "deferred", incarnation: "i", member: "m0"),
             version: version, clientURL: "http://127.0.0.1:2", peerURL: peer,
             initialCluster: [.init(name: "m0", url: peer)])
-        let figures = RestoredDatabase.Figures(
-            revision: content.revision, compactRevision: content.compactRevision, liveKeys: content.liveKeys,
-            leases: content.leases, authEnabled: false, hashKV: content.hashKV, etcdVersion: version)
+        let figures = DataFigures(of: content, etcdVersion: version)
         try await host.createData(of: [member], matching: figures) { _ in }
         #expect(
             try DatabaseFile(path: host.home(of: member.identity).databasePath).summary().revision == revision + 1000)

@@ -133,10 +133,7 @@ public struct MemberHostConformance: Sendable {
         ) { _, _ in }
         try await host.stop(source.identity, grace: .seconds(5))
         guard let content = staged.figures?.content else { throw broken("a staged snapshot has figures") }
-        var figures = RestoredDatabase.Figures(
-            revision: content.revision, compactRevision: content.compactRevision, liveKeys: content.liveKeys,
-            leases: content.leases, authEnabled: content.authEnabled, hashKV: content.hashKV,
-            etcdVersion: try await host.installedVersion(for: version))
+        var figures = DataFigures(of: content, etcdVersion: try await host.installedVersion(for: version))
 
         var members = [try await spec("copy-0", of: uid), try await spec("copy-1", of: uid)]
         let peers = members.flatMap(\.initialCluster)
@@ -144,12 +141,12 @@ public struct MemberHostConformance: Sendable {
             members[index].initialCluster = peers
             members[index].mustHoldData = true
         }
-        figures.liveKeys += 1
+        figures.keys += 1
         do {
             try await host.createData(of: members, matching: figures) { _ in }
             throw broken("data with other figures is refused")
         } catch let error as ArchiveError where error.code == .contradiction {}
-        figures.liveKeys -= 1
+        figures.keys -= 1
         try await host.createData(of: members, matching: figures) { _ in }
         try await host.createData(of: members, matching: figures) { _ in }
         try await host.removeStaged(for: uid)

@@ -1,4 +1,5 @@
 import Etcd
+public import Model
 import Threads
 
 /// Verifies that the database of a restored member matches its backup.
@@ -11,41 +12,9 @@ public struct RestoredDatabase: Sendable {
     ///
     /// No process may run on it.
     public var path: String
-    public var expected: Figures
+    public var expected: DataFigures
 
-    /// The figures that a restore must preserve, from the manifest of the backup.
-    public struct Figures: Sendable, Equatable {
-        /// The latest revision.
-        public var revision: Int64
-        /// The revision up to which history is compacted; nil if history was never compacted.
-        public var compactRevision: Int64?
-        public var liveKeys: Int64
-        public var leases: Int64
-        /// Whether requests need a user.
-        public var authEnabled: Bool
-        /// etcd's HashKV at the revision.
-        public var hashKV: Int64
-        /// The etcd version whose rules were used for the hash.
-        public var etcdVersion: String
-
-        /// The revision, if all history before it is compacted, as it is after a raise.
-        package var raisedRevision: Int64? { compactRevision == revision ? revision : nil }
-
-        public init(
-            revision: Int64, compactRevision: Int64?, liveKeys: Int64, leases: Int64, authEnabled: Bool, hashKV: Int64,
-            etcdVersion: String
-        ) {
-            self.revision = revision
-            self.compactRevision = compactRevision
-            self.liveKeys = liveKeys
-            self.leases = leases
-            self.authEnabled = authEnabled
-            self.hashKV = hashKV
-            self.etcdVersion = etcdVersion
-        }
-    }
-
-    public init(member: String, path: String, expected: Figures) {
+    public init(member: String, path: String, expected: DataFigures) {
         self.member = member
         self.path = path
         self.expected = expected
@@ -60,7 +29,7 @@ public struct RestoredDatabase: Sendable {
         try await BlockingTask.run {
             let summary = try read { file, rule throws(DatabaseError) in try file.summary(tombstones: rule) }
             try require("revision", expected.revision, summary.revision)
-            try require("live keys", expected.liveKeys, Int64(summary.liveKeys))
+            try require("live keys", expected.keys, Int64(summary.liveKeys))
             try require("leases", expected.leases, Int64(summary.leases))
             try require("auth", expected.authEnabled ? 1 : 0, summary.authEnabled ? 1 : 0)
             try require(summary.hash)
@@ -87,7 +56,7 @@ public struct RestoredDatabase: Sendable {
         _ body: (DatabaseFile, TombstoneRule) throws(DatabaseError) -> Result
     ) throws -> Result {
         do throws(DatabaseError) {
-            return try body(try DatabaseFile(path: path), TombstoneRule(etcdVersion: expected.etcdVersion))
+            return try body(try DatabaseFile(path: path), TombstoneRule(etcdVersion: expected.etcdVersion ?? ""))
         } catch {
             throw error.converted(for: "the restored database of \(member)")
         }

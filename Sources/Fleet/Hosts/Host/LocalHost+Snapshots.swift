@@ -1,7 +1,7 @@
 public import Archive
 internal import Etcd
 import Glibc
-import Model
+public import Model
 import System
 internal import Threads
 
@@ -86,7 +86,7 @@ extension LocalHost {
     ///
     /// The first member gets the snapshot. The others get a copy of its verified database.
     public func createData(
-        of members: [MemberSpec], matching figures: RestoredDatabase.Figures,
+        of members: [MemberSpec], matching figures: DataFigures,
         progress: @escaping @Sendable (Int) -> Void
     ) async throws {
         guard let first = members.first else { return }
@@ -109,7 +109,7 @@ extension LocalHost {
     }
 
     private func createData(
-        of member: MemberSpec, twin: String?, use: VerifiedSnapshots.Use?, matching figures: RestoredDatabase.Figures
+        of member: MemberSpec, twin: String?, use: VerifiedSnapshots.Use?, matching figures: DataFigures
     ) async throws {
         let restore: DataDirectoryRestore = DataDirectoryRestore(
             spec: try await place(member), snapshot: snapshot(of: member.identity.clusterUID),
@@ -121,7 +121,7 @@ extension LocalHost {
     }
 
     /// Verifies the data of a stopped member that has run since it was created.
-    public func verifyData(of member: MemberIdentity, matching figures: RestoredDatabase.Figures) async throws {
+    public func verifyData(of member: MemberIdentity, matching figures: DataFigures) async throws {
         try await RestoredDatabase(
             member: member.member, path: try home(of: member).databasePath, expected: figures
         ).proveUsed()

@@ -203,14 +203,14 @@ public protocol MemberHost: Sendable {
     ///   - progress: receives the number of finished members.
     /// - Throws: `NodeError`, `ArchiveError`.
     func createData(
-        of members: [MemberSpec], matching figures: RestoredDatabase.Figures,
+        of members: [MemberSpec], matching figures: DataFigures,
         progress: @escaping @Sendable (Int) -> Void
     ) async throws
 
     /// Verifies the data of a stopped member that has run since it was created.
     ///
     /// - Throws: `ArchiveError` with the code `contradiction` if it differs.
-    func verifyData(of member: MemberIdentity, matching figures: RestoredDatabase.Figures) async throws
+    func verifyData(of member: MemberIdentity, matching figures: DataFigures) async throws
 
     /// Reads a piece of the staged snapshot, which another host needs.
     func staged(for cluster: String, from offset: Int64, limit: Int) async throws -> StagedPiece

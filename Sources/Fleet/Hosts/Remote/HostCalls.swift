@@ -153,12 +153,12 @@ enum HostCalls {
         return WireNothing()
     }
     static let createData = HostCall(long: "create-data", reporting: Int.self) {
-        (host: Host, report, members: [MemberSpec], figures: RestoredDatabase.Figures) in
+        (host: Host, report, members: [MemberSpec], figures: DataFigures) in
         try await host.createData(of: members, matching: figures, progress: report)
         return WireNothing()
     }
     static let verifyData = HostCall("verify-data", isLong: true) {
-        (host: Host, member: MemberIdentity, figures: RestoredDatabase.Figures) in
+        (host: Host, member: MemberIdentity, figures: DataFigures) in
         try await host.verifyData(of: member, matching: figures)
         return WireNothing()
     }

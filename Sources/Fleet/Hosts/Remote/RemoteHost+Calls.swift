@@ -197,7 +197,7 @@ extension RemoteHost: MemberHost {
 
     /// Creates the data of new members from the staged snapshot, and verifies it.
     public func createData(
-        of members: [MemberSpec], matching figures: RestoredDatabase.Figures,
+        of members: [MemberSpec], matching figures: DataFigures,
         progress: @escaping @Sendable (Int) -> Void
     ) async throws {
         _ = try await perform(
@@ -205,7 +205,7 @@ extension RemoteHost: MemberHost {
     }
 
     /// Verifies the data of a stopped member that has run since it was created.
-    public func verifyData(of member: MemberIdentity, matching figures: RestoredDatabase.Figures) async throws {
+    public func verifyData(of member: MemberIdentity, matching figures: DataFigures) async throws {
         _ = try await perform(HostCalls.verifyData, member, figures)
     }
 

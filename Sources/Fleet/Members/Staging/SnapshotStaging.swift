@@ -229,7 +229,7 @@ package struct SnapshotStaging: Sendable {
     ///
     /// - Throws: `AccessProblem` or `NodeError` if etcd or its tool is missing; `ArchiveError` if the data differs.
     package func createData(
-        of cluster: EtcdCluster, matching figures: RestoredDatabase.Figures,
+        of cluster: EtcdCluster, matching figures: DataFigures,
         progress: @escaping @Sendable (Int) -> Void
     ) async throws {
         try await requireRestoreTool(for: cluster)
@@ -250,7 +250,7 @@ package struct SnapshotStaging: Sendable {
 
     /// Verifies the data of a stopped member; see `MemberHost.verifyData`.
     package func verifyData(
-        of member: MemberStatus, in cluster: EtcdCluster, matching figures: RestoredDatabase.Figures
+        of member: MemberStatus, in cluster: EtcdCluster, matching figures: DataFigures
     ) async throws {
         try await hosts.host(of: member).verifyData(of: cluster.identity(of: member), matching: figures)
     }

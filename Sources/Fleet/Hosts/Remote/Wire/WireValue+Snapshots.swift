@@ -106,11 +106,10 @@ extension StagedSnapshot: WireRecord {
     ]
 }
 
-extension RestoredDatabase.Figures: WireRecord {
-    static let blank = RestoredDatabase.Figures(
-        revision: 0, compactRevision: nil, liveKeys: 0, leases: 0, authEnabled: false, hashKV: 0, etcdVersion: "")
+extension DataFigures: WireRecord {
+    static let blank = DataFigures()
     static let fields: [WireField<Self>] = [
-        .init("revision", \.revision), .init("compactRevision", \.compactRevision), .init("liveKeys", \.liveKeys),
+        .init("revision", \.revision), .init("compactRevision", \.compactRevision), .init("liveKeys", \.keys),
         .init("leases", \.leases), .init("authEnabled", \.authEnabled), .init("hashKV", \.hashKV),
         .init("etcdVersion", \.etcdVersion),
     ]
