@@ -28,7 +28,7 @@ struct NodeFileRestore: Sendable {
     ) async throws {
         var (note, found): (NodeFileNote?, [NodeFileSet]) = (nil, [])
         do {
-            try await feed { part in
+            try await feed(false) { part in
                 if case .failure(let error) = part { throw error }
                 if case .nodeFiles(let sets) = part { found = sets }
                 guard case .plan(let plan) = part else { throw Enough() }

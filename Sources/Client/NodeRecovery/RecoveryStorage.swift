@@ -40,7 +40,7 @@ final class RecoveryStorage: RepairStorage, StoredLine {
         var listed: StoredStates = try given.states(at: location, in: session)
         try await listed.list(for: PastPoint())
         options = given
-        place = (location, listed.trust.keys)
+        place = (location, listed.reader.catalog.trust.keys)
         self.session = session
         states = listed
         feed = { [listed] in $0.feed(of: $1 ?? listed, at: location, isPlanOnly: $2) }
@@ -67,26 +67,22 @@ final class RecoveryStorage: RepairStorage, StoredLine {
             byteCount: fetched.map { Int64($0.summary.byteCount) } ?? plan.backup.file.size)
     }
 
+    private var latest: StateOptions {
+        var latest: StateOptions = options
+        latest.isLatest = true
+        return latest
+    }
+
     /// Reads the newest state and the notes again.
     func refresh() async throws {
-        if var listed = states {
-            try await listed.list(for: PastPoint())
-            states = listed
-        }
+        try await states?.list(for: PastPoint())
         try await readPlan()
     }
 
     private func readPlan() async throws {
-        var latest: StateOptions = options
-        latest.isLatest = true
-        var (found, files): (StatePlan, [NodeFileSet]) = (plan, sets)
-        let parts: StatePart.Feed = feed(latest, states, true)
-        try await parts { part in
-            if case .failure(let error) = part { throw error }
-            if case .plan(let plan) = part { found = plan }
-            if case .nodeFiles(let sets) = part { files = sets }
-        }
-        (plan, sets, options.wantsNodeFiles) = (found, files, false)
+        let head: (plan: StatePlan, nodeFiles: [NodeFileSet]?) = try await StateFile.head(
+            of: feed(latest, states, true))
+        (plan, sets, options.wantsNodeFiles) = (head.plan, head.nodeFiles ?? sets, false)
         history.insert(stored.cluster)
         if let place { notes = try await RecoveryNote.all(at: place.location, keys: place.keys) }
     }
@@ -106,8 +102,6 @@ final class RecoveryStorage: RepairStorage, StoredLine {
     func fetch() async throws -> (path: String, summary: DatabaseSummary) {
         if let fetched, fetched.summary.revision >= plan.revision { return fetched }
         try session.console.note("reading the backup \(plan.backup.name.inert) and its change log")
-        var latest: StateOptions = options
-        latest.isLatest = true
         let (path, file): (String, StateFile) = try await write(latest)
         fetched = (path, file.summary)
         try session.warn(ofState: file.plan.warnings)

@@ -76,7 +76,7 @@ struct ImportedRecovery {
         var source = StateOptions()
         source.past = command.past
         source.past.backup = command.source
-        let plan = try await StateFile.plan(of: source.feed(of: name, connection, isPlanOnly: true))
+        let plan = try await StateFile.head(of: source.feed(of: name, connection, isPlanOnly: true)).plan
         let bump = MemberChoice.bump(from: plan.revision, highest: plan.highestRevision, wish: command.revisionBump)
         let names = MemberChoice.voters(of: record).map(\.name)
         let directory: String? =

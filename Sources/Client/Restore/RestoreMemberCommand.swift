@@ -416,9 +416,7 @@ struct RestoreMemberCommand: Command {
         }
         let summary =
             file.manifest == nil ? try await BlockingTask.run { try file.database.summary() } : try await file.prove()
-        var plan = StatePlan()
-        (plan.backup, plan.revision) = (file.manifest ?? BackupManifest(), summary.revision)
-        return (plain, plan, summary)
+        return (plain, StatePlan(file.manifest ?? BackupManifest(), at: summary.revision), summary)
     }
 
     private func preview(
@@ -430,7 +428,7 @@ struct RestoreMemberCommand: Command {
         // A dry run fetches no database, so only that of a file is known.
         var stored: StoredMembers?
         if let feed {
-            plan = try await StateFile.plan(of: feed)
+            plan = try await StateFile.head(of: feed).plan
         } else {
             let file: (PlainSnapshot, StatePlan, DatabaseSummary) = try await readFile(session)
             plan = file.1

@@ -49,14 +49,12 @@ struct StateOptions: Sendable {
         let given: [(String, String)] =
             point.parameters.compactMap { name, text in text.map { (name, $0) } }
             + (wantsNodeFiles ? [("nodeFiles", "true")] : []) + (isPlanOnly ? [("plan", "true")] : [])
-        return StatePart.verifyingRepeats { verifies in
-            { take in
-                var bytes: [UInt8] = []
-                let all: [(String, String)] = given + [("warnings", "true")] + (verifies ? [("verify", "true")] : [])
-                for try await chunk in try await connection.client.open(path, all) {
-                    bytes += chunk
-                    while let part = try StatePart.take(from: &bytes) { try await take(part) }
-                }
+        return { verifies, take in
+            var bytes: [UInt8] = []
+            let all: [(String, String)] = given + [("warnings", "true")] + (verifies ? [("verify", "true")] : [])
+            for try await chunk in try await connection.client.open(path, all) {
+                bytes += chunk
+                while let part = try StatePart.take(from: &bytes) { try await take(part) }
             }
         }
     }
@@ -71,12 +69,10 @@ struct StateOptions: Sendable {
 
     /// The states at a location that is open.
     func states(at location: BackupLocation, in session: Session) throws -> StoredStates {
-        var states: StoredStates = StoredStates(
-            of: location.cluster, namespace: location.namespace, in: location.storage,
-            keys: try reading.keys(in: session))
-        states.trust.allowsUnencrypted = allowsUnencrypted
-        states.readsTime = true
-        return states
+        let trust: StorageTrust = StorageTrust(
+            keys: try reading.keys(in: session), allowsUnencrypted: allowsUnencrypted)
+        return StoredStates(
+            StateReader(of: location.cluster, namespace: location.namespace, in: location.storage, trust: trust))
     }
 
     /// The state from the states at a location.
@@ -84,19 +80,16 @@ struct StateOptions: Sendable {
         var point = point
         point.incarnation = point.incarnation ?? location.point.incarnation
         point.backup = point.backup ?? location.point.backup
-        let feed: StatePart.Feed = StatePart.verifyingRepeats { [point] verifies in
-            var states: StoredStates = given
-            states.sendsNodeFiles = wantsNodeFiles
-            states.continuesBackup = isLatest
-            states.verifiesFirst = verifies && !isPlanOnly
-            // Retention may have deleted what the listing names.
-            if verifies { states.isListed = false }
-            return states.feed(at: point, isPlanOnly: isPlanOnly)
-        }
-        return { take in
+        var states: StoredStates = given
+        states.readsTime = true
+        states.sendsNodeFiles = wantsNodeFiles
+        states.continuesBackup = isLatest
+        let feed: StatePart.Feed = states.feed(at: point, isPlanOnly: isPlanOnly)
+        return { verifies, take in
             do {
-                try await feed(take)
-            } catch let error as ArchiveError where error.code == .keyMissing && given.trust.keys == nil {
+                try await feed(verifies, take)
+            } catch let error as ArchiveError where error.code == .keyMissing && given.reader.catalog.trust.keys == nil
+            {
                 throw ArchiveError(
                     .keyMissing, error.subject, error.detail, remedy: "name their Secret's file with --key-file")
             }

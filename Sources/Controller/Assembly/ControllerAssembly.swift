@@ -333,7 +333,7 @@ public struct ControllerAssembly: Sendable {
     }
 
     /// The sender of clusters' data to the machines of their members.
-    package var states: StateSender { StateSender(store: store, access: access, reach: reach, archives: archives) }
+    package var states: StateSender { StateSender(places: pastPlaces) }
 
     /// Takes the syncs of nodes; `records` is the store of the API, to which every controller may write.
     package func nodeSyncer(writingTo records: RecordStore) -> NodeSyncer {
@@ -475,18 +475,22 @@ public struct ControllerAssembly: Sendable {
 
     // MARK: For the API
 
-    /// Creates a reader of keys, which remembers where the keys of each cluster lie.
-    package func makeKeyBrowser() -> KeyBrowser {
-        var past: PastKeys.Access = PastKeys.Access { [access, archives, reach] storage, cluster, backup in
+    private var pastPlaces: PastPlaces {
+        var places: PastPlaces = PastPlaces(store: store, defaultDirectory: archives.defaultDirectory) {
+            [access, archives, reach] storage, cluster, backup in
             if let backup { try await reach.require(backup) } else { try await reach.require(cluster) }
             let secrets = backup.map { access.secrets(of: $0) } ?? access.secrets(of: cluster)
-            return try await archives.storage(archives.resolved(storage), with: secrets)
-        } keyring: { [store] in
-            try await BackupKeys(store: store).keyring($0, in: $1)
+            return try await archives.storage(storage, with: secrets)
         }
-        past.trust = { [store] in try await ClusterKeyring(store: store).trust(of: $0, in: $1) }
-        return KeyBrowser(
-            store: store, finder: members, archives: past, scratch: archives.scratchDirectory,
+        places.keyring = { [store] in try await BackupKeys(store: store).keyring($0, in: $1) }
+        places.trust = { [store] in try await ClusterKeyring(store: store).trust(of: $0, in: $1, and: $2) }
+        return places
+    }
+
+    /// Creates a reader of keys, which remembers where the keys of each cluster lie.
+    package func makeKeyBrowser() -> KeyBrowser {
+        KeyBrowser(
+            store: store, finder: members, archives: pastPlaces, scratch: archives.scratchDirectory,
             landmarks: witness.landmarks
         ) {
             [access] in try await access.target(for: $0)

@@ -128,10 +128,7 @@ struct RestoreSources: Sendable {
         guard let owner = try await owner(of: source, for: cluster) else { return reader }
         let records: [EtcdBackup] = try await store.list(
             EtcdBackup.self, in: source.namespace, labels: [EtcdCluster.label: source.name])
-        reader.catalog.record = owner.metadata.uid
-        reader.catalog.recorded = {
-            RecordedHistory(of: owner, $0, in: source.storage, isCopy: source.copy != nil, among: records)
-        }
+        reader.catalog.consult(owner, records, about: source.storage)
         return reader
     }
 

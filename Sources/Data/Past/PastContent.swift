@@ -7,6 +7,4 @@ package struct PastContent: Sendable {
     package var source: PastSource
     /// The keys, in their order in etcd.
     package var keys: [KeyValue]
-    /// The granted time to live in seconds of the leases of these keys, where it is known.
-    package var leases: [Int64: Int64]
 }

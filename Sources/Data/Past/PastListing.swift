@@ -91,14 +91,10 @@ struct PastListing {
         let state = try await StateFinder(session: session).state(at: point)
         let bounds = ranges.map { (start: $0.start, end: $0.upperBound) }
         var window = KeyWindow<KeyValue>(budget: limit) { $0.value.count }
-        var noted: [LogSegment.LeaseNote] = []
-        var trail: LeaseTrail = LeaseTrail(after: state.backup.content.revision, through: state.revision)
         let isInRange: @Sendable (UnsafeRawBufferPointer) -> Bool = { key in
             bounds.contains { !key.isBefore($0.start) && $0.end.map(key.isBefore) ?? true }
         }
-        try await session.replay(state, LogSegment.Selection(isInRange)) {
-            noted += trail.notes(in: $0).filter { $0.timeToLive != nil }
-        } _: { event in
+        try await session.replay(state, LogSegment.Selection(isInRange)) { event in
             guard isInRange(event.key), isWanted(Array(event.key)) else { return }
             window.update(event.key) { $0 = event.write.flatMap(keeping) }
         }
@@ -106,18 +102,7 @@ struct PastListing {
             throw KeyReadingError(
                 .invalid, "the selected keys have more than \(ByteCount(Int64(limit)).rounded); select fewer keys")
         }
-        let keys = window.sorted.map(\.value)
-        let used = Set(keys.map(\.lease)).subtracting([0])
-        guard !used.isEmpty else { return PastContent(source: session.source(of: state), keys: keys, leases: [:]) }
-        if let name = trail.next(among: session.index), let next = try? await session.queue([name]).next() {
-            noted += trail.notes(in: next)
-        }
-        var leases = try await session.open(state.backup).file.leases()
-        for note in noted where note.revision <= state.revision || leases[note.id] == nil {
-            leases[note.id] = note.timeToLive ?? leases[note.id]
-        }
-        return PastContent(
-            source: session.source(of: state), keys: keys, leases: leases.filter { used.contains($0.key) })
+        return PastContent(source: session.source(of: state), keys: window.sorted.map(\.value))
     }
 }
 

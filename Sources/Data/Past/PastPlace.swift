@@ -4,40 +4,25 @@ import Model
 /// Where the past of one incarnation of a cluster is stored, and what the controller knows about it.
 package struct PastPlace: Sendable {
     package let cluster: ClusterIncarnation
-    /// The storage with its backups and its change log.
-    package let storage: any BackupStorage
-    /// What the objects must prove, with the keys of the change log and of backups without keys of their own.
-    package var trust: StorageTrust
-    /// The uid of the cluster's record; nil without one.
-    package var record: String?
+    /// A reader that has not listed the storage yet; its keys serve the log, and backups without keys of their own.
+    package var reader: StateReader
     /// Reads the keys that the record of a backup names, by the stored name of the backup.
     package var keysOfBackup: @Sendable (String) async throws -> BackupKeyring? = { _ in nil }
     /// The names of the records of backups, by their stored names.
     package var recordNames: [String: String] = [:]
-    /// The name of the storage among the copies; nil for the first storage.
-    package var copy: String?
     /// Whether another storage can be asked if this one has no backup.
     package var hasAlternative: Bool = false
     /// Whether the incarnation is only that of a record which may be older than a choice in the storage.
     package var isImplied: Bool = false
-    package var recorded: RecordedHistory = RecordedHistory()
     /// How long the recorder needs to store a change; zero if no changes are recorded.
     package var patience: Duration = .zero
     /// Asks the cluster for its revision; nil if it does not answer or has another history.
     package var presentRevision: @Sendable () async -> Int64? = { nil }
 
     /// Creates the place of a cluster that does not answer.
-    package init(_ cluster: ClusterIncarnation, in storage: any BackupStorage, keys: BackupKeyring?) {
+    package init(_ cluster: ClusterIncarnation, in storage: any BackupStorage, trust: StorageTrust) {
         self.cluster = cluster
-        self.storage = storage
-        trust = StorageTrust(keys: keys)
-    }
-
-    /// A reader that has not listed the storage yet.
-    var reader: StateReader {
-        var reader: StateReader = StateReader(of: cluster.name, namespace: cluster.namespace, in: storage, trust: trust)
-        reader.catalog.record = record
-        return reader
+        reader = StateReader(of: cluster.name, namespace: cluster.namespace, in: storage, trust: trust)
     }
 
     /// The wish for a point in this incarnation; a named backup is the only one that is read.

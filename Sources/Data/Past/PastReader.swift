@@ -119,7 +119,7 @@ package final class PastReader: Sendable {
             throw KeyReadingError(.busy, "too many requests of namespace \"\(namespace)\" wait to read backups")
         }
         defer { turns.release(namespace) }
-        let name = "\(place.cluster) in \(place.storage.location)"
+        let name = "\(place.cluster) in \(place.reader.storage.location)"
         return try await BlockingTask.run {
             let session = PastSession(place, self.take(name) ?? PastMemory(reader: place.reader), scratch: self.scratch)
             let result: Result<Answer, any Error>

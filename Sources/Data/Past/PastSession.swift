@@ -84,12 +84,11 @@ final class PastSession {
 
     /// The reader with the knowledge of this request.
     var informed: StateReader {
-        var known: RecordedHistory = place.recorded
+        var known: RecordedHistory = place.reader.catalog.recorded(place.cluster.incarnation)
         if let present, present.revision <= catalog.end { known.progress = present }
         var informed: StateReader = memory.reader
         informed.catalog.recorded = { [known] _ in known }
         informed.catalog.present = place.cluster.incarnation
-        informed.catalog.copy = place.copy
         return informed
     }
 
@@ -138,7 +137,7 @@ final class PastSession {
 
     /// Reads segments in the given order.
     func queue(_ names: some Sequence<LogSegmentName>, _ selection: LogSegment.Selection = .times) -> SegmentReader {
-        memory.reader.segments(names, in: index, of: place.cluster, selecting: selection)
+        SegmentReader(names, in: index, of: memory.reader.log(of: place.cluster), selecting: selection)
     }
 
     /// Begins to open a backup while the log is read.
@@ -150,10 +149,11 @@ final class PastSession {
         let task = Task { [place, scratch] in
             let keys =
                 backup.stored.encryption == nil
-                ? nil : try await place.keysOfBackup(backup.name) ?? place.trust.keys
+                ? nil : try await place.keysOfBackup(backup.name) ?? place.reader.catalog.trust.keys
             return try await BlockingTask.run {
                 try await OpenBackup(
-                    backup, in: place.storage, keys: keys, scratch: scratch.directory, requireRoom: scratch.requireRoom)
+                    backup, in: place.reader.storage, keys: keys, scratch: scratch.directory,
+                    requireRoom: scratch.requireRoom)
             }
         }
         opening = (backup, task)
@@ -203,24 +203,19 @@ final class PastSession {
     /// Calls `body` with the events that lead to a state, in the order of their revisions.
     ///
     /// The selection saves copies of the log; `body` also gets the other events of the backup.
-    func replay(
-        _ state: PastState, _ selection: LogSegment.Selection, notes: (LogSegment) -> Void = { _ in },
-        _ body: (PastEvent) -> Void
-    ) async throws {
+    func replay(_ state: PastState, _ selection: LogSegment.Selection, _ body: (PastEvent) -> Void) async throws {
         try await open(state.backup).forEachRecord { record in
             if record.revision.main <= state.revision { body(PastEvent(record)) }
         }
         try await replay(
             state.choice.route.segments, selection, of: state, after: state.backup.content.revision,
-            through: state.revision, notes: notes, body
-        )
+            through: state.revision, body)
     }
 
     /// Calls `body` with the events of some revisions of the log, each once, although segments can overlap.
     func replay(
         _ segments: [LogSegmentName], _ selection: LogSegment.Selection, of state: PastState, after start: Int64,
-        through end: Int64,
-        notes: (LogSegment) -> Void = { _ in }, _ body: (PastEvent) -> Void
+        through end: Int64, _ body: (PastEvent) -> Void
     ) async throws {
         let queue = queue(segments, selection)
         var reached = start
@@ -229,7 +224,6 @@ final class PastSession {
             try check(segment, of: state, by: &writers)
             PastEvent.forEach(in: segment, after: reached, through: end, body)
             reached = max(reached, segment.name.through)
-            notes(segment)
         }
     }
 }

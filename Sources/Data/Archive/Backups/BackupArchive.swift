@@ -1,5 +1,5 @@
 import Crypto
-package import Etcd
+import Etcd
 public import Model
 import Threads
 
@@ -165,7 +165,11 @@ public struct BackupArchive: Sendable {
     ///   available.
     @discardableResult
     public func verify(_ id: BackupID) async throws -> BackupManifest {
-        try await forgettingFailed(id) { try await withProof(of: id) { try await $0.run() }.manifest }
+        try await forgettingFailed(id) {
+            let content: StoredContent = try await content(of: id)
+            try await BlockingTask.run { try await BackupProof(content: content, scratch: scratch).run() }
+            return content.manifest
+        }
     }
 
     /// What a restore would say about a backup that it can read, as clauses.
@@ -257,31 +261,23 @@ public struct BackupArchive: Sendable {
     ///
     /// - Throws: `ArchiveError` as `verify` does, and with the code `exists` if the path already exists.
     @discardableResult
-    public func fetch(
+    package func fetch(
         _ id: BackupID, to path: String, progress: @escaping @Sendable (Int, Int) -> Void = { _, _ in }
-    ) async throws -> BackupManifest {
-        try await fetchWithSummary(id, to: path, progress: progress).manifest
-    }
-
-    /// Fetches a backup in the same way, and also returns what the verification has read from the file.
-    package func fetchWithSummary(
-        _ id: BackupID, to path: String, progress: @escaping @Sendable (Int, Int) -> Void
-    ) async throws -> (manifest: BackupManifest, DatabaseSummary) {
-        try await withProof(of: id) { try await $0.fetch(to: path, progress: progress) }
+    ) async throws -> StateFile {
+        let content: StoredContent = try await content(of: id)
+        return try await StateFile.writeOnce(
+            { take in
+                try await take(.plan(StatePlan(content.manifest, at: content.manifest.content.revision)))
+                try await content.send { try await take(.content($0)) }
+                try await take(.end)
+            }, to: path, true, progress)
     }
 
     /// The node files of a backup; other functions ignore them, so that their loss never stops a restore of the data.
     package func nodeFiles(of manifest: BackupManifest) -> NodeFileObject { NodeFileObject(of: manifest, in: storage) }
 
-    private func withProof<Found: Sendable>(
-        of id: BackupID, _ body: @escaping @Sendable (BackupProof) async throws -> Found
-    ) async throws -> (manifest: BackupManifest, Found) {
-        let (storage, scratch, keys) = (storage, scratch, keys)
-        return try await BlockingTask.run {
-            let manifest = try await manifests.read(id)
-            let content: StoredContent = StoredContent(manifest: manifest, storage: storage, keys: keys)
-            return (manifest, try await body(BackupProof(content: content, scratch: scratch)))
-        }
+    private func content(of id: BackupID) async throws -> StoredContent {
+        StoredContent(manifest: try await manifest(of: id), storage: storage, keys: keys)
     }
 
     /// The time until which the storage refuses to delete a backup; nil if it can be deleted.

@@ -1,4 +1,5 @@
 import Crypto
+import Etcd
 import Model
 
 /// Compares a manifest with the figures that were found.
@@ -6,9 +7,16 @@ struct ManifestComparison {
     private let manifest: BackupManifest
     private let subject: String
 
-    init(_ manifest: BackupManifest, subject: String) {
+    init(_ manifest: BackupManifest, subject: String? = nil) {
         self.manifest = manifest
-        self.subject = subject
+        self.subject = subject ?? manifest.id.description
+    }
+
+    /// Verifies the structure of a database, and compares its figures.
+    func prove(_ database: DatabaseOutline) throws -> DatabaseSummary {
+        let summary = try database.summary(tombstones: TombstoneRule(etcdVersion: manifest.etcdVersion))
+        try compare(BackupManifest.Content(summary))
+        return summary
     }
 
     /// Compares all figures of the database.

@@ -24,7 +24,7 @@ struct StoredContent: Sendable {
     /// Opens the object at that path, and compares its bytes with the manifest.
     func open(at path: String) throws -> DatabaseFile {
         let file: DatabaseFile = try DatabaseFile(path: path, isLockIgnored: true)
-        try ManifestComparison(manifest, subject: manifest.id.description).compareFile(
+        try ManifestComparison(manifest).compareFile(
             size: file.byteCount, sha256: Hex.encode(try file.verifyTrailer()), trailer: file.trailer)
         return file
     }
@@ -58,8 +58,7 @@ struct StoredContent: Sendable {
 final class ContentReceiver {
     private let manifest: BackupManifest
     private var plain: SnapshotDigest?
-    /// The number of plain bytes so far.
-    private(set) var byteCount: Int = 0
+    private var byteCount: Int = 0
     private var reader: FormReader?
 
     /// Creates a receiver; the bytes that `output` gets are verified only after `finish`.
@@ -89,7 +88,7 @@ final class ContentReceiver {
 
     func finish() throws {
         try reader?.finish()
-        if let plain { try ManifestComparison(manifest, subject: manifest.id.description).compare(plain) }
+        if let plain { try ManifestComparison(manifest).compare(plain) }
     }
 }
 

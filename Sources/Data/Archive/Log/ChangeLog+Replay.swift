@@ -9,10 +9,6 @@ extension ChangeLog {
     ///
     /// The file at `path` is replaced when the new file is complete. Until then it stays unchanged.
     ///
-    /// The changes must continue the history of the backup. If the data of a cluster was replaced by an older state,
-    /// revisions are used twice, and the log still has the former changes. These are recognised by the versions of
-    /// their keys, except with a `bump`, which compacts all versions.
-    ///
     /// - Parameters:
     ///   - end: the revision of the wanted state.
     ///   - path: the plain database file of a backup of this incarnation of the cluster.
@@ -34,37 +30,18 @@ extension ChangeLog {
             defer { LinkGuard.unlink(new) }
             do {
                 let snapshot: DatabaseFile = try DatabaseFile(path: path)
-                let former: DatabaseSummary = try snapshot.summary()
-                let base: Int64 = former.revision
-                let route: LogRoute = try await self.route(from: base, to: end)
-                var replay: DatabaseReplay = try DatabaseReplay(of: snapshot, at: end, to: new, bumpedBy: bump)
-                var writers: WriterTrail? = backup.map(WriterTrail.init)
-                var trail: LeaseTrail = LeaseTrail(after: base, through: end)
-                let reader: SegmentReader = SegmentReader(route.segments, in: route.index, of: self)
-                while let segment = try await reader.next() {
-                    try writers?.add(segment)
-                    for entry in segment.entries { try replay.add(entry.change) }
-                    trail.add(segment)
-                    progress(Double(min(segment.name.through, end) - base) / Double(end - base))
+                let base: DatabaseSummary = try snapshot.summary()
+                let route: LogRoute = try await self.route(from: base.revision, to: end)
+                var replay: StateReplay = StateReplay(
+                    try DatabaseReplay(of: snapshot, at: end, to: new, bumpedBy: bump), on: base, of: cluster, backup)
+                try await route.read(from: self) { name, bytes in
+                    try replay.add(name, bytes)
+                    progress(Double(min(name.through, end) - base.revision) / Double(end - base.revision))
                 }
-                if let next = route.following,
-                    let segment = try? await SegmentReader([next], in: route.index, of: self).next()
-                {
-                    trail.add(segment)
-                }
-                _ = try replay.finish(leases: trail.leases)
-                let summary = try DatabaseFile(path: new).summary(tombstones: TombstoneRule(etcdVersion: etcdVersion))
-                let foreign = summary.versionGaps - former.versionGaps
-                guard foreign <= 0 else {
-                    throw ArchiveError(
-                        .incomplete, subject,
-                        "it does not continue the backup at revision \(base): \(foreign) of its changes "
-                            + "belong to another history of the keys",
-                        remedy: "restore the backup without later changes, or start from another backup")
-                }
+                var figures: SnapshotFigures = SnapshotFigures(
+                    try replay.finish(at: new, isSnapshot: true, etcdVersion: etcdVersion))
+                figures.doubt = replay.writers?.doubt
                 try FileTree.perform("renaming the replayed database", path, try File.move(new, to: path))
-                var figures: SnapshotFigures = SnapshotFigures(summary)
-                figures.doubt = writers?.doubt
                 return figures
             } catch let error as DatabaseError {
                 throw error.converted(for: "the replay of \(subject)")

@@ -5,7 +5,7 @@ import Etcd
 /// These are the notes of the recorded segments from its backup to its revision. A lease that was granted just before the
 /// end of the last segment is noted in the next one, which therefore counts too. Of a merged segment, only those parts
 /// count, so that merging changes no state.
-package struct LeaseTrail {
+struct LeaseTrail {
     /// The leases of the state, as far as the added segments show them.
     private(set) var leases: ReplayedLeases = ReplayedLeases()
     private let end: Int64
@@ -13,10 +13,10 @@ package struct LeaseTrail {
     private var isComplete: Bool = false
 
     /// Follows the log from the revision of a backup to that of the state.
-    package init(after base: Int64, through end: Int64) { (reached, self.end) = (base, end) }
+    init(after base: Int64, through end: Int64) { (reached, self.end) = (base, end) }
 
     /// The notes that count in the next segment.
-    package mutating func notes(in segment: LogSegment) -> [LogSegment.LeaseNote] {
+    mutating func notes(in segment: LogSegment) -> [LogSegment.LeaseNote] {
         var notes: [LogSegment.LeaseNote] = []
         for part in segment.parts where part.name.through > reached && !isComplete {
             isComplete = reached >= end
@@ -29,11 +29,6 @@ package struct LeaseTrail {
     /// Applies the notes that count in the next segment to `leases`.
     mutating func add(_ segment: LogSegment) {
         for note in notes(in: segment) { leases.take(note, at: end) }
-    }
-
-    /// The segment whose notes may still count after those that lead to the state.
-    package func next(among segments: SegmentIndex) -> LogSegmentName? {
-        isComplete ? nil : segments.holder(of: reached + 1)
     }
 }
 

@@ -91,9 +91,8 @@ package struct DataProof: Sendable {
 
     private func read(_ backup: BackupManifest, isLatest: Bool) async throws -> KeyEvidence {
         let cluster: ClusterIncarnation = backup.id.cluster
-        var states: StoredStates = StoredStates(
-            of: cluster.name, namespace: cluster.namespace, in: storage, keys: trust.keys)
-        states.trust = trust
+        let states: StoredStates = StoredStates(
+            StateReader(of: cluster.name, namespace: cluster.namespace, in: storage, trust: trust))
         do {
             return try await read(
                 states.feed(at: PastPoint(backup: isLatest ? nil : backup.name, incarnation: cluster.incarnation)))

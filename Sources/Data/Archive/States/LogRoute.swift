@@ -3,7 +3,7 @@ package struct LogRoute: Sendable, Equatable {
     /// The segments with its changes, in order.
     package let segments: [LogSegmentName]
     /// The next segment, which notes a lease that was granted just before; the state does not fail without it.
-    let following: LogSegmentName?
+    private let following: LogSegmentName?
     /// The listing that has their objects.
     let index: SegmentIndex
 
@@ -19,5 +19,15 @@ package struct LogRoute: Sendable, Equatable {
     package var sizes: [String: Int] {
         let objects: [StoredObject] = (segments + [following].compactMap(\.self)).compactMap(index.object(of:))
         return Dictionary(objects.map { ($0.key.components.last ?? "", $0.byteCount) }, uniquingKeysWith: max)
+    }
+
+    /// Passes on the plain bytes of the segments, and of the following one if it is intact.
+    func read(from log: ChangeLog, _ take: (LogSegmentName, [UInt8]) async throws -> Void) async throws {
+        let reader: SegmentReader = SegmentReader(segments, in: index, of: log)
+        while let (name, bytes) = try await reader.nextBytes() { try await take(name, bytes) }
+        guard let following, let bytes = try? await SegmentReader([following], in: index, of: log).nextBytes()?.bytes,
+            (try? log.verify(bytes, as: following)) != nil
+        else { return }
+        try await take(following, bytes)
     }
 }

@@ -30,7 +30,7 @@ package struct StateCatalog: Sendable {
     var writers: [ClusterIncarnation: FolderWriters] = [:]
 
     /// The uid of the cluster's record; nil without a record.
-    package var record: String?
+    private(set) var record: String?
     /// The incarnation that the record of the cluster accepts; nil without a record.
     package var present: String?
     /// What the records know about an incarnation.
@@ -54,6 +54,12 @@ package struct StateCatalog: Sendable {
     init(subject: String, trust: StorageTrust) {
         self.subject = subject
         self.trust = trust
+    }
+
+    /// Takes what the records of the cluster and of its backups know about the storage.
+    package mutating func consult(_ cluster: EtcdCluster, _ backups: [EtcdBackup], about storage: BackupStorageSpec) {
+        record = cluster.metadata.uid.isEmpty ? nil : cluster.metadata.uid
+        recorded = { [copy] in RecordedHistory(of: cluster, $0, in: storage, isCopy: copy != nil, among: backups) }
     }
 
     // MARK: The plan

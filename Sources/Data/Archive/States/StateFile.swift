@@ -31,27 +31,25 @@ package struct StateFile: Sendable {
         progress: @escaping @Sendable (Int, Int) -> Void = { _, _ in }
     ) async throws -> StateFile {
         do {
-            return try await writeOnce(feed, to: path, isSnapshot: isSnapshot, progress: progress)
+            return try await writeOnce({ try await feed(false, $0) }, to: path, isSnapshot, progress)
         } catch let error as ArchiveError where error.mayBeOfOneObject {
-            return try await writeOnce(feed, to: path, isSnapshot: isSnapshot, progress: progress)
+            return try await writeOnce({ try await feed(true, $0) }, to: path, isSnapshot, progress)
         }
     }
 
-    private static func writeOnce(
-        _ feed: @escaping StatePart.Feed, to path: String, isSnapshot: Bool,
-        progress: @escaping @Sendable (Int, Int) -> Void
+    /// The same for parts that have no alternative.
+    static func writeOnce(
+        _ parts: @escaping @Sendable ((StatePart) async throws -> Void) async throws -> Void, to path: String,
+        _ isSnapshot: Bool, _ progress: @escaping @Sendable (Int, Int) -> Void
     ) async throws -> StateFile {
         try await BlockingTask.run {
-            let writer = try Writer(path: path, isSnapshot: isSnapshot, progress: progress)
+            let writer = try Writer(path: path, progress: progress)
             do {
-                try await BoundedChannel<StatePart>.connect(feed) { try writer.take($0) }
-                return try writer.result()
+                try await BoundedChannel<StatePart>.connect(parts) { try await writer.take($0) }
+                return try await writer.result(isSnapshot: isSnapshot)
             } catch {
                 writer.discard()
-                guard let error = error as? DatabaseError else { throw error }
-                if error.code == .cancelled { throw CancellationError() }
-                if case .unreadable = error.code { throw error }
-                throw ArchiveError(.contradiction, writer.subject, error.detail)
+                throw (error as? DatabaseError)?.converted(forBackup: writer.plan.backup.id) ?? error
             }
         }
     }
@@ -70,119 +68,118 @@ package struct StateFile: Sendable {
         return state
     }
 
-    /// Reads only the plan of a feed.
-    package static func plan(of feed: StatePart.Feed) async throws -> StatePlan {
+    /// Reads a feed that has no data: its plan, and the node files if it has them.
+    package static func head(of feed: StatePart.Feed) async throws -> (plan: StatePlan, nodeFiles: [NodeFileSet]?) {
         var found: StatePlan?
-        try await feed { part in
+        var files: [NodeFileSet]?
+        try await feed(false) { part in
             if case .failure(let error) = part { throw error }
             if case .plan(let plan) = part { found = plan }
+            if case .nodeFiles(let sets) = part { files = sets }
         }
         guard let found else { throw StatePart.unknown }
-        return found
+        return (found, files)
     }
 
     /// Takes the parts in their order.
     private final class Writer {
+        private(set) var plan: StatePlan = StatePlan()
         private let path: String
-        private let isSnapshot: Bool
         private let progress: (Int, Int) -> Void
         private let draft: StagingFile
-        private var plan: StatePlan = StatePlan()
+        /// The SHA-256 takes longest, so another thread computes it from the file while that grows and is read.
+        private let digest: Task<SnapshotDigest, any Error>
+        private let written: AsyncStream<Int>.Continuation
         private var receiver: ContentReceiver?
-        /// The figures of the backup, after it was verified and got its path.
-        private var base: DatabaseSummary?
-        private var replay: DatabaseReplay?
-        private var trail: LeaseTrail = LeaseTrail(after: 0, through: 0)
-        private var writers: WriterTrail?
-        private var loggedMembers: [EtcdMember]?
+        /// Whether the backup is verified, and has got its path.
+        private var isPlaced: Bool = false
+        private var replay: StateReplay?
         private var hasEnded: Bool = false
 
-        init(path: String, isSnapshot: Bool, progress: @escaping (Int, Int) -> Void) throws {
-            (self.path, self.isSnapshot, self.progress) = (path, isSnapshot, progress)
+        init(path: String, progress: @escaping (Int, Int) -> Void) throws {
+            self.path = path
+            self.progress = progress
             draft = try StagingFile(in: File.parent(path), owner: "state")
+            let file: FileReader = try FileReader(path: draft.path, subject: path)
+            let sizes = AsyncStream<Int>.makeStream(bufferingPolicy: .bufferingNewest(1))
+            written = sizes.continuation
+            digest = Task { [stream = sizes.stream] in
+                try await BlockingTask.run {
+                    var digest: SnapshotDigest = SnapshotDigest()
+                    for await size in stream { try digest.update(from: file, upTo: size) }
+                    return digest
+                }
+            }
         }
 
-        var subject: String { plan.backup.id.description }
-
-        private var rule: TombstoneRule { TombstoneRule(etcdVersion: plan.backup.etcdVersion) }
-
-        func take(_ part: StatePart) throws {
+        func take(_ part: StatePart) async throws {
             switch part {
             case .failure(let error): throw error
             case .nodeFiles: break
             case .end: hasEnded = true
             case .plan(let plan):
                 self.plan = plan
-                trail = LeaseTrail(after: plan.backup.content.revision, through: plan.revision)
-                writers = WriterTrail(after: plan.backup)
                 let size = Int(plan.backup.file.size)
                 try draft.reserve(size)
-                receiver = try ContentReceiver(plan.backup) { [draft, progress] bytes in
+                receiver = try ContentReceiver(plan.backup, hashes: false) { [draft, progress, written] bytes in
                     try draft.append(bytes)
+                    written.yield(draft.byteCount)
                     progress(draft.byteCount, size)
                 }
             case .content(let bytes):
-                guard let receiver, base == nil else { throw StatePart.unknown }
+                guard let receiver, !isPlaced else { throw StatePart.unknown }
                 try receiver.write(bytes)
             case .segment(let name, let bytes):
-                if base == nil {
-                    _ = try verifyBackup()
-                    replay = try DatabaseReplay(
-                        appendingTo: try DatabaseFile(path: path), path: path, through: plan.revision)
+                if replay == nil {
+                    let base: DatabaseSummary = try await verifyBackup()
+                    replay = StateReplay(
+                        try DatabaseReplay(
+                            appendingTo: try DatabaseFile(path: path), path: path, through: plan.revision),
+                        on: base, of: plan.backup.id.cluster, plan.backup)
                 }
-                let segment = try LogSegment(bytes: bytes, as: name)
-                try segment.require(plan.backup.id.cluster)
-                // The segment after the state only has notes about leases.
-                if name.after < plan.revision { try writers?.add(segment) }
-                for entry in segment.entries { try replay?.add(entry.change) }
-                trail.add(segment)
-                for note in segment.memberNotes
-                where note.revision >= plan.backup.content.revision && note.revision <= plan.revision {
-                    loggedMembers = note.members
-                }
+                try replay?.add(name, bytes)
             }
         }
 
-        func result() throws -> StateFile {
-            guard hasEnded else {
+        func result(isSnapshot: Bool) async throws -> StateFile {
+            let isComplete: Bool = hasEnded && (replay != nil || plan.revision == plan.backup.content.revision)
+            guard isComplete else {
                 throw ArchiveError(
                     .incomplete, "the data from the controller", "it ends too early", remedy: "run the command again")
             }
-            let base = try base ?? verifyBackup()
-            var summary = base
-            if let replay {
-                _ = try replay.finish(leases: trail.leases, isSnapshot: isSnapshot)
-                summary = try DatabaseFile(path: path).summary(tombstones: rule)
+            guard let replay else {
+                return StateFile(plan: plan, summary: try await verifyBackup(), reportedMembers: plan.backup.members)
             }
-            let foreign = summary.versionGaps - base.versionGaps
-            guard foreign <= 0, summary.revision == plan.revision else {
-                throw ArchiveError(
-                    .incomplete, "the change log of \(plan.backup.id.cluster)",
-                    "it does not continue the backup at revision \(base.revision): its changes belong to another "
-                        + "history of the keys",
-                    remedy: "restore the backup without later changes, or start from another backup")
+            if let doubt = replay.writers?.doubt {
+                plan.note = StateWarnings.text(of: [plan.note, doubt].compactMap(\.self))
             }
-            var noted: StatePlan = plan
-            if let doubt = writers?.doubt {
-                noted.note = StateWarnings.text(of: [plan.note, doubt].compactMap(\.self))
-            }
-            return StateFile(plan: noted, summary: summary, reportedMembers: loggedMembers ?? plan.backup.members)
+            return StateFile(
+                plan: plan,
+                summary: try replay.finish(at: path, isSnapshot: isSnapshot, etcdVersion: plan.backup.etcdVersion),
+                reportedMembers: replay.members ?? plan.backup.members)
         }
 
         func discard() {
-            if base != nil { LinkGuard.unlink(path) }
+            digest.cancel()
+            if isPlaced { LinkGuard.unlink(path) }
             draft.discard()
         }
 
-        private func verifyBackup() throws -> DatabaseSummary {
+        private func verifyBackup() async throws -> DatabaseSummary {
             guard let receiver else { throw StatePart.unknown }
             try receiver.finish()
-            let summary = try DatabaseFile(path: draft.path, isLockIgnored: true).summary(tombstones: rule)
-            try ManifestComparison(plan.backup, subject: subject).compare(BackupManifest.Content(summary))
-            try FileTree.publish(draft.path, as: path)
+            written.finish()
+            let comparison: ManifestComparison = ManifestComparison(plan.backup)
+            let summary: Result<DatabaseSummary, any Error> = Result {
+                try comparison.prove(DatabaseOutline(try DatabaseFile(path: draft.path, isLockIgnored: true)))
+            }
+            // A wrong digest explains wrong figures.
+            try comparison.compare(try await digest.value)
+            _ = try summary.get()
+            try FileTree.adopt(draft.path, as: path)
             draft.discard()
-            base = summary
-            return summary
+            isPlaced = true
+            return try summary.get()
         }
     }
 }

@@ -16,26 +16,9 @@ package enum StatePart: Sendable, Equatable {
     case end
 
     /// Passes the parts of a state to a function, in order.
-    package typealias Feed = @Sendable ((StatePart) async throws -> Void) async throws -> Void
-
-    /// A feed that is quick at first, and verifies the stored bytes before it sends them a second time.
     ///
-    /// `feed` gets whether to verify first.
-    package static func verifyingRepeats(_ feed: @escaping @Sendable (Bool) -> Feed) -> Feed {
-        let isRepeated: SharedFlag = SharedFlag()
-        return { take in
-            do {
-                try await feed(isRepeated.isSet)({ part in
-                    if case .content = part { isRepeated.set() }
-                    if case .failure = part { isRepeated.set() }
-                    try await take(part)
-                })
-            } catch let error as ArchiveError {
-                isRepeated.set()
-                throw error
-            }
-        }
-    }
+    /// If it `verifiesFirst`, it reads all stored bytes before it makes its plan, and so passes damaged objects by.
+    package typealias Feed = @Sendable (_ verifiesFirst: Bool, (StatePart) async throws -> Void) async throws -> Void
 
     /// The size of a frame's head: one byte for the kind, and four for the size of the content.
     private static let headSize: Int = 5

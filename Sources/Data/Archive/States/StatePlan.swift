@@ -14,6 +14,11 @@ package struct StatePlan: Structure {
 
     package init() {}
 
+    package init(_ backup: BackupManifest, at revision: Int64) {
+        self.backup = backup
+        self.revision = revision
+    }
+
     /// All that a user must know about the state, one sentence each; empty for an intact storage.
     package var warnings: [String] {
         [backup.doubtSentence].compactMap(\.self) + StateWarnings.sentences(in: note ?? "")

@@ -146,41 +146,34 @@ package struct StateReader: Sendable {
 
     // MARK: Segments
 
-    /// Reads segments of a listing in the given order.
-    package func segments(
-        _ names: some Sequence<LogSegmentName>, in index: SegmentIndex, of cluster: ClusterIncarnation,
-        selecting selection: LogSegment.Selection? = nil
-    ) -> SegmentReader {
-        SegmentReader(names, in: index, of: log(of: cluster), selecting: selection)
-    }
-
     /// The last change of a state; nil if the state is that of its backup.
     package func lastChange(of choice: StateChoice) async throws -> LogSegment.Entry? {
-        let route: LogRoute = choice.route
-        return try await segments(
-            route.segments.suffix(1), in: route.index, of: choice.backup.id.cluster, selecting: .times
-        )
-        .next()?.entries.last { $0.change.revision <= choice.revision }
+        try await times(in: choice.route.segments.suffix(1), of: choice).next()?.entries.last {
+            $0.change.revision <= choice.revision
+        }
     }
 
     /// Verifies the segments of a plan, and notes the first damaged one for the next plan; false if there is one.
     package mutating func verifyLog(of choice: StateChoice) async throws -> Bool {
-        let cluster: ClusterIncarnation = choice.backup.id.cluster
         do {
             try await BlockingTask.run { [self] in
-                let reader: SegmentReader = segments(
-                    choice.route.segments, in: choice.route.index, of: cluster, selecting: .times)
+                let reader: SegmentReader = times(in: choice.route.segments, of: choice)
                 var trail: WriterTrail = WriterTrail(after: choice.backup)
                 while let segment = try await reader.next() { try trail.add(segment) }
             }
             return true
         } catch let error as ArchiveError {
-            try catalog.rejectSegment(of: cluster, because: error, needsSubstitute: false)
+            try catalog.rejectSegment(of: choice.backup.id.cluster, because: error, needsSubstitute: false)
             return false
         }
     }
 
-    private func log(of cluster: ClusterIncarnation) -> ChangeLog {
+    private func times(in names: some Sequence<LogSegmentName>, of choice: StateChoice) -> SegmentReader {
+        SegmentReader(names, in: choice.route.index, of: log(of: choice.backup.id.cluster), selecting: .times)
+    }
+
+    /// The log of an incarnation, with the segments that were read so far.
+    package func log(of cluster: ClusterIncarnation) -> ChangeLog {
         var log: ChangeLog = ChangeLog(of: cluster, in: storage, keys: catalog.trust.keys)
         log.kept = kept
         return log

@@ -4,16 +4,7 @@ import Threads
 
 /// Sends a state of a cluster from a storage to the writer of a member's data or of a snapshot file.
 package struct StoredStates: Sendable {
-    /// A plan as its receiver gets it, with the reader that has made it.
-    package struct Planned: Sendable {
-        package let plan: StatePlan
-        package let choice: StateChoice
-        fileprivate let reader: StateReader
-    }
-
-    package var reader: StateReader
-    /// Whether the reader has listed the storage, so that a plan does not list it again.
-    package var isListed: Bool = false
+    package private(set) var reader: StateReader
     /// The highest revision that the record has seen.
     package var seenRevision: Int64 = 0
     /// Whether the node files of the backup follow the plan.
@@ -24,20 +15,12 @@ package struct StoredStates: Sendable {
     package var sendsNotes: Bool = true
     /// Whether a named backup is followed by all its changes.
     package var continuesBackup: Bool = false
-    /// Whether all bytes are read before the plan is made, so that a damaged backup or segment is passed by.
-    package var verifiesFirst: Bool = false
+    private var isListed: Bool = false
 
-    package var storage: any BackupStorage { reader.storage }
-    /// What the objects must prove.
-    package var trust: StorageTrust {
-        get { reader.catalog.trust }
-        set { reader.catalog.trust = newValue }
-    }
+    private var storage: any BackupStorage { reader.storage }
+    private var keys: BackupKeyring? { reader.catalog.trust.keys }
 
-    /// Opens the states of a cluster; encrypted objects need `keys`.
-    package init(of cluster: String, namespace: String, in storage: any BackupStorage, keys: BackupKeyring?) {
-        reader = StateReader(of: cluster, namespace: namespace, in: storage, trust: StorageTrust(keys: keys))
-    }
+    package init(_ reader: StateReader) { self.reader = reader }
 
     /// Lists the storage for all plans that follow.
     package mutating func list(for point: PastPoint) async throws {
@@ -48,39 +31,43 @@ package struct StoredStates: Sendable {
 
     /// Passes on the plan for a point and, unless only the plan is wanted, its data.
     package func feed(at point: PastPoint, isPlanOnly: Bool = false) -> StatePart.Feed {
-        { take in try await feed(of: try await plan(at: point), isPlanOnly: isPlanOnly)(take) }
+        { try await send(try await find(point, verifiesFirst: $0), isPlanOnly: isPlanOnly, to: $1) }
     }
 
     /// Chooses the backup and the revision of a point.
-    package func plan(at point: PastPoint) async throws -> Planned {
+    package func find(_ point: PastPoint, verifiesFirst: Bool) async throws -> StateReader.Found {
         var listed: StoredStates = self
-        if !isListed { try await listed.list(for: point) }
+        // Retention may have deleted what an earlier listing names.
+        if !isListed || verifiesFirst { try await listed.list(for: point) }
         var wish: StateWish = StateWish(point)
         wish.continuesBackup = continuesBackup
         var found: StateReader.Found = try await listed.reader.found(wish)
         while verifiesFirst, try await !verify(&found) { found = try await found.reader.found(wish) }
-        return try await BlockingTask.run { [found] in
-            Planned(plan: try await plan(of: found.choice, found.reader), choice: found.choice, reader: found.reader)
-        }
+        return found
     }
 
     /// Passes on a plan and, unless only the plan is wanted, its data.
-    package func feed(of planned: Planned, isPlanOnly: Bool) -> StatePart.Feed {
-        { take in
-            try await take(.plan(planned.plan))
-            if sendsNodeFiles {
-                let files: NodeFileObject = NodeFileObject(of: planned.plan.backup, in: storage)
-                try await take(.nodeFiles(try await files.sets(keys: trust.keys)))
-            }
-            if !isPlanOnly { try await send(planned, to: take) }
-            try await take(.end)
+    package func send(_ found: StateReader.Found, isPlanOnly: Bool, to take: (StatePart) async throws -> Void)
+        async throws
+    {
+        let backup: BackupManifest = found.choice.backup
+        try await take(.plan(try await BlockingTask.run { try await plan(of: found.choice, found.reader) }))
+        if sendsNodeFiles {
+            try await take(.nodeFiles(try await NodeFileObject(of: backup, in: storage).sets(keys: keys)))
         }
+        if !isPlanOnly {
+            try await StoredContent(manifest: backup, storage: storage, keys: keys).send {
+                try await take(.content($0))
+            }
+            try await found.choice.route.read(from: found.reader.log(of: backup.id.cluster)) {
+                try await take(.segment($0, $1))
+            }
+        }
+        try await take(.end)
     }
 
     private func plan(of choice: StateChoice, _ reader: StateReader) async throws -> StatePlan {
-        var plan: StatePlan = StatePlan()
-        plan.backup = choice.backup
-        plan.revision = choice.revision
+        var plan: StatePlan = StatePlan(choice.backup, at: choice.revision)
         plan.note = sendsNotes && !choice.notes.isEmpty ? StateWarnings.text(of: choice.notes) : nil
         plan.location = storage.address(of: try choice.backup.id.key())
         if readsTime {
@@ -111,7 +98,7 @@ package struct StoredStates: Sendable {
     private func verify(_ found: inout StateReader.Found) async throws -> Bool {
         let backup: BackupManifest = found.choice.backup
         do {
-            try await BackupArchive(storage: storage, trust: trust).verifyStoredBytes(
+            try await BackupArchive(storage: storage, trust: reader.catalog.trust).verifyStoredBytes(
                 of: backup.id, withNodeFiles: false)
         } catch let error as ArchiveError {
             try found.reader.catalog.reject(backup.id, because: error)
@@ -119,21 +106,5 @@ package struct StoredStates: Sendable {
         }
         if sendsNodeFiles { try await NodeFileObject(of: backup, in: storage).verify() }
         return try await found.reader.verifyLog(of: found.choice)
-    }
-
-    private func send(_ planned: Planned, to take: (StatePart) async throws -> Void) async throws {
-        let backup: BackupManifest = planned.choice.backup
-        let route: LogRoute = planned.choice.route
-        try await StoredContent(manifest: backup, storage: storage, keys: trust.keys).send {
-            try await take(.content($0))
-        }
-        let segments: SegmentReader = planned.reader.segments(route.segments, in: route.index, of: backup.id.cluster)
-        while let (name, bytes) = try await segments.nextBytes() { try await take(.segment(name, bytes)) }
-        guard let next = route.following,
-            let bytes = try? await planned.reader.segments([next], in: route.index, of: backup.id.cluster).nextBytes()?
-                .bytes,
-            (try? LogSegment(bytes: bytes, as: next)) != nil
-        else { return }
-        try await take(.segment(next, bytes))
     }
 }

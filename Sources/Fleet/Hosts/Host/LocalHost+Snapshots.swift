@@ -37,9 +37,9 @@ extension LocalHost {
             try await makeEmpty(directory)
             let archive = BackupArchive(
                 storage: try place.open(staging: directory, engine: engine), scratch: directory, keys: keys)
-            let fetched: (manifest: BackupManifest, DatabaseSummary) = try await archive.fetchWithSummary(
-                id, to: path, progress: progress)
-            (staged.manifest, summary) = (fetched.manifest, fetched.1)
+            let fetched: StateFile = try await archive.fetch(id, to: path, progress: progress)
+            staged.manifest = fetched.plan.backup
+            summary = fetched.summary
             staged.isKubernetes = summary?.isKubernetes
         case .member(let endpoint, let credentials, let version, let subject):
             try await makeEmpty(directory)

@@ -26,17 +26,19 @@ public final class KeyBrowser: Sendable {
     private let places = Mutex<[String: KeyPlaces]>([:])
 
     package init(
-        store: RecordStore, finder: MemberFinder, archives: PastKeys.Access, scratch: String,
+        store: RecordStore, finder: MemberFinder, archives: PastPlaces, scratch: String,
         landmarks: LandmarkBoard,
         target: @escaping @Sendable (EtcdCluster) async throws -> ClusterTarget
     ) {
         (self.store, self.finder, self.target, self.landmarks) = (store, finder, target, landmarks)
-        past = PastKeys(store: store, access: archives, scratch: scratch) { cluster in
+        var stored: PastPlaces = archives
+        stored.revision = { cluster in
             // The past is readable without the cluster.
             guard let target = try? await target(cluster) else { return nil }
             let members = await finder.members(of: target, named: cluster.displayName, timeout: .seconds(1)).members
             return await Self.revision(of: cluster, members.filter { !$0.isLearner }.compactMap(\.client))
         }
+        past = PastKeys(stored, scratch: scratch)
     }
 
     /// The latest revision of a cluster, from the first member of this cluster that answers.
