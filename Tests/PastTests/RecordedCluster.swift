@@ -1,13 +1,13 @@
 import Crypto
 import Etcd
 import Model
-import Past
 import System
 import TestSupport
 import Testing
 import Transport
 
 @testable import Archive
+@testable import Past
 
 /// A member whose backups and log a test writes by hand, with a clock that advances one second for each revision.
 struct RecordedCluster: Sendable {
@@ -75,8 +75,10 @@ struct RecordedCluster: Sendable {
     func record(
         after: Int64, through: Int64, at time: @escaping @Sendable (Int64) -> Timestamp = { Self.time(of: $0) }
     ) async throws {
+        let log = ChangeLog(of: Self.id, in: place.storage, form: form, keys: place.trust.keys)
+        let tally = try await MarkTally(beside: log, at: time(after + 1))
         let segment = try await EtcdEndpoints(client).withWatchStream { stream in
-            var writer = LogSegmentWriter(of: Self.id, clusterID: 1, after: after)
+            var writer = LogSegmentWriter(of: Self.id, clusterID: 1, after: after, stamp: nil, tally: tally)
             let watch = stream.watch(.all, from: after + 1)
             var seen = after
             while seen < through {
@@ -87,7 +89,7 @@ struct RecordedCluster: Sendable {
             }
             return writer.finished(at: time(through))
         }
-        try await ChangeLog(of: Self.id, in: place.storage, form: form).store(segment.name, segment.bytes)
+        try await log.store(segment.name, segment.bytes)
     }
 
     /// Writes a key and returns the revision.
@@ -100,6 +102,15 @@ struct RecordedCluster: Sendable {
         (query.prefix, query.limit, query.findsDeleted) = (Array(key.utf8), limit, limit > 0)
         return query
     }
+}
+
+extension PastPlace {
+    init(_ cluster: ClusterIncarnation, in storage: any BackupStorage, keys: BackupKeyring?) {
+        self.init(cluster, in: storage, trust: StorageTrust(keys: keys))
+    }
+
+    var storage: any BackupStorage { reader.storage }
+    var trust: StorageTrust { reader.catalog.trust }
 }
 
 /// Expects a refusal with some words in its message.

@@ -50,7 +50,7 @@ struct TamperedStorageTests {
                     if round == 0 { #expect(answer.warning.isEmpty, "\(context) \(answer.warning)") }
                     if !isOwn {
                         let isNamed = answer.warning.contains("authenticate")
-                        #expect(isNamed || vault.hasLostWithdrawal(files), "\(context) \(answer.warning)")
+                        #expect(isNamed, "\(context) \(answer.warning)")
                     } else if answer.revision != wanted {
                         let isTakenBack = isLatest && !vault.hasObjects(after: answer.revision, in: files)
                         #expect(!answer.warning.isEmpty || isTakenBack, "\(context): revision \(answer.revision)")
@@ -61,22 +61,39 @@ struct TamperedStorageTests {
         }
     }
 
+    @Test("Withdrawn data that has lost its marks and all later backups is named, as long as one later segment is left")
+    func lostWithdrawal() async throws {
+        try await RecordedCluster.run(isSealed: true) { cluster in
+            let vault = try await TamperedVault(of: cluster)
+            let earlier = vault.files.filter { !$0.key.contains("-r22-") && !$0.key.contains("-r34-") }
+            let unmarked = earlier.filter { !$0.key.contains("withdrawn") }
+            let point = PastPoint(revision: 18)
+            for way in Way.allCases {
+                try vault.store(earlier)
+                let marked = try #require(try await take(way, to: point, cluster))
+                #expect(
+                    marked.keys == vault.states[18] && !marked.warning.contains("lacks"), "\(way) \(marked.warning)")
+                for lost in [[], ["log/0000000000000000037"], ["log/000000000000000002", "log/0000000000000000031"]] {
+                    try vault.store(unmarked.filter { !lost.contains(where: $0.key.hasPrefix) })
+                    let answer = try #require(try await take(way, to: point, cluster))
+                    #expect(answer.keys != vault.states[18], "\(way)")
+                    #expect(answer.warning.contains("lacks 4 of the 4 marks"), "\(way) \(answer.warning)")
+                }
+            }
+        }
+    }
+
     /// The answer of a way back; nil if it refuses.
     private func take(_ way: Way, to point: PastPoint, _ cluster: RecordedCluster) async throws -> Answer? {
         let path = "\(cluster.directory)/state.db"
         defer { removeTree(path) }
         let storage = cluster.place.storage
         let keys = cluster.place.trust.keys
-        let states = StoredStates(of: "orders", namespace: "default", in: storage, keys: keys)
+        let states = StoredStates(cluster.place.reader)
         do {
             switch way {
             case .file:
-                let feed = StatePart.verifyingRepeats { verifies in
-                    var states = states
-                    states.verifiesFirst = verifies
-                    return states.feed(at: point)
-                }
-                let state = try await StateFile.write(feed, to: path, isSnapshot: false)
+                let state = try await StateFile.write(states.feed(at: point), to: path, isSnapshot: false)
                 return try answer(in: path, state.plan.warnings.joined())
             case .cluster:
                 var reader = states.reader

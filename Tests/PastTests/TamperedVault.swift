@@ -101,13 +101,6 @@ struct TamperedVault {
         }
     }
 
-    /// Whether all backups since the withdrawal are lost, and one of its proofs too.
-    func hasLostWithdrawal(_ present: Files) -> Bool {
-        let manifests = ([22, 34] as [Int64]).map { "\(Self.name($0))/manifest.json" }
-        return manifests.allSatisfy { present[$0] != files[$0] }
-            && files.keys.contains { $0.contains("withdrawn") && present[$0] == nil }
-    }
-
     /// Makes one change, and describes it.
     func tamper(_ files: inout Files, _ random: inout SeededRandom) throws -> String {
         func pick(_ names: some Sequence<String>) -> String { names.sorted().randomElement(using: &random) ?? "none" }

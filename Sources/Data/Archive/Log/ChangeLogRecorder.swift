@@ -103,7 +103,7 @@ public struct ChangeLogRecorder: Sendable {
         )
         let pending = PendingSegment(
             of: log.cluster, clusterID: clusterID, after: revision, knownAt: knownAt, limit: options.segmentSize,
-            stamp: log.stamp)
+            stamp: log.stamp, tally: log.tally)
         unstored.follow(pending)
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask {
@@ -140,7 +140,7 @@ public struct ChangeLogRecorder: Sendable {
         if let last = try? await LogEnd(of: log, at: after).lastWrite { try await confirm(last) }
         let caughtUp: LogSegmentWriter.CatchUp = LogSegmentWriter.CatchUp(notBefore: notBefore)
         var writer: LogSegmentWriter = LogSegmentWriter(
-            of: log.cluster, clusterID: clusterID, after: after, stamp: log.stamp)
+            of: log.cluster, clusterID: clusterID, after: after, stamp: log.stamp, tally: log.tally)
         try await ChangeFeed.with(members, after: after, care: options.care) { feed in
             while writer.through < through {
                 let batch: ChangeBatch = try own(try await feed.next())
@@ -153,7 +153,8 @@ public struct ChangeLogRecorder: Sendable {
                 guard writer.through == through || writer.byteCount >= options.segmentSize else { continue }
                 let (name, bytes) = writer.finished(at: notAfter)
                 try await log.store(name, bytes)
-                writer = LogSegmentWriter(of: log.cluster, clusterID: clusterID, after: name.through, stamp: log.stamp)
+                writer = LogSegmentWriter(
+                    of: log.cluster, clusterID: clusterID, after: name.through, stamp: log.stamp, tally: log.tally)
             }
         }
     }

@@ -74,9 +74,9 @@ package struct StateReader: Sendable {
         let reader: BackupManifestReader = BackupManifestReader(storage: storage, trust: catalog.trust, memory: memory)
         catalog.listing = try await BlockingTask.run { try await reader.completing(objects, only: manifests) }
         for cluster in Set(catalog.listing.manifests.map(\.id.cluster)) {
-            let writers: FolderWriters = await FolderWriters(
-                of: cluster, in: catalog.listing, storage, record: catalog.record)
-            catalog.writers[cluster] = writers
+            let listing: BackupListing = catalog.listing
+            catalog.writers[cluster] = await FolderWriters(of: cluster, in: listing, storage, record: catalog.record)
+            catalog.lostMarks[cluster] = try await MarkTally.doubt(about: listing, of: log(of: cluster))
         }
     }
 

@@ -18,7 +18,8 @@ struct WithdrawalMarks {
 
     /// The marks that the storage has, by their paths below the incarnation.
     private(set) var present: Set<String> = []
-    private var proven: Set<String> = []
+    /// The marks that have a proof or are listed, also if they were removed.
+    private(set) var proven: Set<String> = []
 
     /// Judges the marks among some objects; `listed` are those that authenticated manifests name.
     init(among objects: some Sequence<ObjectKey>, listed: Set<String>, keys: BackupKeyring?) {
