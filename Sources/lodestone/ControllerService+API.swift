@@ -83,10 +83,11 @@ extension ControllerService {
         options.keys.changes = { query throws(KeyReadingError) in try await current.keys.past.changes(query) }
         options.restores = KeyRestores { order throws(KeyReadingError) in
             try await current.restorer.answer(
-                order.request, cluster: order.cluster, in: order.namespace, for: order.user)
+                order.request, in: KeyQuery(of: order.cluster, in: order.namespace), for: order.user)
         } read: { order, limit throws(KeyReadingError) in
             let found = try await current.restorer.selection(
-                of: order.request, at: order.request.point, cluster: order.cluster, in: order.namespace, limit: limit)
+                of: order.request, at: order.request.point, in: KeyQuery(of: order.cluster, in: order.namespace),
+                limit: limit)
             return (found.source, found.keys)
         }
         options.hosts = HostAdmission(machines)

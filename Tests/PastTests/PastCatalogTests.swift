@@ -1,7 +1,7 @@
-import Archive
 import Model
 import Testing
 
+@testable import Archive
 @testable import Past
 
 /// Which backup gives a state.
@@ -26,20 +26,22 @@ struct PastCatalogTests {
         arguments: [(17, nil), (18, "doubted"), (19, "sound"), (21, nil)] as [(Int64, String?)])
     func holder(revision: Int64, expected: String?) {
         let catalog = PastCatalog(
-            backups: [Self.backup("doubted", 20, at: 1, doubt: "accused"), Self.backup("sound", 21, at: 2)],
-            segments: [])
+            backups: [Self.backup("doubted", 20, at: 1, doubt: "accused"), Self.backup("sound", 21, at: 2)])
         #expect(catalog.holder(of: revision)?.name == expected)
     }
 
     @Test("After a replacement of the data, no backup is continued with the changes of the other history")
-    func replaced() {
+    func replaced() throws {
         let backups = [
             Self.backup("former", 10, at: 1), Self.backup("replaced", 5, at: 2, formerLog: 20),
             Self.backup("later", 25, at: 3),
         ]
-        let catalog = PastCatalog(
-            backups: backups, segments: [LogSegmentName(after: 4, through: 20), LogSegmentName(after: 20, through: 30)])
-        #expect(backups.map(catalog.revisions(from:)) == [8...20, 5...5, 23...30])
+        var index = SegmentIndex()
+        for name in [LogSegmentName(after: 4, through: 20), LogSegmentName(after: 20, through: 30)] {
+            index.add(name, StoredObject(key: try ObjectKey(["log", "\(name)"]), byteCount: 1, modified: .now))
+        }
+        let catalog = PastCatalog(backups: backups, index: index)
+        #expect(backups.map(catalog.revisions(from:)).map { $0.after + 1...$0.through } == [8...20, 5...5, 23...30])
         #expect([4, 9, 21, 23].map { catalog.holder(of: $0)?.name } == [nil, "former", nil, "later"])
         #expect(catalog.coverage == "revisions 5, 8 to 20, 23 to 30")
         #expect(backups.map { catalog.isReplaced(after: $0, through: backups[2]) } == [true, false, false])

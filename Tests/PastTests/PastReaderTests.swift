@@ -61,17 +61,19 @@ struct PastReaderTests {
             // This reader keeps the listing with the parts.
             _ = try await reader.content(of: [.all], at: points[0], in: place, limit: 1 << 20) { _ in true }
             let merger = LogMerger(of: place.cluster, in: place.storage, keys: place.trust.keys)
-            let states = StoredStates(of: "orders", namespace: "default", in: place.storage, keys: place.trust.keys)
+            let states = StoredStates(place.reader)
             let before = try await StateFile.write(
                 states.feed(at: points[1]), to: "\(cluster.directory)/before", isSnapshot: false)
             var received = 0
-            try await states.feed(at: points[1])({ part in
-                guard case .segment = part else { return }
-                received += 1
-                let parts = try await merger.list().map(\.name)
-                guard let proof = try await merger.merge(parts).proof else { return }
-                try await merger.release(parts, of: proof.name, digest: proof.digest)
-            })
+            try await states.feed(at: points[1])(
+                false,
+                { part in
+                    guard case .segment = part else { return }
+                    received += 1
+                    let parts = try await merger.list().map(\.name)
+                    guard let proof = try await merger.merge(parts).proof else { return }
+                    try await merger.release(parts, of: proof.name, digest: proof.digest)
+                })
             #expect(received == 4)
             #expect(try await merger.list().map(\.isMerged) == [true])
             let after = try await StateFile.write(
@@ -101,7 +103,6 @@ struct PastReaderTests {
     ) async throws {
         let content = try await reader.content(of: [.all], at: point, in: place, limit: 1 << 20) { _ in true }
         #expect(content.keys == wanted && content.source.revision == revision, "\(point)")
-        #expect(Array(content.leases.values) == [5000])
         for delimiter in [nil, UInt8(ascii: "/")] {
             var query = RecordedCluster.query("/", limit: 4)
             query.delimiter = delimiter

@@ -60,13 +60,9 @@ struct WaysBackTests {
         defer { unlink(path) }
         switch way {
         case .file:
-            let feed = StatePart.verifyingRepeats { verifies in
-                var states = StoredStates(of: id.name, namespace: id.namespace, in: storage, keys: nil)
-                states.verifiesFirst = verifies
-                states.readsTime = true
-                return states.feed(at: point)
-            }
-            let file = try await StateFile.write(feed, to: path, isSnapshot: false)
+            var states = StoredStates(PastPlace(id, in: storage, keys: nil).reader)
+            states.readsTime = true
+            let file = try await StateFile.write(states.feed(at: point), to: path, isSnapshot: false)
             return (file.summary.revision, file.plan.warnings)
         case .keys:
             var place = PastPlace(id, in: storage, keys: nil)

@@ -9,9 +9,7 @@ extension RestoreCommand {
     struct LocalSnapshot: Sendable {
         let plain: PlainSnapshot
         let spec: SentSnapshotSpec
-        /// The version of its cluster, such as `3.5.0`; nil if the file does not contain it.
-        let clusterVersion: EtcdVersion?
-        let isKubernetes: Bool
+        let summary: DatabaseSummary
     }
 
     /// The size of one request; the controller accepts at most 4 MiB.
@@ -32,9 +30,7 @@ extension RestoreCommand {
         spec.name = file == "-" ? "stdin" : file.split(separator: "/").last.map(String.init) ?? file
         spec.size = Int64(plain.byteCount)
         spec.sha256 = plain.sha256
-        return LocalSnapshot(
-            plain: plain, spec: spec, clusterVersion: summary.clusterVersion.flatMap { EtcdVersion($0) },
-            isKubernetes: summary.isKubernetes)
+        return LocalSnapshot(plain: plain, spec: spec, summary: summary)
     }
 
     /// The installed version that fits the data best: the newest patch release of its minor version, else the next newer
@@ -53,8 +49,9 @@ extension RestoreCommand {
     func chosenVersion(for snapshot: LocalSnapshot, _ connection: Connection) async throws -> String {
         if let version { return version }
         let installed = try await connection.client.etcdVersions()
-        if let version = Self.fittingVersion(for: snapshot.clusterVersion, among: installed) { return version }
-        let old = snapshot.clusterVersion.map { "etcd \($0.major).\($0.minor) or newer" } ?? "etcd"
+        let own: EtcdVersion? = snapshot.summary.clusterVersion.flatMap { EtcdVersion($0) }
+        if let version = Self.fittingVersion(for: own, among: installed) { return version }
+        let old = own.map { "etcd \($0.major).\($0.minor) or newer" } ?? "etcd"
         throw CommandFailure(
             "\(snapshot.spec.name) needs \(old), which is not installed on the controller's machine (installed: "
                 + "\(installed.isEmpty ? "none" : installed.joined(separator: ", "))); install it in a directory of "

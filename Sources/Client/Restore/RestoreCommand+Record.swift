@@ -1,3 +1,4 @@
+import Etcd
 import Model
 
 /// Makes the record of the new cluster.
@@ -18,7 +19,8 @@ extension RestoreCommand {
         restore.time = time
         restore.revisionBump = revisionBump.map { Int64($0) }
         if let local {
-            let raise = RevisionRaise(mayBeBehind: true, keepsEndpoints: false, isKubernetes: local.isKubernetes)
+            let raise = RevisionRaise(
+                mayBeBehind: true, keepsEndpoints: false, isKubernetes: local.summary.isKubernetes)
             restore.revisionBump = restore.revisionBump ?? raise.amount
             restore.snapshot = local.spec
             record.spec.version = try await chosenVersion(for: local, connection)

@@ -226,12 +226,13 @@ struct RestoreMemberCommand: Command {
         try LinkGuard.require(target)
         guard !isDryRun else { return try await preview(feed, listed, record, as: member, session) }
         let directory = try DataDirectory(target, owner: owner, server: server(in: session))
-        let (plan, summary, backup) = try await fetch(feed, to: "\(directory.draft)/snap/db", session)
+        let state: StateFile = try await fetch(feed, to: "\(directory.draft)/snap/db", session)
+        let (plan, backup) = (state.plan, BackupMembers(of: state))
         let (members, name) = try await BlockingTask.run {
             try choose(among: backup, listed: listed, record, in: directory.path, for: plan)
         }
         let restore = MemberRestore(
-            summary: summary, source: ClusterID(text: plan.backup.cluster.id) ?? 0, members: members,
+            summary: state.summary, source: ClusterID(text: plan.backup.cluster.id) ?? 0, members: members,
             name: name,
             joined: revisionBump == nil ? record : nil)
         let applied: UInt64 = try DatabaseFile(path: "\(directory.draft)/snap/db").storedMembers().index
@@ -388,27 +389,21 @@ struct RestoreMemberCommand: Command {
     }
 
     /// Writes and verifies the database.
-    private func fetch(
-        _ feed: StatePart.Feed?, to path: String, _ session: Session
-    ) async throws -> (StatePlan, DatabaseSummary, BackupMembers) {
+    private func fetch(_ feed: StatePart.Feed?, to path: String, _ session: Session) async throws -> StateFile {
         guard let feed else {
-            let (plain, plan, summary) = try await readFile(session)
+            let (plain, state) = try await readFile(session)
             try await plain.write(to: path)
-            let members: BackupMembers = BackupMembers(
-                reported: plan.backup.members, isOfBackup: true, stored: summary.membership,
-                etcdVersion: plan.backup.etcdVersion)
-            return (plan, summary, members)
+            return state
         }
         let line = Mutex(RestoreProgressLine(console: session.console))
         // Progress that cannot be shown does not stop a restore.
         defer { line.withLock { try? $0.finish() } }
-        let state = try await StateFile.write(feed, to: path, isSnapshot: false) { written, size in
+        return try await StateFile.write(feed, to: path, isSnapshot: false) { written, size in
             line.withLock { try? $0.show("Fetching", Int64(written * 100 / max(1, size)), "the backup") }
         }
-        return (state.plan, state.summary, BackupMembers(of: state))
     }
 
-    private func readFile(_ session: Session) async throws -> (PlainSnapshot, StatePlan, DatabaseSummary) {
+    private func readFile(_ session: Session) async throws -> (PlainSnapshot, StateFile) {
         let file = try await source.reading.open(location ?? "", in: session)
         let plain = try await PlainSnapshot(file, scratch: session.path(source.reading.scratch))
         if plain.isOfMember {
@@ -416,7 +411,7 @@ struct RestoreMemberCommand: Command {
         }
         let summary =
             file.manifest == nil ? try await BlockingTask.run { try file.database.summary() } : try await file.prove()
-        return (plain, StatePlan(file.manifest ?? BackupManifest(), at: summary.revision), summary)
+        return (plain, StateFile(of: file.manifest ?? BackupManifest(), summary))
     }
 
     private func preview(
@@ -430,9 +425,9 @@ struct RestoreMemberCommand: Command {
         if let feed {
             plan = try await StateFile.head(of: feed).plan
         } else {
-            let file: (PlainSnapshot, StatePlan, DatabaseSummary) = try await readFile(session)
-            plan = file.1
-            stored = file.2.membership
+            let (_, file) = try await readFile(session)
+            plan = file.plan
+            stored = file.summary.membership
         }
         var members: [EtcdMember] = listed
         if !listed.isEmpty || stored != nil || plan.backup.members != nil {

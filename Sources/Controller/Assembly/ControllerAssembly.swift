@@ -343,7 +343,9 @@ public struct ControllerAssembly: Sendable {
     package var kubernetesProbe: KubernetesProbe { KubernetesProbe(access: access) }
 
     var restoreSources: RestoreSources {
-        RestoreSources(store: store, access: access, reach: reach, archives: archives, events: events, looks: looks)
+        RestoreSources(
+            store: store, access: access, reach: reach, archives: archives, places: pastPlaces, events: events,
+            looks: looks)
     }
 
     // MARK: Backups
@@ -482,7 +484,6 @@ public struct ControllerAssembly: Sendable {
             let secrets = backup.map { access.secrets(of: $0) } ?? access.secrets(of: cluster)
             return try await archives.storage(storage, with: secrets)
         }
-        places.keyring = { [store] in try await BackupKeys(store: store).keyring($0, in: $1) }
         places.trust = { [store] in try await ClusterKeyring(store: store).trust(of: $0, in: $1, and: $2) }
         return places
     }

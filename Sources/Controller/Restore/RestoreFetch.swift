@@ -47,15 +47,13 @@ struct RestoreFetch {
                 }
                 return result
             } catch let error as ArchiveError {
-                if isFetched {
-                    try await look.passSegment(because: error)
-                } else {
-                    try await look.passBackup(because: error)
-                }
+                try await look.pass(error, isFetched: isFetched)
             }
         }
     }
 
+    /// The raise that the record asks for.
+    private var revisionBump: Int64 { cluster.spec.restore?.revisionBump ?? 0 }
     /// The part of the phase that fetches the backup.
     private var share: Double { cluster.spec.restore?.isRewritten ?? false ? 0.4 : 0.7 }
 
@@ -80,7 +78,8 @@ struct RestoreFetch {
     private func replay(_ look: RestoreLook, on staged: StagedSnapshot, in place: StoragePlace) async throws
         -> RestoreResult
     {
-        guard let manifest = staged.manifest, let wish = cluster.spec.restore else { return RestoreResult() }
+        let wish: ClusterRestore = cluster.spec.restore ?? ClusterRestore()
+        let manifest: BackupManifest = look.choice.backup
         let revision: Int64 = look.choice.revision
         var changes: SnapshotChanges = SnapshotChanges(
             of: manifest.id.cluster, in: place, keys: look.keys, through: revision,
@@ -95,7 +94,7 @@ struct RestoreFetch {
                 report(share + (1 - share) * part, "replaying the change log")
             }
         }
-        var chosen: ChosenBackup = look.chosen
+        var chosen: ClusterRestoreStatus = look.chosen
         if let doubt = replayed?.doubt { chosen.warnings.append(doubt) }
         // The changes are replayed first: they can bring the first keys of Kubernetes, and a raise would compact the
         // versions by which changes of another history are recognized.
@@ -133,7 +132,7 @@ struct RestoreFetch {
             .sent(
                 SnapshotSource.SentFile(
                     name: snapshot.title, sha256: snapshot.sha256, etcdVersion: version,
-                    revisionBump: cluster.spec.restore?.revisionBump ?? 0)), for: cluster)
+                    revisionBump: revisionBump)), for: cluster)
         if let old = staged.clusterVersion.flatMap({ EtcdVersion($0) }), let new = EtcdVersion(version),
             (new.major, new.minor) < (old.major, old.minor)
         {
@@ -152,7 +151,7 @@ struct RestoreFetch {
     private func stageEmpty() async throws -> RestoreResult {
         let version = try await local.hosts.version(for: cluster)
         let staged = try await local.staging.stageEmpty(
-            for: cluster, etcdVersion: version, bumpedBy: cluster.spec.restore?.revisionBump ?? 0,
+            for: cluster, etcdVersion: version, bumpedBy: revisionBump,
             scratch: sources.archives.scratchDirectory)
         return RestoreResult(
             seed: DataFigures(staged.figures, etcdVersion: version), replayed: DataFigures(staged.bumped))
@@ -168,7 +167,7 @@ struct RestoreFetch {
         report(0, "applying the write-ahead log to a copy of the data of \(choice.name), and making a snapshot")
         try await local.executor.perform(.removeStaging, for: cluster)
         let (snapshot, bumped, version) = try await local.remains.extract(
-            member, of: cluster, bumpedBy: cluster.spec.restore?.revisionBump ?? 0)
+            member, of: cluster, bumpedBy: revisionBump)
         let content = snapshot.content
         guard content.revision == choice.revision, content.hashKV == choice.hashKV else {
             throw RestoreFailure(

@@ -10,14 +10,15 @@ struct RestoreLook: Sendable {
         var storage: BackupStorageSpec
         /// The name of the storage among the copies; nil for the storage that the record names.
         var copy: String?
-        var namespace: String
-        var name: String
-        var incarnation: String?
+        /// The cluster of the backups, with its namespace.
+        var owner: BackedUpCluster
         /// The name of a backup in the storage; nil leaves the choice to the plan.
         var backup: String?
         var encryption: BackupEncryption?
         /// The SHA-256 that the record of the named backup has; nil without a record.
         var sha256: String?
+
+        var namespace: String { owner.namespace ?? "" }
     }
 
     /// The parts of a record on which its plan depends.
@@ -52,7 +53,7 @@ struct RestoreLook: Sendable {
         var wish: StateWish = StateWish(
             PastPoint(
                 time: order.restore?.time, revision: order.restore?.revision, backup: source.backup,
-                incarnation: source.incarnation))
+                incarnation: source.owner.incarnation))
         wish.continuesBackup = order.restore?.latest ?? false
         // A trial restore tests one backup.
         wish.insists = cluster.isDrill
@@ -65,13 +66,12 @@ struct RestoreLook: Sendable {
             throw RestoreFailure("BackupMissing", error.description, .over)
         }
         do {
+            let named: BackupManifest? = try reader.catalog.backup(namedIn: wish.point)
             // A recovery has shown its user the revision up to which the log has no gap.
-            if let approved = order.approved, let named = try reader.catalog.backup(namedIn: wish.point) {
+            if let approved = order.approved, let named {
                 wish.point.revision = max(approved, reader.catalog.reach(behind: named))
             }
-            if let known = source.sha256, let named = try reader.catalog.backup(namedIn: wish.point),
-                named.file.sha256 != known
-            {
+            if let known = source.sha256, let named, named.file.sha256 != known {
                 try reader.catalog.reject(
                     named.id,
                     because: ArchiveError(.contradiction, named.id.description, "its record has another SHA-256"))
@@ -86,42 +86,35 @@ struct RestoreLook: Sendable {
     }
 
     /// The plan as the status shows it.
-    var chosen: ChosenBackup {
-        var owner: BackedUpCluster = BackedUpCluster()
-        owner.namespace = source.namespace
-        owner.name = source.name
-        owner.incarnation = choice.backup.cluster.incarnation
-        var backup: ChosenBackup = ChosenBackup(
-            name: choice.backup.name, owner: owner, storage: source.storage, encryption: source.encryption,
-            figures: DataFigures(choice.backup))
-        backup.copy = source.copy ?? ""
-        backup.warnings = choice.warnings
-        return backup
+    var chosen: ClusterRestoreStatus {
+        var status: ClusterRestoreStatus = ClusterRestoreStatus()
+        status.storage = source.storage
+        status.copy = source.copy ?? ""
+        status.cluster = source.owner
+        status.cluster?.incarnation = choice.backup.cluster.incarnation
+        status.backup = choice.backup.name
+        status.encryption = source.encryption
+        status.figures = DataFigures(choice.backup)
+        status.warnings = choice.warnings
+        return status
     }
 
-    /// Makes the next plan after the bytes of the backup have turned out to be bad.
+    /// Makes the next plan after the backup has turned out to be bad or, once it `isFetched`, its replay.
     ///
-    /// - Throws: The error, if no other backup may be tried; `RestoreFailure` if none gives the state.
-    mutating func passBackup(because error: ArchiveError) async throws {
-        guard wish.target != nil, !wish.insists else { throw error }
-        try found.reader.catalog.reject(choice.backup.id, because: error)
-        try await planAgain()
-    }
-
-    /// The same after a replay has failed; the error of another machine does not say which segment is damaged.
-    mutating func passSegment(because error: ArchiveError) async throws {
-        if error.code == .incomplete { throw RestoreFailure("NotRecoverable", "\(error)", .over) }
-        guard error.code == .contradiction else { throw error }
-        let cluster: ClusterIncarnation = choice.backup.id.cluster
-        if error.segment != nil {
-            try found.reader.catalog.rejectSegment(of: cluster, because: error, needsSubstitute: false)
-        } else if try await found.reader.verifyLog(of: choice) {
-            throw RestoreFailure(damagedLog: error)
+    /// - Throws: The error, if nothing else may be tried; `RestoreFailure` if nothing else gives the state.
+    mutating func pass(_ error: ArchiveError, isFetched: Bool) async throws {
+        switch error.code {
+        case _ where !isFetched:
+            guard wish.target != nil, !wish.insists else { throw error }
+            try found.reader.catalog.reject(choice.backup.id, because: error)
+        case .incomplete: throw RestoreFailure("NotRecoverable", "\(error)", .over)
+        case .contradiction where error.segment != nil:
+            try found.reader.catalog.rejectSegment(of: choice.backup.id.cluster, because: error, needsSubstitute: false)
+        case .contradiction:
+            // The error of another machine does not say which segment is damaged.
+            if try await found.reader.verifyLog(of: choice) { throw RestoreFailure(damagedLog: error) }
+        default: throw error
         }
-        try await planAgain()
-    }
-
-    private mutating func planAgain() async throws {
         do {
             found = try await found.reader.found(wish)
         } catch let error as ArchiveError {
@@ -131,21 +124,14 @@ struct RestoreLook: Sendable {
 }
 
 extension RestoreLook.Source {
-    init(_ backup: EtcdBackup, in storage: BackupStorageSpec, copy: String?) {
-        self.init(
-            storage: storage, copy: copy, namespace: backup.metadata.namespace, name: backup.spec.clusterRef.name,
-            incarnation: backup.status.incarnation, backup: backup.storedName, encryption: backup.status.encryption,
-            sha256: backup.status.sha256.isEmpty ? nil : backup.status.sha256)
-    }
-
     /// The source that a status has stored, which needs no record of a backup any more; nil if it has none.
     init?(_ status: ClusterRestoreStatus, of cluster: EtcdCluster) {
-        guard let storage = status.storage, let owner = status.cluster, let namespace = owner.namespace else {
+        guard let storage = status.storage, let owner = status.cluster, owner.namespace != nil else {
             return nil
         }
         let isNamed: Bool = cluster.spec.restore?.backupRef != nil || cluster.spec.restore?.backup != nil
         self.init(
-            storage: storage, copy: status.copy.isEmpty ? nil : status.copy, namespace: namespace, name: owner.name,
-            incarnation: owner.incarnation, backup: isNamed ? status.backup : nil, encryption: status.encryption)
+            storage: storage, copy: status.copy.isEmpty ? nil : status.copy, owner: owner,
+            backup: isNamed ? status.backup : nil, encryption: status.encryption)
     }
 }

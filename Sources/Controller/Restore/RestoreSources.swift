@@ -2,7 +2,9 @@ import Admission
 import Archive
 import ControllerRuntime
 import Model
+import Past
 import Plans
+import Services
 import Store
 
 /// Finds the storages that a record names, and makes the plan of its restore in them.
@@ -34,6 +36,7 @@ struct RestoreSources: Sendable {
     @Box var access: ClusterAccess
     let reach: ReachControl
     @Box var archives: BackupArchives
+    let places: PastPlaces
     let events: EventRecorder
     let looks: JobBoard<Never, RestoreLook>
 
@@ -74,9 +77,8 @@ struct RestoreSources: Sendable {
                 if let known, known.source.copy == copy?.name { return try await body(known) }
                 let stored: Source? = status.flatMap { $0.copy == copy?.name ?? "" ? Source($0, of: cluster) : nil }
                 let source: Source = if let stored { stored } else { try await find(for: cluster, in: copy) }
-                let trust: StorageTrust = try await trust(of: source, for: cluster)
-                let look: RestoreLook = try await RestoreLook(
-                    for: cluster, in: source, with: try await reader(of: source, trust: trust, for: cluster))
+                let look = try await RestoreLook(
+                    for: cluster, in: source, with: try await reader(of: source, for: cluster))
                 if copy == nil, source.backup == nil, cluster.spec.restore?.latest == true {
                     try copies.requireLatest(look.choice.revision, of: look.choice.backup.id.cluster)
                 }
@@ -90,26 +92,17 @@ struct RestoreSources: Sendable {
         }
     }
 
-    /// The last revision that a backup of a cluster restores: in the first storage that has it, or a later one in a copy.
-    func lastRevision(of backup: EtcdBackup, for cluster: EtcdCluster) async throws -> Int64? {
-        guard let first = backup.status.storage else { return nil }
-        let storages: CopyFallback = try await copies(of: cluster, besides: first, for: cluster)
-        let trust: StorageTrust = try await ClusterKeyring(store: store).trust(
-            of: cluster.metadata.name, in: cluster.metadata.namespace, and: backup.status.encryption)
+    /// The last revision that a backup restores: in the first storage that has it, or a later one in a copy.
+    func lastRevision(of backup: EtcdBackup, for cluster: EtcdCluster) async throws -> Int64 {
         var wish: StateWish = StateWish(PastPoint(backup: backup.storedName, incarnation: backup.status.incarnation))
         wish.continuesBackup = true
         func reach(above known: Int64) async throws -> Int64 {
-            try await storages.read { copy in
-                if copy == nil, backup.status.phase == .lost {
-                    throw RestoreFailure("BackupUnusable", "it is lost", .over)
-                }
-                let source: Source = Source(backup, in: copy?.storage ?? first, copy: copy?.name)
-                var reader: StateReader = try await reader(of: source, trust: trust, for: cluster)
+            let point: PastPoint = PastPoint(backup: backup.metadata.name)
+            return try await places.read(cluster.metadata.name, in: cluster.metadata.namespace, at: point) { place, _ in
+                var reader: StateReader = place.reader
                 try await reader.list(for: wish)
                 let reach: Int64 = try reader.catalog.backup(namedIn: wish.point).map(reader.catalog.reach) ?? .min
-                guard reach > known else {
-                    throw RestoreFailure("NotRecoverable", "it ends at revision \(reach)", .over)
-                }
+                guard reach > known else { throw RestoreFailure("NotRecoverable", "it ends at \(reach)", .over) }
                 return reach
             }
         }
@@ -120,33 +113,31 @@ struct RestoreSources: Sendable {
     }
 
     /// Opens a storage, with what the records of the source know about it.
-    private func reader(of source: Source, trust: StorageTrust, for cluster: EtcdCluster) async throws -> StateReader {
+    private func reader(of source: Source, for cluster: EtcdCluster) async throws -> StateReader {
+        let owner: EtcdCluster? = try await owner(of: source, for: cluster)
+        let trust: StorageTrust = try await trust(of: source, owner, for: cluster)
         let storage: any BackupStorage = try await archives.storage(source.storage, with: access.secrets(of: cluster))
-        var reader: StateReader = StateReader(of: source.name, namespace: source.namespace, in: storage, trust: trust)
+        var reader: StateReader = StateReader(
+            of: source.owner.name, namespace: source.namespace, in: storage, trust: trust)
         reader.memory = archives.memory(of: storage)
         reader.catalog.copy = source.copy
-        guard let owner = try await owner(of: source, for: cluster) else { return reader }
+        guard let owner else { return reader }
         let records: [EtcdBackup] = try await store.list(
-            EtcdBackup.self, in: source.namespace, labels: [EtcdCluster.label: source.name])
+            EtcdBackup.self, in: source.namespace, labels: [EtcdCluster.label: source.owner.name])
         reader.catalog.consult(owner, records, about: source.storage)
         return reader
     }
 
     /// What the objects must prove; the change log, and other backups, may need those of other Secrets of the same cluster.
-    private func trust(of source: Source, for cluster: EtcdCluster) async throws -> StorageTrust {
+    private func trust(of source: Source, _ owner: EtcdCluster?, for cluster: EtcdCluster) async throws -> StorageTrust
+    {
         let namespace: String = cluster.metadata.namespace
-        let own: BackupKeyring?
-        do {
-            own = try await BackupKeys(store: store).keyring(source.encryption, in: namespace)
-        } catch {
-            throw RestoreFailure(error)
-        }
+        let own: BackupKeyring? = try await BackupKeys(store: store).keyring(source.encryption, in: namespace)
         guard source.namespace == namespace else { return StorageTrust(keys: own) }
         var trust: StorageTrust = try await ClusterKeyring(store: store).trust(
-            of: source.name, in: namespace, and: source.encryption)
+            of: source.owner.name, in: namespace, and: source.encryption)
         let wish: ClusterRestore? = cluster.spec.restore
         let readsLog: Bool = wish?.latest == true || wish?.revision != nil || wish?.time != nil
-        let owner: EtcdCluster? = try await owner(of: source, for: cluster)
         if !readsLog || owner == nil { trust.keys = own }
         // Only a policy shows that encryption is off; a key that the restore names must otherwise prove all.
         if source.encryption != nil, owner?.spec.backup == nil { trust.allowsUnencrypted = false }
@@ -155,7 +146,7 @@ struct RestoreSources: Sendable {
 
     /// The record of the cluster that has made the backups; a new cluster with the same name is not that one.
     private func owner(of source: Source, for cluster: EtcdCluster) async throws -> EtcdCluster? {
-        let found: EtcdCluster? = try await store.find(EtcdCluster.self, named: source.name, in: source.namespace)
+        let found: EtcdCluster? = try await store.find(EtcdCluster.self, named: source.owner.name, in: source.namespace)
         let isNew: Bool =
             found?.metadata.uid == cluster.metadata.uid && found?.status.backup?.lastBackup.isEmpty != false
         return isNew ? nil : found
@@ -181,16 +172,10 @@ struct RestoreSources: Sendable {
         else { return none }
         try await reach.require(cluster)
         do {
-            return try await copies(of: owner, besides: first, for: cluster)
+            try await reach.require(owner)
         } catch is AccessProblem {
             return none
         }
-    }
-
-    private func copies(of owner: EtcdCluster, besides first: BackupStorageSpec, for cluster: EtcdCluster) async throws
-        -> CopyFallback
-    {
-        try await reach.require(owner)
         return CopyFallback(of: owner) {
             try await archives.storage($0?.storage ?? first, with: access.secrets(of: cluster))
         }
@@ -202,14 +187,14 @@ struct RestoreSources: Sendable {
     func find(for cluster: EtcdCluster, in copy: BackupCopyStatus? = nil) async throws -> Source {
         try await reach.require(cluster)
         if let reference = cluster.spec.restore?.backupRef { return try await find(reference, of: cluster, in: copy) }
-        guard let wish = cluster.spec.restore, let storage = copy?.storage ?? wish.storage, let owner = wish.cluster
+        guard let wish = cluster.spec.restore, let storage = copy?.storage ?? wish.storage, var owner = wish.cluster
         else {
             throw RestoreFailure("NothingToRestore", "the record names no backup", .over)
         }
+        owner.namespace = owner.namespace ?? cluster.metadata.namespace
         return Source(
-            storage: archives.resolved(storage), copy: copy?.name,
-            namespace: owner.namespace ?? cluster.metadata.namespace,
-            name: owner.name, incarnation: owner.incarnation, backup: wish.backup, encryption: wish.encryption)
+            storage: archives.resolved(storage), copy: copy?.name, owner: owner, backup: wish.backup,
+            encryption: wish.encryption)
     }
 
     private func find(_ reference: LocalReference, of cluster: EtcdCluster, in copy: BackupCopyStatus?) async throws
@@ -246,22 +231,9 @@ struct RestoreSources: Sendable {
             throw RestoreFailure(
                 "BackupUnusable", "EtcdBackup \"\(reference.name)\" has no storage in its status", .over)
         }
-        let wish: ClusterRestore? = cluster.spec.restore
-        if let revision = wish?.revision, let own = backup.status.revision, own > revision {
-            throw RestoreFailure(
-                "NotRecoverable",
-                "\(reference.name) has revision \(own), which is newer than revision \(revision); choose an older backup",
-                .over)
-        }
-        // The member took the snapshot at an unknown time between the start and the end of the backup.
-        if let time = wish?.time, let done = backup.status.completionTime, done > time {
-            throw RestoreFailure(
-                "NotRecoverable",
-                "\(reference.name) was completed at \(done), which is later than \(time); choose an older backup", .over
-            )
-        }
-        var source: Source = Source(backup, in: storage, copy: copy?.name)
-        source.encryption = wish?.encryption ?? source.encryption
-        return source
+        return Source(
+            storage: storage, copy: copy?.name, owner: backup.owner, backup: backup.storedName,
+            encryption: cluster.spec.restore?.encryption ?? backup.status.encryption,
+            sha256: backup.status.sha256.isEmpty ? nil : backup.status.sha256)
     }
 }

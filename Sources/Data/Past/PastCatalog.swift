@@ -1,19 +1,23 @@
 import Archive
 import Model
 
+typealias Revisions = StorageContents.Segment
+
 /// The backups and the segments of one incarnation; it says which revisions they have, and reads nothing.
 struct PastCatalog: Sendable {
     /// The usable backups, oldest first.
     let backups: [BackupManifest]
+    let index: SegmentIndex
     /// The segments, in order.
     let segments: [LogSegmentName]
     private let map: RestoreMap
 
     /// Creates the catalog; `unusable` backups still show where a history ends.
-    init(backups: [BackupManifest], unusable: [BackupManifest] = [], segments: some Sequence<LogSegmentName>) {
+    init(backups: [BackupManifest], unusable: [BackupManifest] = [], index: SegmentIndex = SegmentIndex()) {
         self.backups = backups.sorted { $0.isEarlier(than: $1) }
-        self.segments = segments.sorted()
-        map = RestoreMap(StorageContents(backups + unusable, segments: self.segments))
+        self.index = index
+        segments = index.names
+        map = RestoreMap(StorageContents(backups + unusable, segments: segments))
     }
 
     /// The highest stored revision.
@@ -29,10 +33,10 @@ struct PastCatalog: Sendable {
     var usedTwice: Int64 { backups.map { max($0.replaced?.log ?? 0, $0.replaced?.backups ?? 0) }.max() ?? 0 }
 
     /// The revisions that a backup and the log after it give; a backup also has the versions that were not compacted.
-    func revisions(from backup: BackupManifest) -> ClosedRange<Int64> {
+    func revisions(from backup: BackupManifest) -> Revisions {
         let own = backup.content.revision
         let first: Int64 = backup.replaced == nil ? max(backup.content.compactRevision ?? 1, 1) : own
-        return min(first, own)...(map.reach(behind: backup.name) ?? own)
+        return Revisions(after: min(first, own) - 1, through: map.reach(behind: backup.name) ?? own)
     }
 
     /// Whether the data was replaced by an older state after one backup and up to another.
@@ -56,19 +60,5 @@ struct PastCatalog: Sendable {
     }
 
     /// The stored revisions for people, such as "revisions 5 to 90, 120".
-    var coverage: String {
-        let parts: [StorageContents.Segment] = backups.map(revisions(from:)).map {
-            StorageContents.Segment(after: $0.lowerBound - 1, through: $0.upperBound)
-        }
-        return Self.text(of: StorageContents.Segment.runs(of: parts).map { $0.after + 1...$0.through })
-    }
-
-    /// Some ranges of revisions for people; only the last five are named.
-    static func text(of ranges: [ClosedRange<Int64>]) -> String {
-        let parts = ranges.suffix(5).map { range in
-            range.lowerBound == range.upperBound ? "\(range.lowerBound)" : "\(range.lowerBound) to \(range.upperBound)"
-        }
-        let isOne = ranges.count == 1 && ranges[0].lowerBound == ranges[0].upperBound
-        return (isOne ? "revision " : "revisions ") + (ranges.count > 5 ? "..., " : "") + parts.joined(separator: ", ")
-    }
+    var coverage: String { Revisions.text(of: Revisions.runs(of: backups.map(revisions(from:)))) }
 }

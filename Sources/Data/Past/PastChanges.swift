@@ -85,7 +85,7 @@ struct PastChanges {
                 .compacted, "the data was replaced by an older state in between; list the changes before or after that")
         }
         let isFormer = since.backup.replaced?.log != nil && since.revision < until.revision
-        if !isFormer, let chain = session.index.chain(from: since.revision, through: until.revision) { return chain }
+        if !isFormer, let chain = catalog.index.chain(from: since.revision, through: until.revision) { return chain }
         let end = isFormer ? since.revision : LogSegmentName.reach(catalog.segments, from: since.revision)
         let last = min(catalog.segments.first { $0.after > end }?.after ?? .max, until.revision)
         let next = catalog.backups.map(\.content.revision).first { $0 >= last }
@@ -95,7 +95,7 @@ struct PastChanges {
         ].compactMap(\.self)
         throw KeyReadingError(
             .compacted,
-            "the change log has a gap: the changes of \(PastCatalog.text(of: [end + 1...last])) are not stored"
+            "the change log has a gap: the changes of \(Revisions(after: end, through: last).text) are not stored"
                 + (parts.isEmpty ? "" : "; list the others with \(parts.joined(separator: " and with "))"))
     }
 

@@ -1,6 +1,5 @@
 import Archive
 import Etcd
-import Glibc
 import Model
 
 /// A write or a deletion, from a backup or from the log; its bytes are valid only during the call that receives it.
@@ -65,18 +64,12 @@ extension LogSegment.Entry {
 
 extension UnsafeRawBufferPointer {
     /// Whether these bytes begin with others.
-    func begins(with prefix: [UInt8]) -> Bool { count >= prefix.count && order(ofFirst: prefix.count, prefix) == 0 }
+    func begins(with prefix: [UInt8]) -> Bool {
+        prefix.withUnsafeBytes { UnsafeRawBufferPointer(rebasing: self.prefix($0.count)).compare($0) == 0 }
+    }
 
     /// Whether these bytes come before a key in etcd's order.
-    func isBefore(_ key: [UInt8]) -> Bool {
-        let order = order(ofFirst: Swift.min(count, key.count), key)
-        return order < 0 || order == 0 && count < key.count
-    }
-
-    private func order(ofFirst length: Int, _ other: [UInt8]) -> Int32 {
-        guard length > 0, let baseAddress else { return 0 }
-        return memcmp(baseAddress, other, length)
-    }
+    func isBefore(_ key: [UInt8]) -> Bool { key.withUnsafeBytes { compare($0) < 0 } }
 }
 
 extension [UInt8] {

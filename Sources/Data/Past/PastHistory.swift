@@ -20,7 +20,7 @@ struct PastHistory {
     /// Why versions that were read from backups may be wrong.
     private var doubts: [String] = []
     /// The revisions that are not stored, newest first.
-    private var gaps: [ClosedRange<Int64>] = []
+    private var gaps: [Revisions] = []
 
     init(of key: [UInt8], limit: Int, in session: PastSession, patience: Duration) {
         (self.key, self.limit, self.session, deadline) = (key, max(limit, 1), session, .now + patience)
@@ -38,7 +38,7 @@ struct PastHistory {
         cursor = versions.last.map { $0.modRevision - 1 } ?? min(revision, .max - 1)
         try await addTimes()
         let end = try await search()
-        let missing = gaps.isEmpty ? "" : "the changes of \(PastCatalog.text(of: gaps.reversed())) are not stored"
+        let missing = gaps.isEmpty ? "" : "the changes of \(Revisions.text(of: gaps.reversed())) are not stored"
         let passed: [String] = session.informed.catalog.leftOut(of: session.place.cluster)
         answer.historyEnd = (doubts + passed + [missing, end]).filter { !$0.isEmpty }.joined(separator: "; ")
         answer.history = Array(versions.prefix(limit + 1))
@@ -65,7 +65,7 @@ struct PastHistory {
     /// Reads the times of the versions that are known already.
     private mutating func addTimes() async throws {
         let revisions = versions.map(\.modRevision).filter { $0 > catalog.usedTwice }
-        let names = Set(revisions.compactMap(session.index.holder(of:)))
+        let names = Set(revisions.compactMap(catalog.index.holder(of:)))
         let queue = session.queue(names)
         while let segment = try await queue.next() {
             for index in versions.indices {
@@ -87,13 +87,13 @@ struct PastHistory {
                 return "the search ended at its time limit; continue with --at-revision \(cursor)"
             }
             isBegun = true
-            if session.index.holder(of: cursor) != nil {
+            if catalog.index.holder(of: cursor) != nil {
                 try await searchLog()
             } else if let backup = (catalog.backups.filter(\.doubt.isEmpty) + catalog.backups).first(where: holdsCursor)
             {
                 try await search(backup)
             } else if let below = highestStored {
-                gaps.append(below + 1...cursor)
+                gaps.append(Revisions(after: below, through: cursor))
                 cursor = below
             } else {
                 return "changes before revision \(cursor + 1) are in no backup and not in the change log"

@@ -6,7 +6,7 @@ package struct PastPlace: Sendable {
     package let cluster: ClusterIncarnation
     /// A reader that has not listed the storage yet; its keys serve the log, and backups without keys of their own.
     package var reader: StateReader
-    /// Reads the keys that the record of a backup names, by the stored name of the backup.
+    /// Reads the keys again, and prefers those that the record of a backup names, by its stored name.
     package var keysOfBackup: @Sendable (String) async throws -> BackupKeyring? = { _ in nil }
     /// The names of the records of backups, by their stored names.
     package var recordNames: [String: String] = [:]

@@ -5,7 +5,7 @@ import Threads
 
 /// What is kept of one incarnation between requests, so that further pages and values are quick.
 struct PastMemory: Sendable {
-    var catalog: PastCatalog = PastCatalog(backups: [], segments: [])
+    var catalog: PastCatalog = PastCatalog(backups: [])
     /// The reader, with the last listing if there was one.
     var reader: StateReader
     /// When the storage was listed; nil if the listing must not be used again.
@@ -42,7 +42,6 @@ final class PastSession {
     private var isAsked: Bool = false
     /// The backup that could not be opened last.
     private var unopened: BackupManifest?
-    private(set) var index: SegmentIndex = SegmentIndex()
 
     var catalog: PastCatalog { memory.catalog }
     /// The revision after which the recorder may still bring changes.
@@ -52,7 +51,6 @@ final class PastSession {
         self.place = place
         self.memory = memory
         self.scratch = scratch
-        index = memory.reader.catalog.segments(of: place.cluster)
     }
 
     // MARK: Listing
@@ -112,10 +110,9 @@ final class PastSession {
         let known: StateCatalog = memory.reader.catalog
         let whole: Set<BackupID> = Set(known.listing.backups.map(\.id)).subtracting(known.badBackups.keys)
         let all: [BackupManifest] = known.manifests(of: place.cluster)
-        index = known.segments(of: place.cluster)
         memory.catalog = PastCatalog(
             backups: all.filter { whole.contains($0.id) }, unusable: all.filter { !whole.contains($0.id) },
-            segments: index.names)
+            index: known.segments(of: place.cluster))
     }
 
     /// Waits until the log has the changes that the cluster has now, if the cluster answers and is recorded.
@@ -137,7 +134,7 @@ final class PastSession {
 
     /// Reads segments in the given order.
     func queue(_ names: some Sequence<LogSegmentName>, _ selection: LogSegment.Selection = .times) -> SegmentReader {
-        SegmentReader(names, in: index, of: memory.reader.log(of: place.cluster), selecting: selection)
+        SegmentReader(names, in: catalog.index, of: memory.reader.log(of: place.cluster), selecting: selection)
     }
 
     /// Begins to open a backup while the log is read.
@@ -147,9 +144,7 @@ final class PastSession {
         // One copy at a time is on the disk.
         memory.backup = nil
         let task = Task { [place, scratch] in
-            let keys =
-                backup.stored.encryption == nil
-                ? nil : try await place.keysOfBackup(backup.name) ?? place.reader.catalog.trust.keys
+            let keys = try await place.keysOfBackup(backup.name) ?? place.reader.catalog.trust.keys
             return try await BlockingTask.run {
                 try await OpenBackup(
                     backup, in: place.reader.storage, keys: keys, scratch: scratch.directory,

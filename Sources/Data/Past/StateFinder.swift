@@ -72,12 +72,11 @@ struct StateFinder {
         let known: StateCatalog = session.informed.catalog
         if let named = try known.backup(namedIn: wish.point) {
             if let error = known.badBackups[named.id] { throw error }
-            let range: ClosedRange<Int64> = catalog.revisions(from: named)
+            let range: Revisions = catalog.revisions(from: named)
             guard !range.contains(revision) else { return try known.choice(of: named, at: revision) }
             throw KeyReadingError(
                 .compacted,
-                "the backup \(place.name(of: named)) and the change log after it have "
-                    + "\(PastCatalog.text(of: [range])), not \(revision)")
+                "the backup \(place.name(of: named)) and the change log after it have \(range.text), not \(revision)")
         }
         try requireIncarnation()
         let holder: BackupManifest? = catalog.holder(of: revision)

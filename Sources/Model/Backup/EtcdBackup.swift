@@ -102,7 +102,16 @@ extension EtcdBackup {
     /// Whether its member was doubted, so that it is no part of the cluster's history; retention keeps it.
     package var isWithdrawn: Bool { status.conditions[.consistent]?.reason == Self.withdrawnReason }
 
-    /// The reason of the condition Consistent for such a backup.
+    /// The cluster of the backup, as a restore names it.
+    package var owner: BackedUpCluster {
+        var owner: BackedUpCluster = BackedUpCluster()
+        owner.namespace = metadata.namespace
+        owner.name = spec.clusterRef.name
+        owner.incarnation = status.incarnation
+        return owner
+    }
+
+    /// The reason of the condition Consistent for a withdrawn backup.
     package static let withdrawnReason: String = "Withdrawn"
     /// The annotation with the ID of the member that must send the snapshot, whatever its data is.
     package static let memberAnnotation: String = "lodestone.dev/member"

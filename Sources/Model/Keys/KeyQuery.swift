@@ -27,6 +27,12 @@ public struct KeyQuery: Sendable, Equatable {
 
     /// Selects all keys of no cluster.
     public init() {}
+
+    /// A query that only names its cluster.
+    package init(of cluster: String, in namespace: String) {
+        self.cluster = cluster
+        self.namespace = namespace
+    }
 }
 
 /// A key with its value, as etcd returned it.

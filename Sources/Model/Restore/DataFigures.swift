@@ -29,6 +29,7 @@ extension ClusterRestoreStatus {
             figures.leases = leases ?? 0
             figures.authEnabled = authEnabled
             figures.hashKV = hashKV ?? 0
+            figures.size = size?.bytes ?? 0
             figures.etcdVersion = etcdVersion
             return figures
         }

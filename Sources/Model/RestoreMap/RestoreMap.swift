@@ -22,6 +22,21 @@ package struct StorageContents: Sendable {
 
         package init(after: Int64, through: Int64) { (self.after, self.through) = (after, through) }
 
+        package func contains(_ revision: Int64) -> Bool { after < revision && revision <= through }
+
+        /// Its revisions for people, such as "revisions 5 to 9".
+        package var text: String { Self.text(of: [self]) }
+
+        /// The revisions of some segments for people; only the last five are named.
+        package static func text(of segments: [Segment]) -> String {
+            let parts: [String] = segments.suffix(5).map {
+                $0.after + 1 >= $0.through ? "\($0.through)" : "\($0.after + 1) to \($0.through)"
+            }
+            let isOne: Bool = segments.count == 1 && segments[0].after + 1 >= segments[0].through
+            return (isOne ? "revision " : "revisions ") + (segments.count > 5 ? "..., " : "")
+                + parts.joined(separator: ", ")
+        }
+
         /// Joins the segments that follow or overlap each other.
         package static func runs(of segments: [Segment]) -> [Segment] {
             var runs: [Segment] = []

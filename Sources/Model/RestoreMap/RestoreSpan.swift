@@ -97,8 +97,5 @@ public struct RestoreGap: Structure {
     package var isWithdrawal: Bool { cause == .notRecorded }
 
     /// Its revisions for people, such as "revisions 5 to 9".
-    package var revisionText: String {
-        afterRevision + 1 >= throughRevision
-            ? "revision \(throughRevision)" : "revisions \(afterRevision + 1) to \(throughRevision)"
-    }
+    package var revisionText: String { StorageContents.Segment(after: afterRevision, through: throughRevision).text }
 }

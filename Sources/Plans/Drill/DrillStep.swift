@@ -280,12 +280,8 @@ package struct DrillStep {
         copy.spec.inspections.consistency.enabled = false
         copy.spec.inspections.checkup.enabled = false
         var restore = ClusterRestore()
-        var owner = BackedUpCluster()
-        owner.namespace = backup.metadata.namespace
-        owner.name = backup.spec.clusterRef.name
-        owner.incarnation = backup.status.incarnation
         restore.storage = storage
-        restore.cluster = owner
+        restore.cluster = backup.owner
         restore.backup = backup.storedName
         (restore.revision, restore.time) = (run.revision, run.time)
         restore.encryption = backup.status.encryption

@@ -48,7 +48,8 @@ package struct RestoreFacts: RoundFacts {
     package var areJobsGone: Bool = false
     /// False while a change of a member is still stopping.
     package var isUpkeepOver: Bool = false
-    package var backup: ChosenBackup?
+    /// The backup that the plan has chosen, and for which the hosts have room, as the status will show it.
+    package var backup: ClusterRestoreStatus?
     /// Whether a job still reads the storage, so that no backup is chosen yet.
     package var isLooking: Bool = false
     /// Why the source of the data could not be chosen.
@@ -62,26 +63,4 @@ package struct RestoreFacts: RoundFacts {
 
     /// Whether a host of the members does not answer.
     var isHostSilent: Bool { processes.contains(where: \.isUnknown) }
-}
-
-/// A backup that exists, that the wanted etcd can read, and for which the hosts have room.
-package struct ChosenBackup: Sendable {
-    package var name: String
-    package var owner: BackedUpCluster
-    package var storage: BackupStorageSpec
-    /// The name of the storage among the copies; empty for the storage that the record names.
-    package var copy: String = ""
-    package var encryption: BackupEncryption?
-    package var figures: DataFigures
-    /// What the plan leaves out, and what limits its proof.
-    package var warnings: [String] = []
-
-    package init(
-        name: String, owner: BackedUpCluster, storage: BackupStorageSpec, encryption: BackupEncryption?,
-        figures: DataFigures
-    ) {
-        (self.name, self.owner, self.storage, self.encryption, self.figures) = (
-            name, owner, storage, encryption, figures
-        )
-    }
 }

@@ -12,7 +12,7 @@ package struct RestoreProgress: Sendable, Equatable {
 /// The result of a phase's work.
 package struct RestoreResult: Sendable {
     /// The backup that was fetched, which can be another one than the chosen one, or in another storage.
-    package var backup: ChosenBackup?
+    package var backup: ClusterRestoreStatus?
     /// The figures of a snapshot that is no backup, such as the one that starts a migration.
     package var seed: DataFigures?
     /// The figures after the change log was replayed or the revision was raised.
@@ -29,7 +29,8 @@ package struct RestoreResult: Sendable {
     package var damagedMembers: [String]
 
     package init(
-        backup: ChosenBackup? = nil, seed: DataFigures? = nil, replayed: DataFigures? = nil, revisionBump: Int64? = nil,
+        backup: ClusterRestoreStatus? = nil, seed: DataFigures? = nil, replayed: DataFigures? = nil,
+        revisionBump: Int64? = nil,
         clusterID: ClusterID? = nil, isKubernetes: Bool? = nil, choices: [RecoveryChoice] = [],
         damagedMembers: [String] = []
     ) {
@@ -40,10 +41,10 @@ package struct RestoreResult: Sendable {
 }
 
 extension ClusterRestoreStatus {
-    /// Notes which backup is restored, from where, and with which figures.
-    package mutating func take(_ choice: ChosenBackup) {
-        (storage, copy, cluster) = (choice.storage, choice.copy, choice.owner)
-        (backup, encryption) = (choice.name, choice.encryption)
+    /// Takes from another status which backup is restored, from where, and with which figures.
+    package mutating func take(_ choice: ClusterRestoreStatus) {
+        (storage, copy, cluster) = (choice.storage, choice.copy, choice.cluster)
+        (backup, encryption) = (choice.backup, choice.encryption)
         warnings = choice.warnings
         backupRevision = nil
         revisionBump = nil

@@ -151,8 +151,8 @@ package enum RestoreStep {
         if let failure = facts.failure { return failure }
         if let snapshot = draft.cluster.spec.restore?.snapshot {
             (draft.restore.backup, draft.restore.message) = (snapshot.title, "verifying \(snapshot.title)")
-        } else if let backup = facts.backup {
-            draft.restore.message = "fetching \(backup.name) of \(backup.owner.namespace ?? "")/\(backup.owner.name)"
+        } else if let owner = facts.backup?.cluster {
+            draft.restore.message = "fetching \(draft.restore.backup) of \(owner.namespace ?? "")/\(owner.name)"
         }
         if draft.restore.fence.isEmpty { draft.restore.fence = facts.fence }
         (draft.restore.phase, draft.restore.failures) = (.fetching, 0)

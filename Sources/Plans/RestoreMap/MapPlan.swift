@@ -210,8 +210,7 @@ struct MapPlan {
         let order: CheckOrder = check.order
         map.checks.state = order.state
         for (hole, origin) in check.filled {
-            let revisions: String = RestoreGap(.missing, "", after: hole.after, through: hole.through).revisionText
-            step.normal("LogRefilled", "the change log\(map.place) has \(revisions) again, from \(origin)")
+            step.normal("LogRefilled", "the change log\(map.place) has \(hole.text) again, from \(origin)")
         }
         if let failure = check.failure {
             (map.message, map.failures) = (failure, map.failures + 1)

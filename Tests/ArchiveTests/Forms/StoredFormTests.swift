@@ -39,7 +39,7 @@ struct StoredFormTests {
             #expect(try await setting.archive.backups(of: orders).backups == [manifest])
             #expect(try await setting.archive.verify(setting.id) == manifest)
             let path = "\(setting.root)-fetched.db"
-            #expect(try await setting.archive.fetch(setting.id, to: path) == manifest)
+            #expect(try await setting.archive.fetch(setting.id, to: path).plan.backup == manifest)
             #expect(try readFile(path) == bytes)
             let again = await #expect(throws: ArchiveError.self) {
                 try await setting.archive.fetch(setting.id, to: path)

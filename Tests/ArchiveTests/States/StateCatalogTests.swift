@@ -102,7 +102,8 @@ struct StateCatalogTests {
         wish.continuesBackup = true
         let choice = try Self.plan(catalog, wish)
         #expect(choice.backup.name.hasSuffix("b4"))
-        #expect(choice.omissions == [Omission(subject: .changes(81...120), reason: .replacedHistory)])
+        #expect(
+            choice.omissions == [Omission(subject: .changes(.init(after: 80, through: 120)), reason: .replacedHistory)])
     }
 
     @Test("The latest state of a storage says that another one has held more", arguments: [30, 31])

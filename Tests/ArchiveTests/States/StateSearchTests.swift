@@ -33,12 +33,8 @@ struct StateSearchTests {
             case .badManifest: try writeTextFile("\(place)/manifest.json", "{")
             }
             func export() async throws -> StatePlan {
-                let feed = StatePart.verifyingRepeats { verifies in
-                    var states = StoredStates(
-                        of: orders.name, namespace: orders.namespace, in: source.storage, keys: nil)
-                    states.verifiesFirst = verifies
-                    return states.feed(at: PastPoint())
-                }
+                let feed = StoredStates(of: orders.name, namespace: orders.namespace, in: source.storage, keys: nil)
+                    .feed(at: PastPoint())
                 return try await StateFile.export(feed, to: "\(source.directory)/state.db").plan
             }
             let error = await #expect(throws: ArchiveError.self) { try await export() }

@@ -66,17 +66,17 @@ struct StoredStatesTests {
             }
 
             var (bytes, parts) = ([UInt8](), [StatePart]())
-            try await feed(source.backups)({ bytes += $0.frame })
+            try await feed(source.backups)(false, { bytes += $0.frame })
             while let part = try StatePart.take(from: &bytes) { parts.append(part) }
             let target = "\(directory)/sent/db"
             mkdir("\(directory)/sent", 0o700)
             func write(_ parts: [StatePart]) async throws -> Int64 {
                 try await StateFile.write(
-                    { take in for part in parts { try await take(part) } }, to: target, isSnapshot: false
+                    { _, take in for part in parts { try await take(part) } }, to: target, isSnapshot: false
                 )
                 .summary.revision
             }
-            var other = try await StateFile.plan(of: try await feed(source.backups))
+            var other = try await StateFile.head(of: try await feed(source.backups)).plan
             other.backup.content.hashKV += 1
             let failure = ArchiveError(.wrongKey, "the backup", "it has another key")
             var frame = StatePart.failure(failure).frame
@@ -92,7 +92,13 @@ struct StoredStatesTests {
             #expect(try await write(parts) == last)
             let beyond = try await feed(place, PastPoint(revision: last + 1))
             #expect(
-                await #expect(throws: ArchiveError.self) { try await StateFile.plan(of: beyond) }?.code == .incomplete)
+                await #expect(throws: ArchiveError.self) { try await StateFile.head(of: beyond) }?.code == .incomplete)
         }
+    }
+}
+
+extension StoredStates {
+    init(of cluster: String, namespace: String, in storage: any BackupStorage, keys: BackupKeyring?) {
+        self.init(StateReader(of: cluster, namespace: namespace, in: storage, trust: StorageTrust(keys: keys)))
     }
 }

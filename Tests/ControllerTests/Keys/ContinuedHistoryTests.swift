@@ -20,8 +20,8 @@ struct ContinuedHistoryTests {
         cluster.status.incarnation = "one"
         cluster = try await store.updateStatus(cluster)
         let storage = try DirectoryStorage(path: directory.file("backups"))
-        let access = PastKeys.Access(storage: { _, _, _ in storage }, keyring: { _, _ in nil })
-        let past = PastKeys(store: store, access: access, scratch: directory.path) { _ in nil }
+        let places = PastPlaces(store: store, defaultDirectory: directory.file("backups")) { _, _, _ in storage }
+        let past = PastKeys(places, scratch: directory.path)
         var query = KeyQuery()
         (query.namespace, query.cluster, query.prefix, query.limit) = ("default", "orders", [0x61], 5)
 

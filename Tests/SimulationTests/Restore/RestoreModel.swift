@@ -160,14 +160,17 @@ final class RestoreModel {
         throw RestoreFailure("BackupMissing", "\(backup) does not exist", .over)
     }
 
-    func backup(of cluster: EtcdCluster) throws -> ChosenBackup {
+    func backup(of cluster: EtcdCluster) throws -> ClusterRestoreStatus {
         let wanted = cluster.spec.restore?.backupRef?.name ?? cluster.spec.restore?.backup ?? ""
         let name = controller.store.backups[wanted]?.storedName ?? wanted
         try interfere()
         let (file, storage) = try find(name)
-        return ChosenBackup(
-            name: name, owner: file.owner, storage: storage.spec, encryption: nil,
-            figures: Self.figures(of: try source(name)))
+        var choice = ClusterRestoreStatus()
+        choice.backup = name
+        choice.cluster = file.owner
+        choice.storage = storage.spec
+        choice.figures = Self.figures(of: try source(name))
+        return choice
     }
 
     private static func figures(of source: Source) -> DataFigures {

@@ -148,7 +148,7 @@ struct StatePlanScenario: Scenario {
         switch omission.subject {
         case .incarnation: omission.reason == storage.successor
         case .backup(let name): storage.backups.contains { $0.manifest.name == name && $0.harm == omission.reason }
-        case .changes(let range): storage.segments.contains { $0.name.through == range.upperBound }
+        case .changes(let range): storage.segments.contains { $0.name.through == range.through }
         }
     }
 

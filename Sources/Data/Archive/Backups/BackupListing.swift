@@ -33,7 +33,7 @@ public struct BackupListing: Sendable, Equatable {
 
     package func log(of cluster: ClusterIncarnation) -> LogListing { logs[cluster] ?? LogListing() }
 
-    /// What is not authenticated about the state of a backup and some segments, and all that is left out, as clauses.
+    /// What is not authenticated about the state of a backup and some segments, and the ignored marks, as clauses.
     package func warnings(about backup: BackupManifest, followedBy segments: [LogSegmentName]) -> [String] {
         let index: SegmentIndex = log(of: backup.id.cluster).segments
         return proof.warnings(

@@ -1,5 +1,4 @@
 import Etcd
-import Glibc
 import Model
 import Threads
 
@@ -14,7 +13,8 @@ struct BackupProof {
         let comparison: ManifestComparison = ManifestComparison(manifest)
         do {
             if let path = try await content.plainPath() {
-                try comparison.require("size", String(manifest.file.size), String(try size(of: path)))
+                let size: Int = try FileReader(path: path, subject: manifest.id.description).byteCount()
+                try comparison.require("size", String(manifest.file.size), String(size))
                 _ = try comparison.prove(DatabaseOutline(try content.open(at: path)))
             } else {
                 let (file, size): (OutlineFile, Int) = (try OutlineFile(in: scratch), Int(manifest.file.size))
@@ -26,11 +26,5 @@ struct BackupProof {
         } catch let error as DatabaseError {
             throw error.converted(forBackup: manifest.id)
         }
-    }
-
-    private func size(of path: String) throws(ArchiveError) -> Int {
-        var status = stat()
-        guard stat(path, &status) == 0 else { throw .system("reading the size of a file", path, errno: errno) }
-        return Int(status.st_size)
     }
 }

@@ -1,21 +1,19 @@
 import Etcd
-public import Model
+package import Model
 import Threads
 
-/// Verifies that the database of a restored member matches its backup.
+/// Verifies that the database of a restored member has the figures of its backup; they are read from the file.
 ///
-/// The figures are read from the file, not from the member.
-public struct RestoredDatabase: Sendable {
-    /// The name of the member, for messages.
-    public var member: String
-    /// The path of the member's `snap/db`.
-    ///
-    /// No process may run on it.
-    public var path: String
-    public var expected: DataFigures
+/// Both proofs throw an `ArchiveError` with the code `contradiction` if a figure differs.
+package struct RestoredDatabase: Sendable {
+    private let subject: String
+    private let path: String
+    private let expected: DataFigures
+    private var rule: TombstoneRule { TombstoneRule(etcdVersion: expected.etcdVersion ?? "") }
 
-    public init(member: String, path: String, expected: DataFigures) {
-        self.member = member
+    /// Prepares the proof of a member's `snap/db`, on which no process may run.
+    package init(member: String, path: String, expected: DataFigures) {
+        subject = "the restored database of \(member)"
         self.path = path
         self.expected = expected
     }
@@ -23,42 +21,28 @@ public struct RestoredDatabase: Sendable {
     /// Verifies a database that no member has used since the restore: every figure must be equal.
     ///
     /// The number of old versions is not compared, because a restore finishes a pending compaction.
-    ///
-    /// - Throws: `ArchiveError` with the code `contradiction` if a figure differs.
-    public func proveFresh() async throws {
-        try await BlockingTask.run {
-            let summary = try read { file, rule throws(DatabaseError) in try file.summary(tombstones: rule) }
-            try require("revision", expected.revision, summary.revision)
-            try require("live keys", expected.keys, Int64(summary.liveKeys))
-            try require("leases", expected.leases, Int64(summary.leases))
-            try require("auth", expected.authEnabled ? 1 : 0, summary.authEnabled ? 1 : 0)
-            try require(summary.hash)
-        }
+    package func proveFresh() async throws {
+        let summary: DatabaseSummary = try await read { try $0.summary(tombstones: rule) }
+        try require("revision", expected.revision, summary.revision)
+        try require("live keys", expected.keys, Int64(summary.liveKeys))
+        try require("leases", expected.leases, Int64(summary.leases))
+        try require("auth", expected.authEnabled ? 1 : 0, summary.authEnabled ? 1 : 0)
+        try require(summary.hash)
     }
 
-    /// Verifies a database that a member has used since the restore: its content at the backup's revision must be
-    /// equal.
+    /// Verifies a database that a member has used since: its content at the backup's revision must be equal.
     ///
-    /// Leases may have expired since then. Their expiry deletes keys at later revisions only, so the compared revision
-    /// does not change.
-    ///
-    /// - Throws: `ArchiveError` with the code `contradiction` if the hash differs.
-    public func proveUsed() async throws {
-        try await BlockingTask.run {
-            try require(
-                try read { file, rule throws(DatabaseError) in
-                    try file.hashKV(at: expected.revision, tombstones: rule)
-                })
-        }
+    /// Leases may have expired since then, but that deletes keys only at later revisions.
+    package func proveUsed() async throws {
+        try require(try await read { try $0.hashKV(at: expected.revision, tombstones: rule) })
     }
 
-    private func read<Result>(
-        _ body: (DatabaseFile, TombstoneRule) throws(DatabaseError) -> Result
-    ) throws -> Result {
-        do throws(DatabaseError) {
-            return try body(try DatabaseFile(path: path), TombstoneRule(etcdVersion: expected.etcdVersion ?? ""))
-        } catch {
-            throw error.converted(for: "the restored database of \(member)")
+    private func read<Found: Sendable>(_ body: @escaping @Sendable (DatabaseFile) throws -> Found) async throws -> Found
+    {
+        do {
+            return try await BlockingTask.run { try body(try DatabaseFile(path: path)) }
+        } catch let error as DatabaseError {
+            throw error.converted(for: subject)
         }
     }
 
@@ -68,10 +52,7 @@ public struct RestoredDatabase: Sendable {
     }
 
     private func require(_ what: String, _ wanted: Int64, _ found: Int64) throws(ArchiveError) {
-        guard wanted == found else {
-            throw ArchiveError(
-                .contradiction, "the restored database of \(member)",
-                "the backup has \(what) \(wanted), but the file has \(found)")
-        }
+        guard wanted != found else { return }
+        throw ArchiveError(.contradiction, subject, "the backup has \(what) \(wanted), but the file has \(found)")
     }
 }

@@ -53,13 +53,7 @@ extension ChangeLog {
 
     private func route(from base: Int64, to end: Int64) async throws -> LogRoute {
         let index: SegmentIndex = if let planned { planned } else { try await index() }
-        guard end >= base else {
-            throw ArchiveError(
-                .incomplete, subject,
-                "it can only add changes, and the backup at revision \(base) is newer than revision \(end)",
-                remedy: "start from an older backup")
-        }
-        guard let route = LogRoute(from: base, to: end, in: index) else {
+        guard end >= base, let route = LogRoute(from: base, to: end, in: index) else {
             let reached: Int64 = LogSegmentName.reach(index.names, from: base)
             throw ArchiveError(
                 .incomplete, subject, "from the backup at revision \(base) it reaches \(reached), not \(end)")

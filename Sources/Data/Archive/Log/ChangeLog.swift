@@ -153,12 +153,16 @@ public struct ChangeLog: Sendable {
 
     /// The plain bytes of a segment, also if it was merged or sealed since it was listed.
     func plainBytes(of name: LogSegmentName, listedAt key: ObjectKey) async throws -> [UInt8] {
-        try await SegmentReader.fetch(name, at: key, from: self).plain(in: self)
+        try plain(try await SegmentReader.fetch(name, at: key, from: self))
     }
 
     /// The bytes of an object, decrypted and decompressed; `LogSegment` verifies them.
     func plainBytes(at key: ObjectKey) async throws -> [UInt8] {
-        try LogSegment.plain(try await storedBytes(at: key), of: key, keys: keys, limit: Self.segmentLimit)
+        try plain((try await storedBytes(at: key), key))
+    }
+
+    func plain(_ stored: SegmentReader.Fetched) throws -> [UInt8] {
+        try LogSegment.plain(stored.bytes, of: stored.key, keys: keys, limit: Self.segmentLimit)
     }
 
     func storedBytes(at key: ObjectKey) async throws -> [UInt8] {

@@ -1,3 +1,5 @@
+package import Model
+
 /// The revisions in a segment of a change log: all revisions after one revision, up to and including another.
 public struct LogSegmentName: Sendable, Hashable, Comparable, CustomStringConvertible {
     /// The revision before the first one in the segment.
@@ -52,6 +54,9 @@ public struct LogSegmentName: Sendable, Hashable, Comparable, CustomStringConver
     public static func < (left: LogSegmentName, right: LogSegmentName) -> Bool {
         (left.after, left.through) < (right.after, right.through)
     }
+
+    /// The same revisions, as the maps of a storage have them.
+    package var revisions: StorageContents.Segment { StorageContents.Segment(after: after, through: through) }
 
     /// Whether it has all revisions of another segment.
     func contains(_ other: LogSegmentName) -> Bool { after <= other.after && other.through <= through }

@@ -18,7 +18,7 @@ package struct StoredSegment: Sendable {
 
     package init(_ object: StoredObject, _ segment: LogSegmentName) {
         (self.object, name) = (object, object.key.components.last ?? "")
-        revisions = StorageContents.Segment(after: segment.after, through: segment.through)
+        revisions = segment.revisions
     }
 
     static func isMerged(_ key: ObjectKey) -> Bool {

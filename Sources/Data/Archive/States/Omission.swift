@@ -1,4 +1,4 @@
-import Model
+package import Model
 
 /// A part of a storage that looks newer than the backup of a state, but is not used.
 package struct Omission: Sendable, Equatable {
@@ -6,7 +6,7 @@ package struct Omission: Sendable, Equatable {
         /// A backup, by its name in the storage.
         case backup(String)
         /// The changes of consecutive segments.
-        case changes(ClosedRange<Int64>)
+        case changes(StorageContents.Segment)
         case incarnation(String)
     }
 
@@ -79,8 +79,7 @@ package struct Omission: Sendable, Equatable {
     private var name: String {
         switch subject {
         case .backup(let name), .incarnation(let name): name
-        case .changes(let range) where range.count == 1: "revision \(range.lowerBound)"
-        case .changes(let range): "revisions \(range.lowerBound) to \(range.upperBound)"
+        case .changes(let run): run.text
         }
     }
 }

@@ -18,8 +18,7 @@ struct OmissionSearch {
         catalog.listing.proof.unproven.compactMap { object in
             switch object.kind {
             case .backup(let name): Omission(subject: .backup(name), reason: .setAside, detail: object.warning)
-            case .segments(let run):
-                Omission(subject: .changes(run.after + 1...run.through), reason: .setAside, detail: object.warning)
+            case .segments(let run): Omission(subject: .changes(run), reason: .setAside, detail: object.warning)
             case .marks: nil
             }
         }
@@ -96,9 +95,7 @@ struct OmissionSearch {
     private var changes: [Omission] {
         let start: Int64 = base?.content.revision ?? 0
         let damaged: [Omission] = search.damaged.filter { $0.name.through > start && $0.name.after < revision }.map {
-            Omission(
-                subject: .changes($0.name.after + 1...$0.name.through), reason: .damagedSegment,
-                detail: $0.error.detail)
+            Omission(subject: .changes($0.name.revisions), reason: .damagedSegment, detail: $0.error.detail)
         }
         guard isLast else { return damaged }
         let former: Int64 = search.manifests.compactMap { $0.replaced?.log }.max() ?? 0
@@ -115,9 +112,7 @@ struct OmissionSearch {
         let later: [StorageContents.Segment] = names.filter { $0.through > revision }.map {
             StorageContents.Segment(after: max($0.after, revision), through: $0.through)
         }
-        return StorageContents.Segment.runs(of: later).map {
-            Omission(subject: .changes($0.after + 1...$0.through), reason: reason)
-        }
+        return StorageContents.Segment.runs(of: later).map { Omission(subject: .changes($0), reason: reason) }
     }
 
     // MARK: Incarnations

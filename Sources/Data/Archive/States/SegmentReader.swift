@@ -6,19 +6,8 @@ import Threads
 /// Only stored bytes wait, whose size the listing shows, so the memory depends neither on the length of the log nor on the
 /// rate of writes. The caller's thread unpacks them, and must be one that may block.
 package final class SegmentReader {
-    enum Fetched: Sendable {
-        case stored([UInt8], ObjectKey)
-        /// The plain bytes of a segment that was merged or sealed since the listing.
-        case moved([UInt8])
-
-        func plain(in log: ChangeLog) throws -> [UInt8] {
-            switch self {
-            case .moved(let plain): plain
-            case .stored(let bytes, let key):
-                try LogSegment.plain(bytes, of: key, keys: log.keys, limit: ChangeLog.segmentLimit)
-            }
-        }
-    }
+    /// The bytes of a segment, and the key whose ending shows their form.
+    typealias Fetched = (bytes: [UInt8], key: ObjectKey)
 
     private static let mostAhead: Int = 16
     /// The stored bytes that are read at once; a larger segment is read alone.
@@ -67,9 +56,9 @@ package final class SegmentReader {
         do {
             let fetched: Fetched = try await withTaskCancellationHandler(
                 operation: { try await task.value }, onCancel: { task.cancel() })
-            let answer: Answer = try make(name, object.key, try fetched.plain(in: log))
+            let answer: Answer = try make(name, object.key, try log.plain(fetched))
             // A reader of all changes is the last one that needs them.
-            if selection != nil, case .stored(let bytes, let key) = fetched { log.kept?.keep(bytes, of: key) }
+            if selection != nil, fetched.key == object.key { log.kept?.keep(fetched.bytes, of: object.key) }
             return answer
         } catch var error as ArchiveError {
             error.segment = name
@@ -83,28 +72,23 @@ package final class SegmentReader {
             if let object = index.object(of: name) {
                 guard running.isEmpty || running.reduce(object.byteCount, { $0 + $1.object.byteCount }) <= Self.budget
                 else { return }
-                running.append((name, object, Self.begin(name, at: object.key, from: log)))
+                let task: Task<Fetched, any Error> = Task { [log, key = object.key] in
+                    if let bytes = log.kept?.bytes(of: key) { return (bytes, key) }
+                    return try await BlockingTask.run { try await SegmentReader.fetch(name, at: key, from: log) }
+                }
+                running.append((name, object, task))
             }
             waiting.removeFirst()
-        }
-    }
-
-    private static func begin(_ name: LogSegmentName, at key: ObjectKey, from log: ChangeLog) -> Task<
-        Fetched, any Error
-    > {
-        Task {
-            if let bytes = log.kept?.bytes(of: key) { return .stored(bytes, key) }
-            return try await BlockingTask.run { try await SegmentReader.fetch(name, at: key, from: log) }
         }
     }
 
     /// Gets the bytes of a segment, also if it was merged or sealed since it was listed at `key`.
     static func fetch(_ name: LogSegmentName, at key: ObjectKey, from log: ChangeLog) async throws -> Fetched {
         do {
-            return .stored(try await log.storedBytes(at: key), key)
+            return (try await log.storedBytes(at: key), key)
         } catch let error as ArchiveError where error.code == .notFound {
             guard let bytes = try await log.moved.bytes(of: name, formerlyAt: key, in: log) else { throw error }
-            return .moved(bytes)
+            return (bytes, try log.place().appending(name.description))
         }
     }
 }

@@ -1,6 +1,6 @@
 package import Etcd
 import Glibc
-import Model
+package import Model
 import System
 import Threads
 
@@ -9,11 +9,18 @@ import Threads
 /// The backup is decompressed, hashed and written while it arrives, and the change log is appended to the same file.
 package struct StateFile: Sendable {
     /// The backup and the revision.
-    package let plan: StatePlan
+    package private(set) var plan: StatePlan
     /// The figures, read from the file.
     package let summary: DatabaseSummary
     /// The last member list that the cluster reported up to this state; nil if neither the backup nor the log has one.
-    package let reportedMembers: [EtcdMember]?
+    package private(set) var reportedMembers: [EtcdMember]?
+
+    /// Describes a verified file that has the data of a backup, up to its own revision.
+    package init(of backup: BackupManifest, _ summary: DatabaseSummary) {
+        plan = StatePlan(backup, at: summary.revision)
+        self.summary = summary
+        reportedMembers = backup.members
+    }
 
     /// Writes a new file, which only this user can read; it is not flushed to disk.
     ///
@@ -147,16 +154,16 @@ package struct StateFile: Sendable {
                 throw ArchiveError(
                     .incomplete, "the data from the controller", "it ends too early", remedy: "run the command again")
             }
-            guard let replay else {
-                return StateFile(plan: plan, summary: try await verifyBackup(), reportedMembers: plan.backup.members)
+            let summary: DatabaseSummary? = try replay?.finish(
+                at: path, isSnapshot: isSnapshot, etcdVersion: plan.backup.etcdVersion)
+            let found: DatabaseSummary = if let summary { summary } else { try await verifyBackup() }
+            var file: StateFile = StateFile(of: plan.backup, found)
+            file.plan = plan
+            file.reportedMembers = replay?.members ?? file.reportedMembers
+            if let doubt = replay?.writers?.doubt {
+                file.plan.note = StateWarnings.text(of: [plan.note, doubt].compactMap(\.self))
             }
-            if let doubt = replay.writers?.doubt {
-                plan.note = StateWarnings.text(of: [plan.note, doubt].compactMap(\.self))
-            }
-            return StateFile(
-                plan: plan,
-                summary: try replay.finish(at: path, isSnapshot: isSnapshot, etcdVersion: plan.backup.etcdVersion),
-                reportedMembers: replay.members ?? plan.backup.members)
+            return file
         }
 
         func discard() {

@@ -15,7 +15,7 @@ extension StorageContents {
             backup.logLimit = manifest.replaced?.log == nil ? former ?? .max : manifest.content.revision
             return backup
         }
-        segments = names.map { Segment(after: $0.after, through: $0.through) }
+        segments = names.map(\.revisions)
     }
 }
 
@@ -137,11 +137,8 @@ struct StateSearch {
         }
         var choice: StateChoice = StateChoice(backup: backup, revision: revision, route: route)
         choice.omissions = OmissionSearch(search: self, base: backup, revision: revision, target: target).all
-        let said: Set<String> = Set(choice.omissions.map(\.detail))
-        choice.remarks = catalog.listing.warnings(about: backup, followedBy: route.segments).filter {
-            !said.contains($0)
-        }
-        if let shared = catalog.writers[cluster]?.warning { choice.remarks.append(shared) }
+        choice.remarks = catalog.listing.warnings(about: backup, followedBy: route.segments)
+        choice.remarks += [catalog.writers[cluster]?.warning, catalog.lostMarks[cluster]].compactMap(\.self)
         if catalog.isForeign(backup) {
             choice.remarks.append("the backup \(backup.name) is not of this cluster: \(FolderWriters.reason)")
         }

@@ -46,8 +46,7 @@ package struct ListingProof: Sendable, Equatable {
             let rejected: [SegmentIndex.Element] = unencrypted.rejected(in: logs[cluster] ?? LogListing(), of: cluster)
             guard !rejected.isEmpty else { continue }
             logs[cluster]?.setAside(Set(rejected.map(\.object.key)))
-            let runs: [StorageContents.Segment] = StorageContents.Segment.runs(
-                of: rejected.map { StoredSegment($0.object, $0.name).revisions })
+            let runs: [StorageContents.Segment] = StorageContents.Segment.runs(of: rejected.map(\.name.revisions))
             unproven += runs.map { UnprovenObject(cluster: cluster, kind: .segments($0)) }
         }
         guard trust.keys != nil else { return }
@@ -94,11 +93,11 @@ package struct ListingProof: Sendable, Equatable {
         unproven.last { if case .backup(let name) = $0.kind { isNamed(name) } else { false } }?.error
     }
 
-    /// What is not authenticated about a state, and all that was not used, as clauses.
+    /// What is not authenticated about a state, and the marks that are ignored, as clauses.
     func warnings(about backup: BackupManifest, unencrypted segments: [LogSegmentName]) -> [String] {
         var warnings: [String] = unauthenticated.contains { $0.id == backup.id } ? [Self.caveat(about: backup)] : []
         if expectsEncryption, let first = segments.first, let last = segments.last {
-            let revisions: String = RestoreGap(.damaged, "", after: first.after, through: last.through).revisionText
+            let revisions: String = StorageContents.Segment(after: first.after, through: last.through).text
             warnings.append("the change log has unencrypted segments with \(revisions), which nothing authenticates")
         }
         // A changed manifest can claim any revision and time, but the data of a backup is encrypted for its name.
@@ -112,7 +111,8 @@ package struct ListingProof: Sendable, Equatable {
         if warnings.isEmpty, let name = later.min() {
             warnings.append("the choice relies on the manifest of the backup \(name), which is not authenticated")
         }
-        return warnings + unproven.map(\.warning)
+        // A plan names the backups and the segments that it leaves out.
+        return warnings + unproven.filter(\.isMark).map(\.warning)
     }
 
     /// What the user of a backup must know whose manifest is not proven, as a clause.

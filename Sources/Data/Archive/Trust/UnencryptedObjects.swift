@@ -50,8 +50,7 @@ struct UnencryptedObjects {
         let newest: Int64 = log.all.encrypted.map(\.through).reduce(backedUp, max)
         // An interrupted sealing has left a segment beside its successor.
         let successors: Set<LogSegmentName> = Set(log.segments.encrypted)
-        let runs: [StorageContents.Segment] = StorageContents.Segment.runs(
-            of: successors.map { StorageContents.Segment(after: $0.after, through: $0.through) })
+        let runs: [StorageContents.Segment] = StorageContents.Segment.runs(of: successors.map(\.revisions))
         let withdrawn: Set<ObjectKey> = Set(log.withdrawn.map(\.object.key))
         return all.filter { name, object in
             // What is withdrawn was recorded again, and stays withdrawn after a sealing.

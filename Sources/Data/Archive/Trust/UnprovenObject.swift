@@ -19,6 +19,8 @@ package struct UnprovenObject: Sendable, Equatable {
         "if encryption was turned off then, restore without the keys, or give --\(StorageTrust.option) to a command "
         + "with --key-file or to `backup seal`; otherwise find out who writes to the storage"
 
+    var isMark: Bool { if case .marks = kind { true } else { false } }
+
     /// Whether an object belongs to it.
     func includes(_ key: ObjectKey) -> Bool {
         guard let id = BackupID(objectKey: key), id.cluster == cluster else { return false }
@@ -37,8 +39,7 @@ package struct UnprovenObject: Sendable, Equatable {
         case .backup(let name):
             return "the backup \(name) is not used, because it is not encrypted although earlier ones are"
         case .segments(let run):
-            let revisions: String = RestoreGap(.damaged, "", after: run.after, through: run.through).revisionText
-            return "unencrypted segments with \(revisions) are not used, because earlier data is encrypted"
+            return "unencrypted segments with \(run.text) are not used, because earlier data is encrypted"
         case .marks(let paths):
             let more: String = paths.count > 1 ? " and \(paths.count - 1) more" : ""
             return "the mark \(paths.first ?? "")\(more) would withdraw data, but is not authenticated, and is ignored"
@@ -47,8 +48,7 @@ package struct UnprovenObject: Sendable, Equatable {
 
     /// The error of a caller that needs it.
     package var error: ArchiveError {
-        let isMark: Bool = if case .marks = kind { true } else { false }
-        return ArchiveError(
+        ArchiveError(
             .contradiction, "\(cluster)", problem, remedy: isMark ? "find out who writes to the storage" : Self.remedy)
     }
 

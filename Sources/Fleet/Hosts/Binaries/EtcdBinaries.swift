@@ -7,20 +7,12 @@ internal import Threads
 /// The search covers `etcd` in every search directory and in its subdirectories, such as `3.5.1/etcd`,
 /// `etcd-3.5.1/etcd` or `3.5.1/bin/etcd`. The version is the one that `etcd --version` prints, whatever the name of the directory.
 public actor EtcdBinaries {
-    private struct Stamp: Hashable {
-        var path: String
-        var device: UInt
-        var inode: UInt
-        var modified: Int
-        var size: Int
-    }
-
     private let directories: [String]
     /// The directories of programs, whose subdirectories are not searched.
     private let programDirectories: Set<String>
     /// The directory of the releases from the controller, which users do not fill.
     private let fetched: String?
-    private var versions: [Stamp: String] = [:]
+    private var versions: [FileStamp: String] = [:]
     private let executor = BlockingExecutor()
 
     /// The actor runs on its own thread, because starting a program blocks.
@@ -56,9 +48,9 @@ public actor EtcdBinaries {
 
     /// All installed etcd binaries that print their version, in search order.
     public func all() -> [EtcdBinary] {
-        var seen: Set<Stamp> = []
+        var seen: Set<FileStamp> = []
         return candidates().compactMap { path in
-            guard let stamp = Self.stamp(path), seen.insert(stamp).inserted else { return nil }
+            guard let stamp = FileStamp(path), seen.insert(stamp).inserted else { return nil }
             guard let version = version(of: path, stamp) else { return nil }
             return EtcdBinary(path: path, version: version)
         }
@@ -81,7 +73,7 @@ public actor EtcdBinaries {
         }
     }
 
-    private func version(of path: String, _ stamp: Stamp) -> String? {
+    private func version(of path: String, _ stamp: FileStamp) -> String? {
         if let known = versions[stamp] { return known }
         // A program that cannot be run is ignored.
         guard let output = try? Spawn.run(path, ["--version"], timeout: .seconds(10)).output else { return nil }
@@ -94,16 +86,5 @@ public actor EtcdBinaries {
         let label = "etcd Version: "
         guard let line = output.split(separator: "\n").first(where: { $0.hasPrefix(label) }) else { return nil }
         return String(line.dropFirst(label.count).filter { !$0.isWhitespace })
-    }
-
-    private static func stamp(_ path: String) -> Stamp? {
-        var status = stat()
-        guard stat(path, &status) == 0, status.st_mode & S_IFMT == S_IFREG else { return nil }
-        // Links are resolved, so that a program with two paths is listed once.
-        guard let real = realpath(path, nil) else { return nil }
-        defer { free(real) }
-        return Stamp(
-            path: String(cString: real), device: status.st_dev, inode: status.st_ino,
-            modified: status.st_mtim.tv_sec &* 1_000_000_000 &+ status.st_mtim.tv_nsec, size: Int(status.st_size))
     }
 }

@@ -68,17 +68,22 @@ struct DataDirectoryRestore: Sendable {
     }
 
     private func make(_ prove: (String) async throws -> Void) async throws {
-        let directory = spec.directory
         let draft = draftPath
+        let database: String = "\(draft)/member/snap/db"
         do {
-            if try twin.map({ try copy($0, into: draft) }) != true {
+            // With a twin, the tool writes only the log.
+            if let twin, try toolAccepts(.empty, into: draft) {
+                try LocalFiles.removeTree(database)
+                try LocalFiles.copyFile(twin, to: database)
+                try Task.checkCancellation()
+            } else {
                 if try shortcut.map({ try graft(into: draft, $0) }) != true { try runTool(on: snapshot, into: draft) }
                 try forgetFormerMembers(in: "\(draft)/member/snap")
-                try raise("\(draft)/member/snap/db")
-                try await prove("\(draft)/member/snap/db")
+                try raise(database)
+                try await prove(database)
             }
             try LocalFiles.syncTree(draft)
-            try LocalFiles.rename(draft, to: directory.dataPath)
+            try LocalFiles.rename(draft, to: spec.directory.dataPath)
         } catch {
             // If the removal fails, the next attempt removes the directory.
             try? LocalFiles.removeTree(draft)
@@ -127,18 +132,6 @@ struct DataDirectoryRestore: Sendable {
         let isMoved = use == .move && (try? LocalFiles.move(snapshot, to: database)) != nil
         if !isMoved { try LocalFiles.copyFile(snapshot, to: database) }
         try restored.write(into: database)
-        return true
-    }
-
-    /// Copies the database of another member, and lets the tool write only the log.
-    ///
-    /// - Returns: whether the tool of this version can do this.
-    private func copy(_ twin: String, into draft: String) throws -> Bool {
-        guard try toolAccepts(.empty, into: draft) else { return false }
-        let database = "\(draft)/member/snap/db"
-        try LocalFiles.removeTree(database)
-        try LocalFiles.copyFile(twin, to: database)
-        try Task.checkCancellation()
         return true
     }
 

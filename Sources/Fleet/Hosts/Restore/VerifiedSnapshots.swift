@@ -1,6 +1,5 @@
 internal import Archive
 internal import Etcd
-import Glibc
 import Synchronization
 internal import Threads
 
@@ -16,35 +15,22 @@ final class VerifiedSnapshots: Sendable {
         case copy
     }
 
-    /// What changes when a file is replaced or written.
-    private struct Stamp: Equatable {
-        let numbers: [Int]
-
-        init?(_ path: String) {
-            var status = stat()
-            guard stat(path, &status) == 0 else { return nil }
-            numbers = [
-                Int(truncatingIfNeeded: status.st_ino), status.st_size, status.st_mtim.tv_sec, status.st_mtim.tv_nsec,
-            ]
-        }
-    }
-
-    private let files: Mutex<[String: (stamp: Stamp, isBackup: Bool, summary: DatabaseSummary?)]> = Mutex([:])
+    private let files: Mutex<[String: (stamp: FileStamp, isBackup: Bool, summary: DatabaseSummary?)]> = Mutex([:])
 
     /// Notes that a file was just verified; a backup can be fetched again.
     func note(_ path: String, isBackup: Bool, summary: DatabaseSummary? = nil) {
-        files.withLock { $0[path] = Stamp(path).map { ($0, isBackup, summary) } }
+        files.withLock { $0[path] = FileStamp(path).map { ($0, isBackup, summary) } }
     }
 
-    /// What the verification has read from a file; nil if that was not noted, or if the file has changed.
-    private func summary(of path: String) -> DatabaseSummary? {
-        files.withLock { $0[path] }.flatMap { $0.stamp == Stamp(path) ? $0.summary : nil }
+    /// What was noted about a file; nil if it has changed since.
+    private func noted(_ path: String) -> (isBackup: Bool, summary: DatabaseSummary?)? {
+        files.withLock { $0[path] }.flatMap { $0.stamp == FileStamp(path) ? ($0.isBackup, $0.summary) : nil }
     }
 
     /// The figures that members will have if the changes only raise the revision; nil if the file must be rewritten.
     func deferredRaise(_ changes: SnapshotChanges, of path: String) async throws -> SnapshotFigures? {
         guard changes.defersRaise == true, changes.revisionBump > 0 else { return nil }
-        let known: DatabaseSummary? = summary(of: path)
+        let known: DatabaseSummary? = noted(path)?.summary
         return try await BlockingTask.run {
             do throws(DatabaseError) {
                 let file: DatabaseFile = try DatabaseFile(path: path)
@@ -62,7 +48,6 @@ final class VerifiedSnapshots: Sendable {
 
     /// What may be done with a file; nil if it must be verified first.
     func use(of path: String, isNeededElsewhere: Bool) -> Use? {
-        guard let known = files.withLock({ $0[path] }), known.stamp == Stamp(path) else { return nil }
-        return known.isBackup && !isNeededElsewhere ? .move : .copy
+        noted(path).map { $0.isBackup && !isNeededElsewhere ? .move : .copy }
     }
 }

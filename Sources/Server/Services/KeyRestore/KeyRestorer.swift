@@ -50,18 +50,17 @@ package struct KeyRestorer: Sendable {
     ///
     /// `limit` is their largest size in bytes.
     package func selection(
-        of request: KeyRestoreRequest, at point: PastPoint, cluster: String, in namespace: String, limit: Int
+        of request: KeyRestoreRequest, at point: PastPoint, in query: KeyQuery, limit: Int
     ) async throws(KeyReadingError) -> (source: PastSource, keys: [KeyValue], search: DependentSearch) {
         if let file = request.file {
             return (file.source, file.entries.map(\.stored), DependentSearch(from: [], registry: nil))
         }
         var content: PastContent = try await browser.past.content(
-            of: request.ranges, cluster: cluster, in: namespace, at: point, limit: limit, where: request.selects)
-        let deletions: [String] = await deletions(
-            of: request.kubernetes, before: content, cluster: cluster, in: namespace)
+            of: request.ranges, in: query, at: point, limit: limit, where: request.selects)
+        let deletions: [String] = await deletions(of: request.kubernetes, before: content, in: query)
         guard !content.keys.isEmpty else {
             let problem: String =
-                "no key of EtcdCluster \"\(cluster)\" matches at revision \(content.source.revision) (\(request.selection))"
+                "no key of EtcdCluster \"\(query.cluster)\" matches at revision \(content.source.revision) (\(request.selection))"
             let advice: [String] = deletions.isEmpty ? ["check the names, or choose an earlier time"] : deletions
             throw KeyReadingError(.notFound, ([problem] + content.source.warnings + advice).joined(separator: "; "))
         }
@@ -74,7 +73,7 @@ package struct KeyRestorer: Sendable {
             do throws(KeyReadingError) {
                 let pass = search
                 let found = try await browser.past.content(
-                    of: pass.ranges, cluster: cluster, in: namespace, at: content.source.point,
+                    of: pass.ranges, in: query, at: content.source.point,
                     limit: request.cascades ? max(room, 1) : Self.mostBytes, where: { pass.reads($0) },
                     keeping: { pass.kept(of: $0) })
                 search.add(found.keys)
@@ -93,14 +92,9 @@ package struct KeyRestorer: Sendable {
     }
 
     /// Names an earlier state for each selected namespace that is gone.
-    private func deletions(
-        of selection: KubernetesSelection, before content: PastContent, cluster: String, in namespace: String
-    )
-        async -> [String]
+    private func deletions(of selection: KubernetesSelection, before content: PastContent, in query: KeyQuery) async
+        -> [String]
     {
-        var query: KeyQuery = KeyQuery()
-        query.namespace = namespace
-        query.cluster = cluster
         let search: NamespaceDeletion = NamespaceDeletion(query: query) { try await browser.past.value($0, at: $1) }
         var sentences: [String] = []
         for name in selection.namespaces.prefix(5) {
@@ -119,15 +113,14 @@ package struct KeyRestorer: Sendable {
     }
 
     /// Returns the plan for a request, and carries it out if the request confirms it.
-    package func answer(
-        _ request: KeyRestoreRequest, cluster name: String, in namespace: String, for user: String
-    ) async throws(KeyReadingError) -> KeyRestoreReport {
-        var query = KeyQuery()
-        (query.namespace, query.cluster) = (namespace, name)
-        guard await turns.wait("\(namespace)/\(name)") else {
-            throw KeyReadingError(.busy, "too many restores of EtcdCluster \"\(name)\" are waiting")
+    package func answer(_ request: KeyRestoreRequest, in query: KeyQuery, for user: String)
+        async throws(KeyReadingError) -> KeyRestoreReport
+    {
+        let name: String = "\(query.namespace)/\(query.cluster)"
+        guard await turns.wait(name) else {
+            throw KeyReadingError(.busy, "too many restores of EtcdCluster \"\(query.cluster)\" are waiting")
         }
-        defer { turns.release("\(namespace)/\(name)") }
+        defer { turns.release(name) }
         do {
             return try await answer(request, try await browser.cluster(query), for: user)
         } catch {
@@ -185,9 +178,8 @@ package struct KeyRestorer: Sendable {
     private func restore(
         _ request: KeyRestoreRequest, at point: PastPoint, _ cluster: EtcdCluster
     ) async throws -> Subject {
-        let (name, namespace, past) = (cluster.metadata.name, cluster.metadata.namespace, browser.past)
-        let content = try await self.selection(
-            of: request, at: point, cluster: name, in: namespace, limit: Self.mostBytes)
+        let query: KeyQuery = KeyQuery(of: cluster.metadata.name, in: cluster.metadata.namespace)
+        let content = try await self.selection(of: request, at: point, in: query, limit: Self.mostBytes)
         let (source, selection) = (content.source, RestorePlanner(request, selected: content.keys))
         let origin: String = request.file.map { " from the \($0.title)" } ?? ""
         let title = "restored keys of revision \(source.revision)\(origin) (\(request.selection.prefix(400)))"
@@ -199,8 +191,7 @@ package struct KeyRestorer: Sendable {
                 planner.add(parents: file.parents.map(\.stored).filter { missing.contains($0.key) })
             } else if !missing.isEmpty {
                 let ranges = missing.map { KeyRange.key($0) }
-                let found = try await past.content(of: ranges, cluster: name, in: namespace, at: source.point)
-                planner.add(parents: found.keys)
+                planner.add(parents: try await browser.past.content(of: ranges, in: query, at: source.point).keys)
             }
             var plan = planner.plan(try await reader.read(for: planner))
             let noted: [[UInt8]] = request.file?.deleted.map(\.bytes) ?? content.search.keys

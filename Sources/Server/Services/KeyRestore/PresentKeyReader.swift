@@ -17,8 +17,7 @@ struct PresentKeyReader: Sendable {
 
     /// Reads what the plan of a restore needs.
     func read(for planner: RestorePlanner) async throws -> PresentKeys {
-        var present = PresentKeys()
-        for found in try await values(of: planner.neededKeys) { present.keys[found.key] = found }
+        var present = try await read(planner.neededKeys, leases: planner.neededLeases)
         for prefix in planner.neededPrefixes {
             try await scan(prefix, first: 500) { found in
                 present.keys[found.key] = found
@@ -34,14 +33,12 @@ struct PresentKeyReader: Sendable {
             }
             present.encryptions[prefix] = used
         }
-        present.leases = try await existing(planner.neededLeases)
         return present
     }
 
     /// Reads what the plan of an undo needs.
     func read(for planner: UndoPlanner) async throws -> PresentKeys {
-        var present = PresentKeys()
-        for found in try await values(of: planner.neededKeys) { present.keys[found.key] = found }
+        var present = try await read(planner.neededKeys, leases: planner.neededLeases)
         for prefix in planner.inhabitedPrefixes {
             let reader = KeyPageReader(members, fences: KeyPlaces.kubernetes, walls: await walls())
             var position: KeyPageReader.Position?
@@ -51,7 +48,6 @@ struct PresentKeyReader: Sendable {
                 position = page.hasMore ? page.end : nil
             } while position != nil
         }
-        present.leases = try await existing(planner.neededLeases)
         return present
     }
 
@@ -104,14 +100,15 @@ struct PresentKeyReader: Sendable {
         }
     }
 
-    private func existing(_ leases: Set<Int64>) async throws(EtcdError) -> Set<Int64> {
-        var existing: Set<Int64> = []
+    private func read(_ keys: [[UInt8]], leases: Set<Int64>) async throws -> PresentKeys {
+        var present = PresentKeys()
+        for found in try await values(of: keys) { present.keys[found.key] = found }
         for lease in leases {
             let status = try await members.perform(rounds: 2) { (client) throws(EtcdError) in
                 try await client.leaseTimeToLive(lease)
             }
-            if status.exists { existing.insert(lease) }
+            if status.exists { present.leases.insert(lease) }
         }
-        return existing
+        return present
     }
 }

@@ -24,32 +24,28 @@ public final class PastKeys: Sendable {
         selection.namespaces = query.kubernetesNamespace.map { [$0] } ?? []
         selection.kinds = query.kind.map { [$0] } ?? []
         let isWanted: @Sendable ([UInt8]) -> Bool = { [selection] in selection.contains($0) }
-        return try await reading(query.keys.cluster, in: query.keys.namespace, at: query.since) {
+        return try await reading(query.keys, at: query.since) {
             try await reader.changes(query, in: $0, where: selection.isGiven ? isWanted : nil)
         }
     }
 
     /// Reads all wanted keys of some ranges at a point, unless they have more than `limit` bytes with their values.
     package func content(
-        of ranges: [KeyRange], cluster: String, in namespace: String, at point: PastPoint, limit: Int = 64 << 20,
+        of ranges: [KeyRange], in query: KeyQuery, at point: PastPoint, limit: Int = 64 << 20,
         where isWanted: @escaping @Sendable ([UInt8]) -> Bool = { _ in true },
         keeping: @escaping @Sendable (KeyValue) -> KeyValue? = { $0 }
     ) async throws(KeyReadingError) -> PastContent {
-        try await reading(cluster, in: namespace, at: point) {
+        try await reading(query, at: point) {
             try await reader.content(of: ranges, at: point, in: $0, limit: limit, where: isWanted, keeping: keeping)
         }
     }
 
     func page(_ query: KeyQuery, at point: PastPoint) async throws(KeyReadingError) -> KeyPage {
-        try await reading(query.cluster, in: query.namespace, at: point) {
-            try await reader.page(query, at: point, in: $0)
-        }
+        try await reading(query, at: point) { try await reader.page(query, at: point, in: $0) }
     }
 
     func value(_ query: KeyQuery, at point: PastPoint) async throws(KeyReadingError) -> StoredKey {
-        try await reading(query.cluster, in: query.namespace, at: point) {
-            try await reader.value(query, at: point, in: $0)
-        }
+        try await reading(query, at: point) { try await reader.value(query, at: point, in: $0) }
     }
 
     /// Continues the answer of the cluster in the log; without backups, it stays as it is.
@@ -63,7 +59,7 @@ public final class PastKeys: Sendable {
                 // The cluster now uses the revisions of the log for other changes.
                 let apart = cluster?.history?.wentBack ?? false ? "the cluster went back to an older state" : nil
                 if let apart, case .success = live { throw KeyReadingError(.compacted, apart) }
-                var answer = try await reading(query.cluster, in: query.namespace, at: PastPoint()) {
+                var answer = try await reading(query, at: PastPoint()) {
                     try await reader.history(query, continuing: try? live.get(), in: $0)
                 }
                 if let apart { answer.source?.warnings.append("\(apart) after these versions") }
@@ -100,15 +96,15 @@ public final class PastKeys: Sendable {
     }
 
     private func reading<Answer>(
-        _ name: String, in namespace: String, at point: PastPoint, _ read: (PastPlace) async throws -> Answer
+        _ query: KeyQuery, at point: PastPoint, _ read: (PastPlace) async throws -> Answer
     ) async throws(KeyReadingError) -> Answer {
         do {
-            return try await places.read(name, in: namespace, at: point) { place, _ in
-                guard !place.cluster.incarnation.isEmpty else { throw PastPlaces.withoutBackups(name) }
+            return try await places.read(query.cluster, in: query.namespace, at: point) { place, _ in
+                guard !place.cluster.incarnation.isEmpty else { throw PastPlaces.withoutBackups(query.cluster) }
                 return try await read(place)
             }
         } catch {
-            throw Self.failure(error, of: name)
+            throw Self.failure(error, of: query.cluster)
         }
     }
 

@@ -9,8 +9,6 @@ package struct PastPlaces: Sendable {
     /// Opens a storage for a cluster, or for a backup if one is given, after checking the reach of this record.
     package typealias Opener = @Sendable (BackupStorageSpec, EtcdCluster, EtcdBackup?) async throws -> any BackupStorage
 
-    /// Reads the keys of a Secret in a namespace.
-    package var keyring: @Sendable (BackupEncryption?, String) async throws -> BackupKeyring? = { _, _ in nil }
     /// Reads the keys of all Secrets that a cluster has used, by its name, its namespace, and the preferred Secret.
     package var trust: @Sendable (String, String, BackupEncryption?) async throws -> StorageTrust = { _, _, _ in
         StorageTrust(keys: nil)
@@ -136,8 +134,8 @@ package struct PastPlaces: Sendable {
             cluster.hasChangedCluster || cluster.spec.provider == .imported && !cluster.status.phase.isWhole
         place.isImplied = mayBeOld && point.backup == nil && point.incarnation == nil
         for backup in good { place.recordNames[backup.storedName] = backup.metadata.name }
-        place.keysOfBackup = { [keyring] stored in
-            try await keyring(good.first { $0.storedName == stored }?.status.encryption, namespace)
+        place.keysOfBackup = { [trust] stored in
+            try await trust(name, namespace, good.first { $0.storedName == stored }?.status.encryption).keys
         }
         guard record != nil, incarnation == cluster.acceptedIncarnation else { return place }
         guard incarnation == cluster.backupIncarnation else { return place }

@@ -8,7 +8,7 @@ extension UnsafeRawBufferPointer {
     }
 
     /// Negative if these bytes come before others, zero if they are equal, positive if they come after them.
-    func compare(_ other: UnsafeRawBufferPointer) -> Int {
+    package func compare(_ other: UnsafeRawBufferPointer) -> Int {
         if let mine = baseAddress, let theirs = other.baseAddress {
             let order = memcmp(mine, theirs, Swift.min(count, other.count))
             if order != 0 { return Int(order) }
