@@ -108,7 +108,7 @@ let package = Package(
 
         // Layer 3: what is done with clusters.
         library(
-            "Data/Archive", ["Model", "System", "Threads", "Transport", "Etcd", "Crypto", "CPlatform", "CZstd"], bytes),
+            "Data/Archive", ["Model", "System", "Threads", "Transport", "Etcd", "Crypto", "CPlatform", "CZstd"]),
         library("Formats/Kubernetes", ["Model", "Etcd"]),
         library("Data/KeyRestore", ["Model", "Crypto", "Etcd", "Kubernetes"]),
         library("Server/EtcdStore", ["Model", "System", "Store", "Transport", "Etcd"]),
