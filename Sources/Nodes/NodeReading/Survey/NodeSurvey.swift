@@ -82,7 +82,7 @@ package struct NodeSurvey: Sendable {
 
     /// Whether the member of this node serves.
     package func serves() async -> Bool {
-        if await peers.ask(node.member).serves { return true }
+        if isOwnProven, await peers.ask(node.member).serves { return true }
         guard holdsData else { return false }
         return await askLocally(as: disk.identity?.member)?.serves ?? false
     }
