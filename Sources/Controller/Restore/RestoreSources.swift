@@ -99,6 +99,7 @@ struct RestoreSources: Sendable {
         func reach(above known: Int64) async throws -> Int64 {
             let point: PastPoint = PastPoint(backup: backup.metadata.name)
             return try await places.read(cluster.metadata.name, in: cluster.metadata.namespace, at: point) { place, _ in
+                if let refusal = place.refusal { throw refusal }
                 var reader: StateReader = place.reader
                 try await reader.list(for: wish)
                 let reach: Int64 = try reader.catalog.backup(namedIn: wish.point).map(reader.catalog.reach) ?? .min

@@ -23,7 +23,7 @@ package struct StateSender: Sendable {
                 ?? EtcdCluster()
             // Without copies, a storage that cannot be opened is the answer to the request.
             if cluster.backupCopies.isEmpty {
-                _ = try await places.place(of: query.cluster, in: query.namespace, at: query.past ?? PastPoint())
+                try await places.read(query.cluster, in: query.namespace, at: query.past ?? PastPoint()) { _, _ in }
             }
         } catch {
             throw error as? KeyReadingError

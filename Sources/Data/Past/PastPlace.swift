@@ -1,5 +1,5 @@
 package import Archive
-import Model
+package import Model
 
 /// Where the past of one incarnation of a cluster is stored, and what the controller knows about it.
 package struct PastPlace: Sendable {
@@ -10,6 +10,8 @@ package struct PastPlace: Sendable {
     package var keysOfBackup: @Sendable (String) async throws -> BackupKeyring? = { _ in nil }
     /// The names of the records of backups, by their stored names.
     package var recordNames: [String: String] = [:]
+    /// Why the records give no state here; a restore of a member may still find one in the storage.
+    package var refusal: KeyReadingError?
     /// Whether another storage can be asked if this one has no backup.
     package var hasAlternative: Bool = false
     /// Whether the incarnation is only that of a record which may be older than a choice in the storage.

@@ -1,6 +1,6 @@
 package import Etcd
 import Glibc
-package import Model
+import Model
 import System
 import Threads
 
@@ -56,7 +56,10 @@ package struct StateFile: Sendable {
                 return try await writer.result(isSnapshot: isSnapshot)
             } catch {
                 writer.discard()
-                throw (error as? DatabaseError)?.converted(forBackup: writer.plan.backup.id) ?? error
+                // A failing disk of this machine says nothing about the backup.
+                guard let error = error as? DatabaseError else { throw error }
+                if case .unreadable = error.code { throw error }
+                throw error.converted(forBackup: writer.plan.backup.id)
             }
         }
     }
@@ -181,12 +184,17 @@ package struct StateFile: Sendable {
                 try comparison.prove(DatabaseOutline(try DatabaseFile(path: draft.path, isLockIgnored: true)))
             }
             // A wrong digest explains wrong figures.
-            try comparison.compare(try await digest.value)
-            _ = try summary.get()
+            try comparison.compare(
+                try await withTaskCancellationHandler {
+                    try await digest.value
+                } onCancel: { [digest] in
+                    digest.cancel()
+                })
+            let proven: DatabaseSummary = try summary.get()
             try FileTree.adopt(draft.path, as: path)
             draft.discard()
             isPlaced = true
-            return try summary.get()
+            return proven
         }
     }
 }

@@ -88,8 +88,7 @@ public final class PastKeys: Sendable {
     private func hasPast(_ query: KeyQuery, _ cluster: EtcdCluster?) async throws -> Bool {
         if cluster?.backupCopies.isEmpty == false { return true }
         do {
-            return try await !places.place(of: query.cluster, in: query.namespace, at: PastPoint()).cluster.incarnation
-                .isEmpty
+            return try await places.place(of: query.cluster, in: query.namespace, at: PastPoint()).refusal == nil
         } catch let error as KeyReadingError where error.reason == .notFound {
             return false
         }
@@ -100,7 +99,7 @@ public final class PastKeys: Sendable {
     ) async throws(KeyReadingError) -> Answer {
         do {
             return try await places.read(query.cluster, in: query.namespace, at: point) { place, _ in
-                guard !place.cluster.incarnation.isEmpty else { throw PastPlaces.withoutBackups(query.cluster) }
+                if let refusal = place.refusal { throw refusal }
                 return try await read(place)
             }
         } catch {

@@ -37,31 +37,43 @@ package struct PastPlaces: Sendable {
             try await place(of: name, in: namespace, at: point, copy: $0).reader.storage
         }
         return try await copies.read(isFinal: Self.isFinal) { copy in
-            let present: PastPlace = try await place(of: name, in: namespace, at: point, copy: copy)
             do {
-                return try await body(present, copies)
-            } catch  where copy == nil && Self.lacksPoint(error) {
-                let own: [EtcdBackup] = try await backups(of: name, in: namespace).filter {
-                    $0.status.phase == .succeeded && $0.status.incarnation == present.cluster.incarnation
-                }
-                // The policy can name a storage that has no backup yet.
-                let policy: BackupStorageSpec? = cluster?.spec.backup?.storage.resolved(in: defaultDirectory)
-                let isUsed: Bool =
-                    policy.map { new in own.contains { $0.status.storage?.isSamePlace(as: new) == true } } ?? true
-                // The storage of the change log has just been tried.
-                if let base = PastStorage.formerBase(of: point, among: own, logIn: nil) ?? (isUsed ? nil : own.first),
-                    let former = try await place(of: base, besides: present)
-                {
+                return try await body(try await place(of: name, in: namespace, at: point, copy: copy), copies)
+            } catch  where copy == nil && !Self.isFinal(error) && (error as? ArchiveError)?.needsIncarnation != true {
+                func read(in backup: EtcdBackup) async throws -> Answer {
+                    var former = try await place(of: name, in: namespace, at: point, storedLike: backup)
+                    // No recorder writes there any more.
+                    former.patience = .zero
                     return try await body(former, copies)
                 }
-                // A backup on request may have the point. If it lacks it too, the answer of the present storage stands.
-                guard let base = PastStorage.base(of: point, among: own),
-                    let other = try? await place(of: base, besides: present),
-                    let answer = try? await body(other, copies)
-                else { throw error }
+                let others = try await others(than: cluster ?? EtcdCluster(), at: point)
+                if let former = others.former { return try await read(in: former) }
+                // If the backup on request lacks the point too, the answer of the present storage stands.
+                guard let requested = others.requested, let answer = try? await read(in: requested) else { throw error }
                 return answer
             }
         }
+    }
+
+    /// The backups that may have a point outside the present storage: one of a former policy, and one on request.
+    private func others(than cluster: EtcdCluster, at point: PastPoint) async throws
+        -> (former: EtcdBackup?, requested: EtcdBackup?)
+    {
+        let good: [EtcdBackup] = try await backups(of: cluster.metadata.name, in: cluster.metadata.namespace)
+            .filter { $0.status.phase == .succeeded }
+        let present = cluster.spec.backup?.storage.resolved(in: defaultDirectory) ?? good.first?.status.storage
+        func isElsewhere(_ backup: EtcdBackup?) -> Bool {
+            present.flatMap { backup?.status.storage?.isSamePlace(as: $0) } == false
+        }
+        let own: [EtcdBackup] = good.filter {
+            $0.status.incarnation == point.incarnation ?? cluster.acceptedIncarnation
+        }
+        // The policy can name a storage that has no backup yet.
+        let former =
+            PastStorage.formerBase(of: point, among: own, logIn: nil)
+            ?? (good.allSatisfy(isElsewhere) ? good.first : nil)
+        let requested: EtcdBackup? = PastStorage.base(of: point, among: own)
+        return (isElsewhere(former) ? former : nil, isElsewhere(requested) ? requested : nil)
     }
 
     /// Whether every storage would give this error.
@@ -70,44 +82,21 @@ package struct PastPlaces: Sendable {
         return error.isKeyAbsent || [.invalid, .busy].contains(error.reason)
     }
 
-    private static func lacksPoint(_ error: any Error) -> Bool {
-        switch error {
-        case let error as KeyReadingError: !error.isKeyAbsent && [.notFound, .compacted].contains(error.reason)
-        case let error as ArchiveError: !error.needsIncarnation && [.notFound, .incomplete].contains(error.code)
-        default: false
-        }
-    }
-
     /// The backups of a cluster, newest first; the right to read it must not give those of another one.
     private func backups(of name: String, in namespace: String) async throws -> [EtcdBackup] {
         try await store.list(EtcdBackup.self, in: namespace).filter { $0.spec.clusterRef.name == name }
             .sorted { $0.storedName > $1.storedName }
     }
 
-    /// The place of a backup; nil if that is the present place.
-    private func place(of backup: EtcdBackup, besides present: PastPlace) async throws -> PastPlace? {
-        var former: PastPlace = try await place(
-            of: present.cluster.name, in: present.cluster.namespace, at: PastPoint(backup: backup.metadata.name))
-        // No recorder writes there any more.
-        former.patience = .zero
-        return former.reader.storage.location == present.reader.storage.location ? nil : former
-    }
-
-    /// The storage, the incarnation and the keys in which a point of a cluster is looked for first.
+    /// The storage, the incarnation and the keys in which a point of a cluster is looked for.
     ///
     /// - Throws: `KeyReadingError` with the reason `notFound` if the records name no storage.
-    package func place(of name: String, in namespace: String, at point: PastPoint, copy: BackupCopyStatus? = nil)
-        async throws -> PastPlace
-    {
+    func place(
+        of name: String, in namespace: String, at point: PastPoint, copy: BackupCopyStatus? = nil,
+        storedLike other: EtcdBackup? = nil
+    ) async throws -> PastPlace {
         let backups: [EtcdBackup] = try await backups(of: name, in: namespace)
         let readable: [BackupPhase] = copy == nil ? [.succeeded] : [.succeeded, .lost]
-        if let named = backups.first(where: { $0.metadata.name == point.backup }),
-            !readable.contains(named.status.phase)
-        {
-            let reason: String = named.status.message.isEmpty ? "" : ": \(named.status.message)"
-            throw KeyReadingError(
-                .notFound, "EtcdBackup \"\(named.metadata.name)\" is \(named.status.phase.rawValue)\(reason)")
-        }
         let good: [EtcdBackup] = backups.filter { readable.contains($0.status.phase) }
         let named: EtcdBackup? = good.first { [$0.metadata.name, $0.storedName].contains(point.backup) }
         // The record of a backup is enough to read it after its cluster was deleted.
@@ -115,12 +104,14 @@ package struct PastPlaces: Sendable {
         guard let cluster = record ?? named.map({ _ in EtcdCluster() }) else {
             throw KeyReadingError(.notFound, "\(EtcdCluster.kind.qualifiedPlural) \"\(name)\" not found")
         }
+        let withoutBackups: KeyReadingError = KeyReadingError(
+            .notFound, "EtcdCluster \"\(name)\" has no backups, so its past is not stored; set spec.backup")
         let policy: BackupPolicy? = cluster.spec.backup
         let scheduled: BackupStorageSpec? = policy?.storage.resolved(in: defaultDirectory)
-        var owner: EtcdBackup? = copy != nil ? nil : named ?? (policy == nil ? good.first : nil)
+        var owner: EtcdBackup? = copy != nil ? nil : named ?? other ?? (policy == nil ? good.first : nil)
         if owner?.status.storage == scheduled { owner = nil }
         guard let spec = copy?.storage.resolved(in: defaultDirectory) ?? owner?.status.storage ?? scheduled else {
-            throw Self.withoutBackups(name)
+            throw withoutBackups
         }
         let incarnation: String = named?.status.incarnation ?? point.incarnation ?? cluster.acceptedIncarnation
         var place: PastPlace = PastPlace(
@@ -128,6 +119,12 @@ package struct PastPlaces: Sendable {
             in: try await open(spec, cluster, owner), trust: try await trust(name, namespace, named?.status.encryption))
         place.reader.catalog.copy = copy?.name
         place.reader.catalog.consult(cluster, backups, about: spec)
+        if incarnation.isEmpty { place.refusal = withoutBackups }
+        if named == nil, let status = backups.first(where: { $0.metadata.name == point.backup })?.status {
+            let reason: String = status.message.isEmpty ? "" : ": \(status.message)"
+            place.refusal = KeyReadingError(
+                .notFound, "EtcdBackup \"\(point.backup ?? "")\" is \(status.phase.rawValue)\(reason)")
+        }
         place.hasAlternative = policy?.copies.isEmpty == false
         // A record whose first and only cluster still serves is not older than a choice.
         let mayBeOld: Bool =
@@ -144,10 +141,5 @@ package struct PastPlaces: Sendable {
             place.patience = min(interval + .seconds(5), .seconds(15))
         }
         return place
-    }
-
-    static func withoutBackups(_ cluster: String) -> KeyReadingError {
-        KeyReadingError(
-            .notFound, "EtcdCluster \"\(cluster)\" has no backups, so its past is not stored; set spec.backup")
     }
 }
