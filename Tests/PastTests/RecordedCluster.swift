@@ -76,9 +76,9 @@ struct RecordedCluster: Sendable {
         after: Int64, through: Int64, at time: @escaping @Sendable (Int64) -> Timestamp = { Self.time(of: $0) }
     ) async throws {
         let log = ChangeLog(of: Self.id, in: place.storage, form: form, keys: place.trust.keys)
-        let tally = try await MarkTally(beside: log, at: time(after + 1))
+        let marks = try await MarkPrints(beside: log)
         let segment = try await EtcdEndpoints(client).withWatchStream { stream in
-            var writer = LogSegmentWriter(of: Self.id, clusterID: 1, after: after, stamp: nil, tally: tally)
+            var writer = LogSegmentWriter(of: Self.id, clusterID: 1, after: after, stamp: nil, marks: marks)
             let watch = stream.watch(.all, from: after + 1)
             var seen = after
             while seen < through {

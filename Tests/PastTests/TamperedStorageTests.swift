@@ -72,13 +72,22 @@ struct TamperedStorageTests {
                 try vault.store(earlier)
                 let marked = try #require(try await take(way, to: point, cluster))
                 #expect(
-                    marked.keys == vault.states[18] && !marked.warning.contains("lacks"), "\(way) \(marked.warning)")
+                    marked.keys == vault.states[18] && !marked.warning.contains("mark is gone"),
+                    "\(way) \(marked.warning)")
                 for lost in [[], ["log/0000000000000000037"], ["log/000000000000000002", "log/0000000000000000031"]] {
                     try vault.store(unmarked.filter { !lost.contains(where: $0.key.hasPrefix) })
                     let answer = try #require(try await take(way, to: point, cluster))
                     #expect(answer.keys != vault.states[18], "\(way)")
-                    #expect(answer.warning.contains("lacks 4 of the 4 marks"), "\(way) \(answer.warning)")
+                    #expect(answer.warning.contains("-r18-00000000, but the mark is gone"), "\(way) \(answer.warning)")
                 }
+                try vault.store(earlier.filter { !$0.key.hasPrefix("log/withdrawn") })
+                let replayed = try #require(try await take(way, to: point, cluster))
+                #expect(replayed.warning.contains("revisions 17 to 18, but the mark"), "\(way) \(replayed.warning)")
+                // Retention removes withdrawn objects together with their marks.
+                let wrong = ["-r18-"] + (16...18).map { "\(LogSegmentName(after: $0, through: $0 + 1))" }
+                try vault.store(unmarked.filter { file in !wrong.contains { file.key.contains($0) } })
+                let pruned = try #require(try await take(way, to: point, cluster))
+                #expect(pruned.keys == vault.states[18] && pruned.warning.isEmpty, "\(way) \(pruned.warning)")
             }
         }
     }

@@ -292,7 +292,7 @@ struct ChangeLogRecording: Job {
         var log: ChangeLog = ChangeLog(of: id, in: storage, form: form, keys: keys)
         log.memory = archives.memory(of: storage)
         log.stamp = try await folder.require(.record, in: storage)
-        log.tally = try await MarkTally(beside: log)
+        log.marks = try await MarkPrints(beside: log)
         return log
     }
 

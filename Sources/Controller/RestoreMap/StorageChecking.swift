@@ -163,7 +163,7 @@ struct StorageChecking: Job {
             of: id, in: place.storage, form: StoredForm(compression: policy.compression, key: try current?.current()),
             keys: place.keys)
         log.stamp = try await folder.require(.record, in: place.storage)
-        log.tally = try await MarkTally(beside: log)
+        log.marks = try await MarkPrints(beside: log)
         try await log.setAsideDamaged(after: hole.after, through: hole.through)
         let names: [LogSegmentName] = try await log.segments()
         var (notBefore, notAfter): (Timestamp?, Timestamp?) = (nil, nil)

@@ -23,8 +23,8 @@ public struct ChangeLog: Sendable {
     package var memory: StorageMemory?
     /// The writer that new segments name.
     package var stamp: WriterStamp?
-    /// The marks that new segments vouch for.
-    package var tally: MarkTally?
+    /// The marks that new segments name.
+    package var marks: MarkPrints = MarkPrints()
     /// Keeps segments that are read twice: for their times, and for their changes.
     package var kept: KeptSegments?
     /// The segments that a plan has chosen; without them, a replay lists the log.

@@ -103,7 +103,7 @@ public struct ChangeLogRecorder: Sendable {
         )
         let pending = PendingSegment(
             of: log.cluster, clusterID: clusterID, after: revision, knownAt: knownAt, limit: options.segmentSize,
-            stamp: log.stamp, tally: log.tally)
+            stamp: log.stamp, marks: log.marks)
         unstored.follow(pending)
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask {
@@ -140,7 +140,7 @@ public struct ChangeLogRecorder: Sendable {
         if let last = try? await LogEnd(of: log, at: after).lastWrite { try await confirm(last) }
         let caughtUp: LogSegmentWriter.CatchUp = LogSegmentWriter.CatchUp(notBefore: notBefore)
         var writer: LogSegmentWriter = LogSegmentWriter(
-            of: log.cluster, clusterID: clusterID, after: after, stamp: log.stamp, tally: log.tally)
+            of: log.cluster, clusterID: clusterID, after: after, stamp: log.stamp, marks: log.marks)
         try await ChangeFeed.with(members, after: after, care: options.care) { feed in
             while writer.through < through {
                 let batch: ChangeBatch = try own(try await feed.next())
@@ -154,7 +154,7 @@ public struct ChangeLogRecorder: Sendable {
                 let (name, bytes) = writer.finished(at: notAfter)
                 try await log.store(name, bytes)
                 writer = LogSegmentWriter(
-                    of: log.cluster, clusterID: clusterID, after: name.through, stamp: log.stamp, tally: log.tally)
+                    of: log.cluster, clusterID: clusterID, after: name.through, stamp: log.stamp, marks: log.marks)
             }
         }
     }

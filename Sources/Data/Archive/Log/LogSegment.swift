@@ -71,8 +71,8 @@ public struct LogSegment: Sendable, Equatable {
     public private(set) var incarnation = ""
     /// The record that has stored it; nil for a Local cluster, and in segments of earlier releases.
     package private(set) var stamp: WriterStamp?
-    /// The marks that its storage had; of a merged segment, those of the last part that has a tally.
-    private(set) var tally: MarkTally?
+    /// The marks that its storage had; of a merged segment, those of the last part that names any.
+    private(set) var marks: MarkPrints = MarkPrints()
     /// The revisions, in order and without a gap.
     public private(set) var entries: [Entry] = []
     /// The notes about leases, in the order in which they were made.
@@ -154,7 +154,7 @@ public struct LogSegment: Sendable, Equatable {
                     case 2 where isOwn: incarnation = try header.string(field)
                     case 3 where isOwn: after = try header.int64(field)
                     case 4: stamp = WriterStamp(text: try header.string(field))
-                    case 5: tally = MarkTally(text: try header.string(field))
+                    case 5: marks = MarkPrints(bytes: try header.array(field))
                     default: try header.skip(field)
                     }
                 }

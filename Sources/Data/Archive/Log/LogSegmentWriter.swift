@@ -38,11 +38,11 @@ public struct LogSegmentWriter: Sendable {
 
     /// Starts a segment of one incarnation of a cluster after a revision.
     public init(of cluster: ClusterIncarnation, clusterID: ClusterID, after: Int64) {
-        self.init(of: cluster, clusterID: clusterID, after: after, stamp: nil, tally: nil)
+        self.init(of: cluster, clusterID: clusterID, after: after, stamp: nil, marks: MarkPrints())
     }
 
     /// Starts a segment that names its writer, and the marks that the storage has.
-    init(of cluster: ClusterIncarnation, clusterID: ClusterID, after: Int64, stamp: WriterStamp?, tally: MarkTally?) {
+    init(of cluster: ClusterIncarnation, clusterID: ClusterID, after: Int64, stamp: WriterStamp?, marks: MarkPrints) {
         self.after = after
         through = after
         writer.message(1) { header in
@@ -50,7 +50,7 @@ public struct LogSegmentWriter: Sendable {
             header.string(2, cluster.incarnation)
             header.int64(3, after)
             if let stamp { header.string(4, stamp.description) }
-            if let tally { header.string(5, tally.description) }
+            header.bytes(5, marks.bytes)
         }
     }
 

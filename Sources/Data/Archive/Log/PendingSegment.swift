@@ -39,7 +39,7 @@ final class PendingSegment: Sendable {
     private let cluster: ClusterIncarnation
     private let clusterID: ClusterID
     private let stamp: WriterStamp?
-    private let tally: MarkTally?
+    private let marks: MarkPrints
     private let limit: Int
     private let state: Mutex<State>
     private let grown = Wakeup()
@@ -47,16 +47,16 @@ final class PendingSegment: Sendable {
 
     init(
         of cluster: ClusterIncarnation, clusterID: ClusterID, after: Int64, knownAt: Timestamp?, limit: Int,
-        stamp: WriterStamp? = nil, tally: MarkTally? = nil
+        stamp: WriterStamp? = nil, marks: MarkPrints = MarkPrints()
     ) {
         self.cluster = cluster
         self.clusterID = clusterID
         self.stamp = stamp
-        self.tally = tally
+        self.marks = marks
         self.limit = limit
         state = Mutex(
             State(
-                writer: LogSegmentWriter(of: cluster, clusterID: clusterID, after: after, stamp: stamp, tally: tally),
+                writer: LogSegmentWriter(of: cluster, clusterID: clusterID, after: after, stamp: stamp, marks: marks),
                 knownAt: knownAt))
     }
 
@@ -152,7 +152,7 @@ final class PendingSegment: Sendable {
             if through >= reached ?? .max { state.knownAt = time }
             guard !state.writer.isEmpty, state.times != nil else { return nil }
             let writer: LogSegmentWriter = LogSegmentWriter(
-                of: cluster, clusterID: clusterID, after: through, stamp: stamp, tally: tally)
+                of: cluster, clusterID: clusterID, after: through, stamp: stamp, marks: marks)
             let next: State = State(writer: writer, usesLease: state.usesLease, knownAt: state.knownAt)
             return exchange(&state, with: next)
         }

@@ -28,8 +28,8 @@ package struct StateCatalog: Sendable {
     package internal(set) var abandoned: Set<ClusterID> = []
     /// Which backups another cluster with the same ID has stored.
     var writers: [ClusterIncarnation: FolderWriters] = [:]
-    /// Why withdrawn data may count again.
-    var lostMarks: [ClusterIncarnation: String] = [:]
+    /// The marks that the last segments name.
+    var marks: [ClusterIncarnation: MarkPrints] = [:]
 
     /// The uid of the cluster's record; nil without a record.
     private(set) var record: String?

@@ -76,7 +76,7 @@ package struct StateReader: Sendable {
         for cluster in Set(catalog.listing.manifests.map(\.id.cluster)) {
             let listing: BackupListing = catalog.listing
             catalog.writers[cluster] = await FolderWriters(of: cluster, in: listing, storage, record: catalog.record)
-            catalog.lostMarks[cluster] = try await MarkTally.doubt(about: listing, of: log(of: cluster))
+            catalog.marks[cluster] = try await MarkPrints(ofLastSegmentIn: listing, of: log(of: cluster))
         }
     }
 

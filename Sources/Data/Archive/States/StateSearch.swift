@@ -138,7 +138,8 @@ struct StateSearch {
         var choice: StateChoice = StateChoice(backup: backup, revision: revision, route: route)
         choice.omissions = OmissionSearch(search: self, base: backup, revision: revision, target: target).all
         choice.remarks = catalog.listing.warnings(about: backup, followedBy: route.segments)
-        choice.remarks += [catalog.writers[cluster]?.warning, catalog.lostMarks[cluster]].compactMap(\.self)
+        choice.remarks += [catalog.writers[cluster]?.warning, catalog.marks[cluster]?.warning(about: backup, route)]
+            .compactMap(\.self)
         if catalog.isForeign(backup) {
             choice.remarks.append("the backup \(backup.name) is not of this cluster: \(FolderWriters.reason)")
         }

@@ -20,10 +20,11 @@ struct WithdrawalMarks {
     private(set) var present: Set<String> = []
     /// The marks that have a proof or are listed, also if they were removed.
     private(set) var proven: Set<String> = []
+    /// The marks that were taken back.
+    private(set) var reinstated: Set<String> = []
 
     /// Judges the marks among some objects; `listed` are those that authenticated manifests name.
     init(among objects: some Sequence<ObjectKey>, listed: Set<String>, keys: BackupKeyring?) {
-        var reinstated: Set<String> = []
         for object in objects {
             guard let mark = Self.mark(of: object) else { continue }
             guard mark != object else {
