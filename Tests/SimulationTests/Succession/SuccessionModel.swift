@@ -48,7 +48,7 @@ struct SuccessionModel {
             let record = store.clusters[migration.spec.sourceRef.name]
             return CopySource(of: migration, record: record, gateways: store.gateways.all)
         }
-        let name = try controller.restores.backup(of: cluster).name
+        let name = try controller.restores.backup(of: cluster).backup
         let owner = store.backups.all.first { $0.storedName == name }?.spec.clusterRef.name ?? ""
         if let record = store.clusters[owner], record.metadata.uid != cluster.metadata.uid {
             return CopySource(name: owner, settings: SourceSettings(of: record), record: record)
