@@ -335,7 +335,11 @@ struct PastReaderTests {
                 try await cluster.reader().value(RecordedCluster.query("c"), at: PastPoint(), in: cluster.place)
             }
             var shortened = cluster.place
-            shortened.recorded.storedRevision = 6
+            shortened.reader.catalog.recorded = { _ in
+                var recorded = RecordedHistory()
+                recorded.storedRevision = 6
+                return recorded
+            }
             await expectRefusal("has held revision 6") { try await read(PastPoint(), in: shortened) }
         }
     }

@@ -84,7 +84,7 @@ struct TamperedStorageTests {
                 let replayed = try #require(try await take(way, to: point, cluster))
                 #expect(replayed.warning.contains("revisions 17 to 18, but the mark"), "\(way) \(replayed.warning)")
                 // Retention removes withdrawn objects together with their marks.
-                let wrong = ["-r18-"] + (16...18).map { "\(LogSegmentName(after: $0, through: $0 + 1))" }
+                let wrong = ["-r18-"] + (Int64(16)...18).map { "\(LogSegmentName(after: $0, through: $0 + 1))" }
                 try vault.store(unmarked.filter { file in !wrong.contains { file.key.contains($0) } })
                 let pruned = try #require(try await take(way, to: point, cluster))
                 #expect(pruned.keys == vault.states[18] && pruned.warning.isEmpty, "\(way) \(pruned.warning)")
