@@ -38,7 +38,7 @@ struct WithdrawalTests {
 
             member.id = id.text
             for _ in 0..<2 { #expect(try await withdraw() == base) }
-            var plan = try await states.plan(at: PastPoint()).plan
+            var plan = try await StateFile.head(of: states.feed(at: PastPoint(), isPlanOnly: true)).plan
             #expect(
                 plan.backup == good && plan.revision == base + 1
                     && plan.warnings.count { $0.contains("withdrawn") } == 2)
@@ -49,15 +49,15 @@ struct WithdrawalTests {
             _ = try await withdraw()
             var point = PastPoint()
             point.backup = wrong.name
-            plan = try await states.plan(at: point).plan
+            plan = try await StateFile.head(of: states.feed(at: point, isPlanOnly: true)).plan
             #expect(plan.revision == base + 2 && plan.warnings.contains { $0.contains("different data") })
 
             try await source.record(after: base + 1, through: base + 2)
-            plan = try await states.plan(at: PastPoint()).plan
+            plan = try await StateFile.head(of: states.feed(at: PastPoint(), isPlanOnly: true)).plan
             #expect(plan.backup == good && plan.revision == base + 2 && plan.warnings.isEmpty)
             point.revision = base + 2
             let joined = point
-            await #expect(throws: ArchiveError.self) { try await states.plan(at: joined) }
+            await #expect(throws: ArchiveError.self) { try await states.find(joined, verifiesFirst: false) }
             // Two segments, the withdrawn one and its mark.
             #expect(try await source.log.remove(through: .max) == 4)
         }
