@@ -36,43 +36,28 @@ struct MemberFinderTests {
         }
     }
 
-    @Test("After one change of the members, each probe reads their list; a steady cluster gets no such request")
-    func series() async throws {
+    @Test("The next probe shows a change of the members, and writes of keys cause no further member list")
+    func changedByHand() async throws {
         try await withRealEtcd { etcd in
             let engine = HTTPEngine(name: "test")
             defer { engine.shutdown() }
             let finder = MemberFinder(engine: engine, listLifetime: .seconds(3600))
-            let target = ClusterTarget(endpoints: etcd.endpoints)
-            func probe() async -> [MemberID] {
-                await finder.members(of: target, named: "test", timeout: .seconds(20), followsChanges: true).members
-                    .filter(\.isLearner).compactMap(\.id)
+            let observer = HealthObserver(finder: finder)
+            func learners() async -> [MemberID] {
+                await observer.observe(ClusterTarget(endpoints: etcd.endpoints), named: "test", timeout: .seconds(60))
+                    .members.filter(\.isLearner).compactMap(\.id)
             }
-            func addLearner() async throws {
-                let url = "http://127.0.0.1:\(try FreePort.next())"
-                try await etcd.etcdctl("member", "add", "new", "--learner", "--peer-urls", url)
-            }
-            #expect(await probe().isEmpty)
-            try await addLearner()
-            #expect(await probe().isEmpty)
-            finder.refresh("test")
-            let added = try #require(await probe().first)
+            #expect(await learners().isEmpty)
+            try await etcd.etcdctl("put", "a", "1")
+            let health = await observer.observe(
+                ClusterTarget(endpoints: etcd.endpoints), named: "other", timeout: .seconds(60))
+            #expect(!finder.note(try #require(LogCourse(of: health.members)), named: "test"))
+            let url = "http://127.0.0.1:\(try FreePort.next())"
+            try await etcd.etcdctl("member", "add", "new", "--learner", "--peer-urls", url)
+            let added = try #require(await learners().first)
             try await etcd.etcdctl("member", "remove", added.text)
-            #expect(await probe().isEmpty)
-            try await addLearner()
-            #expect(await probe().count == 1)
+            #expect(await learners().isEmpty)
         }
-    }
-
-    @Test("A further change is expected for five minutes", arguments: [(0, true), (299, true), (300, false)])
-    func roster(seconds: Int, isExpected: Bool) {
-        let start = ContinuousClock.now
-        var roster = MemberRoster()
-        roster.take([1, 2], at: start)
-        roster.take([2, 1], at: start)
-        #expect(!roster.expectsChange(at: start))
-        roster.take([1], at: start)
-        roster.take([1], at: start + .seconds(seconds))
-        #expect(roster.expectsChange(at: start + .seconds(seconds)) == isExpected)
     }
 
     @Test("A record that learns the ID of its cluster keeps its connection")

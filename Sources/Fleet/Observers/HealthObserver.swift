@@ -37,6 +37,14 @@ public struct HealthObserver: Sendable {
             finder.refresh(name)
             membership = await finder.members(of: target, named: name, timeout: (deadline - ContinuousClock.now) / 3)
             members = await climbAll(membership, until: deadline)
+        } else if mayHaveChanged(members, of: target, named: name), deadline - ContinuousClock.now > timeout * 3 / 4 {
+            let former: [DialledMember] = membership.members
+            membership = await finder.members(of: target, named: name, timeout: timeout / 3)
+            let isSame: Bool = membership.members.elementsEqual(former) {
+                $0.id == $1.id && $0.name == $1.name && $0.endpoint == $1.endpoint && $0.isLearner == $1.isLearner
+                    && $0.peerURLs == $1.peerURLs
+            }
+            if !isSame { members = await climbAll(membership, until: deadline) }
         }
         // Members that answer without confirming reads may be electing a leader. That takes a second or two and is no
         // loss of quorum, so they are probed again while time remains.
@@ -96,6 +104,12 @@ public struct HealthObserver: Sendable {
             members[index].newConnectionFailure = await newConnections.failure(
                 of: id, in: name, at: client, on: finder.engine, timeout: left / (members.count - index + 1))
         }
+    }
+
+    /// Whether someone else may have changed the members since the last probe; Lodestone knows its own changes.
+    private func mayHaveChanged(_ members: [MemberHealth], of target: ClusterTarget, named name: String) -> Bool {
+        guard target.knownMembers.isEmpty, let course = LogCourse(of: members) else { return false }
+        return finder.note(course, named: name)
     }
 
     /// The delay before members that may be electing a leader are probed again.

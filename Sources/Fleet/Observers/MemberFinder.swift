@@ -71,8 +71,8 @@ public final class MemberFinder: Sendable {
     private struct State {
         var clients: [ClientKey: EtcdClient] = [:]
         var lists: [String: KnownList] = [:]
-        /// The members of each cluster whose changes Lodestone does not make itself.
-        var rosters: [String: MemberRoster] = [:]
+        /// What the last probe has seen of each cluster whose members others change.
+        var courses: [String: LogCourse] = [:]
         /// The clients that were last needed for each cluster.
         var used: [String: [ClientKey]] = [:]
         /// The clients that were made since the last member list, by the name in their target.
@@ -148,7 +148,7 @@ public final class MemberFinder: Sendable {
         await members(of: target, named: name, timeout: timeout, followsChanges: false)
     }
 
-    /// The same; a probe `followsChanges`, and reads a list again that is about to change or has just changed.
+    /// The same; a probe `followsChanges`, and reads a list again that is about to change.
     ///
     /// Other work need not wait for that.
     func members(of target: ClusterTarget, named name: String, timeout: Duration, followsChanges: Bool) async
@@ -156,10 +156,7 @@ public final class MemberFinder: Sendable {
     {
         let now = ContinuousClock.now
         let known = state.withLock { $0.lists[name] }
-        let mayHaveChanged: Bool =
-            followsChanges
-            && (known?.isChanging == true || state.withLock { $0.rosters[name]?.expectsChange(at: now) == true })
-        if let known, known.target == target, now - known.foundAt < listLifetime, !mayHaveChanged {
+        if let known, known.target == target, now - known.foundAt < listLifetime, !followsChanges || !known.isChanging {
             if let dialled = known.dialled { return dialled }
             let dialled: Membership = membership(known)
             state.withLock { if $0.lists[name]?.foundAt == known.foundAt { $0.lists[name]?.dialled = dialled } }
@@ -183,9 +180,6 @@ public final class MemberFinder: Sendable {
             // Lists that disagree are read again at the next observation.
             state.withLock {
                 $0.lists[name] = lists.isSettled && separate.isEmpty ? found : found.outdated(by: listLifetime)
-                if target.knownMembers.isEmpty {
-                    $0.rosters[name, default: MemberRoster()].take(list.map(\.id), at: now)
-                }
             }
             closeAbandoned(named: name, for: target, found.list)
             var result = membership(found)
@@ -232,7 +226,7 @@ public final class MemberFinder: Sendable {
         holds.forget(name)
         let used = state.withLock { state in
             state.lists[name] = nil
-            state.rosters[name] = nil
+            state.courses[name] = nil
             return Set(state.used.removeValue(forKey: name) ?? []).union(state.made.removeValue(forKey: name) ?? [])
         }
         close(used)
@@ -271,6 +265,15 @@ public final class MemberFinder: Sendable {
     /// Removes the member list of a cluster, so that the next call reads it again.
     public func refresh(_ name: String) {
         state.withLock { $0.lists[name] = nil }
+    }
+
+    /// Takes what a probe has seen; true if the members may have changed, so that the next call reads their list again.
+    func note(_ course: LogCourse, named name: String) -> Bool {
+        state.withLock { state in
+            guard let former = state.courses.updateValue(course, forKey: name), former != course else { return false }
+            state.lists[name] = state.lists[name]?.outdated(by: listLifetime)
+            return true
+        }
     }
 
     /// The member lists of all endpoints; if none answers, the first failure.
