@@ -63,6 +63,8 @@ struct InspectionResult {
                 remedy: "Create the EtcdCluster, or run \(metadata.command("delete ei \(metadata.name)")).")
         case .inaccessible(let reason):
             judgement = .unobserved(reason, remedy: "Correct the record or the Secret named in the message.")
+            // No probe shows when the record is corrected, and such a run costs the members nothing.
+            isPaused = true
         case .noMembers:
             judgement = .unobserved(
                 "the cluster has no members yet", remedy: "Wait until the controller has started the members.")

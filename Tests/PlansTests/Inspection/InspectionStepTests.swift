@@ -33,6 +33,17 @@ struct InspectionStepTests {
         #expect(Self.effects(hasObservation: true) == ["takeObservation", "profileLeaks"])
     }
 
+    @Test("A checkup that cannot use the record of its cluster runs again after a minute")
+    func inaccessible() {
+        var inspection = EtcdInspection()
+        inspection.spec.type = .checkup
+        inspection.spec.interval = .seconds(300)
+        var facts = InspectionStep.Facts(jobs: [:])
+        facts.run = InspectionRun(.inaccessible("no Secret"), of: nil, began: Pass.now, news: MemberNews(doubt: nil))
+        let status = InspectionStep.step(inspection, facts, now: Pass.now).record.status
+        #expect(status.verdict == .unknown && status.nextRunTime == Pass.now + .seconds(60))
+    }
+
     @Test(
         "Members that start cause no warning, and a start that hangs causes one",
         arguments: [
