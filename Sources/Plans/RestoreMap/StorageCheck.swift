@@ -148,9 +148,8 @@ package struct StorageCheck: Sendable {
             $0.cause == .timesUnknown && $0.throughRevision > first && !mayBeOfRepetition($0)
         }
         var all: [RestoreGap] = faults + known
-        for index in all.indices
-        where all[index].cause == .timesUnknown && listing.repetitions.values.contains(all[index].afterRevision) {
-            // What a repetition adds has happened after the segments before.
+        for index in all.indices where all[index].cause == .timesUnknown && all[index].message != RestoreGap.setback {
+            // As in a restore, what was caught up has happened after the end of the segment before.
             all[index].from = [all[index].from, completeTimes[all[index].afterRevision]].compactMap(\.self).max()
         }
         contents.faults +=
@@ -286,6 +285,15 @@ package struct StorageCheck: Sendable {
             if let to = gap.to, RestoreMap.hasTime(received: to, notBefore: gap.from) { continue }
             gap.afterRevision = max(gap.afterRevision, start)
             faults.append(gap)
+            // Otherwise it would join an earlier catch-up, and the times between both would be promised no longer.
+            let followsCatchUp: Bool = order.former.faults.contains {
+                $0.cause == .timesUnknown && $0.throughRevision == start && gap.afterRevision == start
+            }
+            if followsCatchUp, let before = listing.contents.segments.first(where: { $0.through == start }),
+                !queue.contains(.readSegment(before))
+            {
+                queue.insert(.readSegment(before), at: queue.startIndex)
+            }
         }
         let changes: [(revision: Int64, time: Timestamp)] =
             reading.changes + [following].compactMap(\.self).filter { $0.revision == segment.through + 1 }

@@ -103,6 +103,27 @@ struct StorageCheckTests {
         #expect(check.contents.faults == [gap])
     }
 
+    @Test("The times between two catch-ups stay known")
+    func secondCatchUp() {
+        var first = RestoreGap(.timesUnknown, "", after: 45, through: 50)
+        first.to = Self.start + .seconds(10)
+        var second = RestoreGap(.timesUnknown, "", after: 50, through: 53)
+        second.to = Self.start + .seconds(30)
+        var late = StorageCheck.Reading()
+        late.caughtUp = [second]
+        var before = StorageCheck.Reading()
+        before.completeTime = Self.start + .seconds(20)
+        var map = Self.checked
+        map.faults = [first]
+        var listing = Self.listing
+        let added = Segment(after: 50, through: 53)
+        listing.contents.segments.append(added)
+        let check = Self.run(after: map, at: Self.start, listing) { .read($0 == .readSegment(added) ? late : before) }
+            .check
+        second.from = before.completeTime
+        #expect(check.contents.faults == [first, second])
+    }
+
     @Test(
         "Retention reads the newest backup, unless one that stays is proven",
         arguments: [("", "b3"), ("b2", "b2"), ("b1", "b3")])
