@@ -16,7 +16,10 @@ struct RecordedCluster: Sendable {
     let client: EtcdClient
     let directory: String
     let form: StoredForm
-    let place: PastPlace
+    private let opened: PastPlace
+
+    /// Each request has a place of its own, which keeps the segments that it reads.
+    var place: PastPlace { PastPlace(Self.id, in: opened.storage, trust: opened.trust) }
 
     /// The directory of the incarnation.
     var stored: String { "\(directory)/backups/default/orders/one" }
@@ -34,7 +37,7 @@ struct RecordedCluster: Sendable {
                 RecordedCluster(
                     client: EtcdClient(engine: engine, endpoint: try Endpoint(url: etcd.endpoints[0])),
                     directory: etcd.scratchDirectory, form: StoredForm(compression: isSealed ? .zstd : .none, key: key),
-                    place: PastPlace(id, in: storage, keys: key.map { BackupKeyring($0, source: "test") })))
+                    opened: PastPlace(id, in: storage, keys: key.map { BackupKeyring($0, source: "test") })))
         }
     }
 
@@ -43,7 +46,7 @@ struct RecordedCluster: Sendable {
         try File.makeDirectory(directory)
         let storage = try DirectoryStorage(path: "\(directory)/backups")
         return RecordedCluster(
-            client: client, directory: directory, form: form, place: PastPlace(Self.id, in: storage, keys: nil))
+            client: client, directory: directory, form: form, opened: PastPlace(Self.id, in: storage, keys: nil))
     }
 
     /// A new reader; a small window makes it need several passes.
