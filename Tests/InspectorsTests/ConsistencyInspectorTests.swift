@@ -256,6 +256,19 @@ struct ConsistencyInspectorTests {
         #expect(judgement.findings.first?.code == "DifferentClusters")
     }
 
+    @Test(
+        "A majority does not outvote the member of another cluster",
+        arguments: [(8, false), (7, true)] as [(ClusterID, Bool)])
+    func otherHistory(cluster: ClusterID, isAccused: Bool) {
+        var observation = Self.observation()
+        observation.members[1].samples = Array(repeating: Self.sample(cluster: cluster), count: 2)
+        observation.rounds = [50, 51].map { Self.round($0, hashes: [9, 4, 9]) }
+        let judgement = Self.judge(observation)
+        #expect(judgement.verdict == .diverged)
+        #expect(judgement.findings.contains { $0.severity == .critical && $0.members == ["m2"] } == isAccused)
+        #expect(judgement.evidence.map(\.verdict) == [.consistent, isAccused ? .diverged : .unknown, .consistent])
+    }
+
     @Test("A single member agrees with itself")
     func single() {
         let judgement = Self.judge(Self.observation(1))

@@ -93,7 +93,7 @@ public struct ConsistencyInspector: Inspector {
     }
 
     private func identityFindings(_ observation: ConsistencyObservation, _ remedies: Remedies) -> [Finding] {
-        let byCluster = Dictionary(grouping: observation.members) { $0.samples.compactMap(\.answer).last?.clusterID }
+        let byCluster = Dictionary(grouping: observation.members, by: \.clusterID)
             .filter { $0.key != nil }
         guard byCluster.count > 1 else { return [] }
         let groups = byCluster.map { id, members in

@@ -12,8 +12,9 @@ struct MajorityVerdict {
 
     init(of observation: ConsistencyObservation) {
         let (revisions, values): (RevisionComparison, Comparison) = (.init(of: observation), .init(of: observation))
-        let all: [Disagreement] =
+        let found: [Disagreement] =
             revisions.disagreements + values.disagreements + InventoryComparison(of: observation).disagreements
+        let all: [Disagreement] = found.compactMap { $0.withinClusters(of: observation) }
         let sorted: MemberGroups = MemberGroups(of: observation, by: all.filter(\.isConfirmed))
         let behind: Set<Int> = revisions.behind
         (self.observation, disagreements, outvoted) = (observation, all, sorted.outvoted)
