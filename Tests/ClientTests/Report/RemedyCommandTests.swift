@@ -181,7 +181,7 @@ struct RemedyCommandTests {
     private static func sample(_ number: Int, _ random: inout SeededRandom) -> StatusSample {
         let isUsual = Int.random(in: 0..<8, using: &random) > 0
         var sample = StatusSample(
-            clusterID: isUsual ? 7 : 8, memberID: MemberID(UInt64(number)), version: "3.4.23",
+            clusterID: isUsual || number == 3 ? 7 : 8, memberID: MemberID(UInt64(number)), version: "3.4.23",
             leader: MemberID(.random(in: 0...1, using: &random)), raftTerm: 2, raftIndex: 10, raftAppliedIndex: 10,
             revision: isUsual ? 5 : 6, dbSize: isUsual ? 1000 : 1 << 30, dbSizeInUse: 1000, isLearner: false)
         let alarms = [
