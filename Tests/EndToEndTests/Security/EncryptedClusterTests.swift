@@ -100,7 +100,8 @@ struct EncryptedClusterTests {
             }
             try await eventually("authentication is enabled again", timeout: .seconds(90)) {
                 _ = try await fixture.lodestone("inspect", "orders", "consistency")
-                return try await Self.etcdctl(fixture, encrypted, app + ["put", "x", "2"]).errors.contains("denied")
+                // A write would succeed until then, and change the key that the end of the test reads.
+                return try await Self.etcdctl(fixture, encrypted, app + ["get", "x"]).errors.contains("denied")
             }
             _ = try await Self.cluster("has users", fixture) { $0.status.conditions["UsersReady"]?.status == .true }
             try await fixture.waitForCluster("orders")
