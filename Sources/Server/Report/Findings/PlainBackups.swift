@@ -28,8 +28,9 @@ enum PlainBackups {
         return Finding(
             .storageHasUnprovenObjects, .warning,
             "\(map.storage.location) has objects that were written without the key: \(first)\(more)",
-            remedy: "Find out who writes to the storage, and move these objects out of it. Only if they are from a "
-                + "time in which encryption was turned off, run \(seal).")
+            remedy: "Find out who writes to the storage, and move these objects out of it; the warning then ends "
+                + "with the next check of the storage, which follows each backup. Only if they are from a time in "
+                + "which encryption was turned off, run \(seal).")
     }
 
     private static func unauthenticated(in maps: [RestoreMapStatus], of cluster: EtcdCluster) -> [Finding] {
