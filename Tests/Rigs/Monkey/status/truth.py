@@ -3,10 +3,13 @@ import collections
 import concurrent.futures
 import contextlib
 import dataclasses
+import http.client
+import json
 import re
 import time
+import urllib.request
 
-from etcd import Etcd, Refused, decode, first, revision_of
+from etcd import Etcd, Refused, decode, first, revision_of, tls_context
 from life import Life
 
 TIMEOUT, MEMORY = 5, 300
@@ -36,13 +39,23 @@ def count_keys(etcd: Etcd, revision: int = 0) -> tuple[int, int]:
     return revision_of(answer), first(answer, 4)
 
 
-def read_users(etcd: Etcd, member: Member) -> None:
+def knows_auth_status(url: str, certificates: str) -> bool:
+    """Whether all members run etcd 3.5 or later. One of 3.4 ends at each start if another has proposed that call."""
+    try:
+        with urllib.request.urlopen(f'{url}/version', timeout=TIMEOUT, context=tls_context(certificates)) as answer:
+            minor = re.match(r'3\.(\d+)', json.load(answer)['etcdcluster'])
+    except (OSError, http.client.HTTPException):
+        return False
+    return bool(minor) and int(minor[1]) >= 5
+
+
+def read_users(etcd: Etcd, member: Member, certificates: str | None) -> None:
     if etcd.token:
         member.needs_login = True
         member.roles_of_app = {role.decode() for role in etcd.call('Auth/UserGet', (1, b'app')).get(2, [])}
     elif member.flags['url'].startswith('http:'):
         member.needs_login = False
-    else:  # The name in the certificate can be a user. etcd 3.4 lacks this call.
+    elif knows_auth_status(member.flags['url'], certificates):  # The name in the certificate can be a user.
         member.needs_login = bool(first(etcd.call('Auth/AuthStatus'), 2))
 
 
@@ -66,7 +79,7 @@ def ask(flags: dict, certificates: str | None, user: str | None, revisions: set[
             for earlier in revisions:
                 with contextlib.suppress(Refused):  # It is compacted.
                     member.counts[earlier] = count_keys(etcd, earlier)[1]
-            read_users(etcd, member)
+            read_users(etcd, member, certificates)
     except (TimeoutError, ConnectionRefusedError):
         member.serves = bool(member.serves)
     except OSError:
