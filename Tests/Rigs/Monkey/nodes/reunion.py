@@ -40,7 +40,8 @@ class Reunion:
         self.abandoned: set[str] = set()  # The IDs of the clusters against which a choice is stored.
 
     def is_wanted(self, line: str, name: str) -> bool:
-        return bool(self.wanted & ({name} if line == 'this disk' else set(NAME.findall(line))))
+        """The storage is always the second of two lines, so it counts only if the first is not wanted."""
+        return bool(self.wanted & ({name} if line in ('this disk', 'the storage') else set(NAME.findall(line))))
 
     def way_on(self, name: str) -> str:
         """The command in a refusal that keeps the wanted line; empty if the way on is on another machine."""
