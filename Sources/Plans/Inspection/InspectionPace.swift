@@ -12,7 +12,8 @@ package import Model
 ///
 /// Each run can be a tenth of the interval late. Snapshots are due after a day at the latest, or after one interval.
 ///
-/// After a warning that often passes by itself, the checkup runs every minute for up to 10 minutes.
+/// After a warning that often passes by itself, the checkup runs every minute for up to 10 minutes. So it does as long as
+/// a finding is critical that one run can end, such as an expired certificate, because its owner is at work on it.
 ///
 /// A start of the controller reuses the last comparison, and spreads overdue ones over 10 minutes, but compares members
 /// that have restarted since.
@@ -43,11 +44,14 @@ package struct InspectionPace {
         inspection.spec.type == .consistency && (doubt != nil || inspection.status.verdict != .consistent)
     }
 
-    /// Whether a checkup has a recent warning that may have passed already.
+    /// Whether a checkup has a finding that may be over already.
     private var awaitsEnd: Bool {
         guard let last = inspection.status.lastRunTime, inspection.spec.type == .checkup else { return false }
-        return inspection.status.findings.contains {
-            CheckCatalogue.passing.contains($0.code) && $0.severity > .info && last - ($0.since ?? last) < Self.standard
+        return inspection.status.findings.contains { finding in
+            let isRecent: Bool = last - (finding.since ?? last) < Self.standard
+            let mayPass: Bool = CheckCatalogue.passing.contains(finding.code) && finding.severity > .info && isRecent
+            let isSteady: Bool = CheckCatalogue.check(named: finding.check)?.isSteady ?? false
+            return mayPass || finding.severity == .critical && isSteady
         }
     }
 

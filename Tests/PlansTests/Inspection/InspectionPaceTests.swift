@@ -50,6 +50,18 @@ struct InspectionPaceTests {
     }
 
     @Test(
+        "A checkup looks every minute whether a critical certificate was replaced, however old the finding is",
+        arguments: [("certificates", true, 60), ("certificates", false, 300), ("latency", true, 300)])
+    func critical(check: String, isCritical: Bool, period: Int) {
+        var inspection = Self.pace(.checkup, interval: 300).inspection
+        var finding = Finding("AnyCode", isCritical ? .critical : .warning, "", remedy: "")
+        finding.check = check
+        finding.since = Self.start - .seconds(30 * 86_400)
+        inspection.status.findings = [finding]
+        #expect(InspectionPace(inspection: inspection, doubt: nil).period == .seconds(period))
+    }
+
+    @Test(
         "A run follows within a minute after a doubt, at the same second as the last one, also if it was overdue",
         arguments: [(-500, 60), (1, 60), (60, 60), (61, 120), (395, 420), (590, 600), (5000, 5040)])
     func doubt(after seconds: Int, expected: Int) {
