@@ -6,6 +6,7 @@ import time
 from collections.abc import Iterator
 
 from clients import missing
+from etcd import Etcd
 from life import Life
 from nodes.marks import Mark, read_marks, write_marks
 from nodes.nights import NO_CONTROLLER, check_untouched, cut_off, harm, settled_voters
@@ -34,17 +35,25 @@ def splitting(life: Life, voters: list[dict]) -> Iterator[list[str]]:
         check_log(life, names[0])
 
 
-def reunite(life: Life, chance: random.Random, sides: list[tuple[list[str], list[Mark]]]) -> None:
-    """The owner prefers one of the sides, whose writes must stay as they were."""
+def reunite(life: Life, chance: random.Random, sides: list[tuple[list[str], list[Mark]]]) -> list[str]:
+    """The owner prefers one of the sides, whose writes must stay as they were. Returns its members."""
     wanted, marks = chance.choice(sides)
     life.log(f'  {serving_clusters(life)} serve; the owner wants the line of {wanted}')
     Reunion(life, wanted).run(chance)
     if life.complaints:
-        return
+        return wanted
     live = read_marks(life, wanted[0]) or {}
     if lost := missing(marks, live):
         life.complain('lost', f'the owner has chosen the line of {wanted}, but {len(lost)} of its writes are gone')
     check_abandoned(life, {mark.key for _, own in sides for mark in missing(own, live)})
+    return wanted
+
+
+def accept_lower_revision(life: Life, forced_revision: int) -> None:
+    """While only the forced member served, the controller may have seen the revision go back, as clients would."""
+    history = life.field('status.history', {})
+    if history.get('lowerRevision', forced_revision + 1) <= forced_revision < history['highestRevision']:
+        life.lab.run('accept', 'a', '--lost-revision', str(history['highestRevision']))
 
 
 def calling_gone(names: list[str]) -> list[str]:
@@ -90,7 +99,9 @@ def step_force_cluster(life: Life, chance: random.Random) -> None:
         if chance.random() < 0.5:
             machine.set_variable('ETCD_FORCE_NEW_CLUSTER', 'false')
         time.sleep(chance.choice([0, 10]))
-        reunite(life, chance, sides)
+        forced_revision = life.imported.ask(victim, Etcd.revision) or 0
+        if victim not in reunite(life, chance, sides):
+            accept_lower_revision(life, forced_revision)
 
 
 def step_two_owners(life: Life, chance: random.Random) -> None:
