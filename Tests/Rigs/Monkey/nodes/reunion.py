@@ -40,14 +40,15 @@ class Reunion:
         self.abandoned: set[str] = set()  # The IDs of the clusters against which a choice is stored.
 
     def is_wanted(self, line: str, name: str) -> bool:
-        """The storage is always the second of two lines, so it counts only if the first is not wanted."""
-        return bool(self.wanted & ({name} if line in ('this disk', 'the storage') else set(NAME.findall(line))))
+        return bool(self.wanted & ({name} if line == 'this disk' else set(NAME.findall(line))))
 
     def way_on(self, name: str) -> str:
         """The command in a refusal that keeps the wanted line; empty if the way on is on another machine."""
         if choices := CHOICE.findall(self.said):
             self.life.judged['choices'] += 1
-            return next((command for line, command in choices if self.is_wanted(line, name)), '')
+            # If the other line is not the wanted one, the storage has what this machine had.
+            stored = dict(choices).get('the storage', '') if name in self.wanted else ''
+            return next((command for line, command in choices if self.is_wanted(line, name)), stored)
         if found := OTHER_CLUSTER.search(self.said):
             return found[3] if self.is_wanted(found[1], name) else found[2] if name in self.wanted else ''
         if (found := ACCEPTANCE.search(self.said)) and not self.is_wanted(found[1], name):
