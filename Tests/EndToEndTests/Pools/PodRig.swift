@@ -62,8 +62,8 @@ struct PodRig: Sendable {
         let test = try #require(Test.current).id.nameComponents.joined(separator: "/").prefix { $0 != "(" }
         var environment = ["PATH": "/usr/bin:/bin", "LODESTONE_RIG_CASE": name, "NO_COLOR": "1"]
         for name in [
-            "LODESTONE_SEED", "LODESTONE_SOAK", "LODESTONE_FEATURES", "LODESTONE_ETCD_36", "LODESTONE_EXECUTABLE",
-            "SWIFT_BACKTRACE",
+            "LODESTONE_SEED", "LODESTONE_SOAK", "LODESTONE_FEATURES", "LODESTONE_ETCD_36", "LODESTONE_ETCD_37",
+            "LODESTONE_EXECUTABLE", "SWIFT_BACKTRACE",
         ] {
             environment[name] = variable(name)
         }
