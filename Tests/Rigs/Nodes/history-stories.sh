@@ -38,6 +38,9 @@ churn() { # N
     echo "$round compactions"
 }
 
+# The story counts each write, and an API server would add its own.
+before_forced_apart() { api_servers=(); }
+
 # cp1 returns as the only member, with the same cluster ID, and passes the revision of the others.
 story_forced_apart() {
     power_off 1
@@ -175,7 +178,10 @@ story_two_administrators() {
         on "$n" lodestone recover --gone "$other,$(member 3)" --yes </dev/null >"said$n" 2>&1 &
         runs[n]=$!
     done
-    for n in 1 2; do ! wait "${runs[n]}" || clusters+=("$n"); done
+    # The later command refuses, or joins the cluster that the other one has started meanwhile.
+    for n in 1 2; do
+        if wait "${runs[n]}" && ! grep -q '^starting .* as a learner' "said$n"; then clusters+=("$n"); fi
+    done
     tail -n 99 said1 said2
     equal "the number of new clusters" "${#clusters[@]}" 1
     recover $((3 - clusters[0]))

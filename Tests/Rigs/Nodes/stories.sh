@@ -281,7 +281,18 @@ story_nodes_return() {
     recover 1 prod --here --gone "$(others 1)"
     for n in 2 3; do undisturbed 1 1 come_back "$n"; done
     eventually ctl 3 get any
-    for n in 2 3; do undisturbed 1 1 recover "$n" prod "${storage[@]}"; done
+    for n in 2 3; do undisturbed 1 1 leave_former_cluster "$n"; done
+}
+
+# If an API server has written to the former cluster since its return, the command must ask which history counts.
+leave_former_cluster() {
+    local code=0
+    try_recover "$1" prod "${storage[@]}" || code=$?
+    if [ "$code" -ne 0 ]; then
+        shows 'are two histories' cat said
+        try_recover "$1" prod "${storage[@]}" --join "https://${address[1]}:2379"
+    fi
+    ctl "$1" get any --command-timeout 30s
 }
 
 come_back() {
