@@ -90,7 +90,9 @@ struct NodeRecovery {
 
         let plan: NodeRepairPlan = NodeRepairPlan(facts)
         try show(text(facts).rows(for: plan) + text(facts).rows(with: diagnosis, beside: plan))
-        if case .refuse(let cause) = plan.choice { throw refusal(RefusalText(recovery: text(facts)).text(of: cause)) }
+        if case .refuse(let cause) = plan.choice {
+            throw refusal(RefusalText(recovery: text(facts)).text(of: cause, after: cured))
+        }
         if case .nothing(let group) = plan.choice, plan.steps.isEmpty {
             let isSound: Bool = !diagnosis.findings.contains {
                 $0.severity > .info && $0.members.contains(facts.own.label)
@@ -203,6 +205,8 @@ struct NodeRecovery {
         for cure in diagnosis.cures {
             try await MemberCure(facts: facts, starter: starter, survey: evidence.nodeSurvey).perform(cure)
             try session.console.note("done: \(cure.step)")
+            guard case .raiseQuota = cure, facts.ownGroup?.members.count ?? 0 > 1 else { continue }
+            try session.console.note("All members need this quota. Run \(text(facts).elsewhere) where they lack it.")
         }
         var next: NodeRecovery = try rereading()
         next.cured += diagnosis.cures

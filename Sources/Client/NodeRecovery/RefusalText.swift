@@ -37,6 +37,14 @@ struct RefusalText {
         again { ($0.gone, $0.join, $0.keeps, $0.replaces) = (choice.gone, choice.join, choice.keeps, choice.replaces) }
     }
 
+    /// The same as `text(of:)`, but an alarm after a raised quota needs the other nodes and no compaction.
+    func text(of refusal: NodeRefusal, after cures: [NodeCure]) -> String {
+        let hasRaisedQuota: Bool = cures.contains { if case .raiseQuota = $0 { true } else { false } }
+        guard case .alarm("NOSPACE") = refusal, hasRaisedQuota else { return text(of: refusal) }
+        return "\(name) has the new quota, but the alarm NOSPACE returns until all members have it; "
+            + "run \(elsewhere) on the next node"
+    }
+
     func text(of refusal: NodeRefusal) -> String {
         func shown(_ group: ServingGroup) -> String {
             "\(group.names.listed) (cluster \(group.cluster)\(group.revision.map { ", revision \($0)" } ?? ""))"

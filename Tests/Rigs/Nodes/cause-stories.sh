@@ -168,7 +168,7 @@ story_unpromoted_learner() {
 }
 
 story_full_quota() {
-    local n
+    local n client
     for n in 1 2 3; do
         power_off "$n"
         set_flag "$n" quota-backend-bytes 16000000
@@ -177,7 +177,16 @@ story_full_quota() {
     done
     put_large 1 100 || true
     shows NOSPACE ctl 1 alarm list
-    for n in 3 2 1; do follow_remedy "$n" QuotaFilledByKeys; done
+    # At a member with the former quota, each of these writes raises the alarm again.
+    while sleep 0.1; do head -c 1000000 /dev/zero | ctl 1 put /large/again || true; done >/dev/null 2>&1 &
+    client=$!
+    for n in 3 2; do
+        follow_remedy "$n" QuotaFilledByKeys >said 2>&1 || true
+        cat said
+        shows 'has the new quota, but the alarm NOSPACE returns' cat said
+    done
+    kill "$client"
+    follow_remedy 1 QuotaFilledByKeys
     equal alarms "$(ctl 1 alarm list)" ''
     ctl 1 del --prefix /large/
 }
