@@ -157,7 +157,9 @@ struct RecoverCommand: Command {
             .survey, progress: { _ in ("Survey", 0, "comparing the data that is left") })
         let choices = surveyed.status.recovery?.choices ?? []
         try show(choices, session)
-        guard let choice = choices.first(where: { $0.revision != nil && (source == nil || $0.name == source) }) else {
+        let chosen: RecoveryChoice? = choices.first { $0.revision != nil && (source == nil || $0.name == source) }
+        try await NewerCopies.warn(for: surveyed, at: chosen?.revision, connection, in: session)
+        guard let choice = chosen else {
             throw CommandFailure(
                 source.map { "\"\($0)\" is none of the choices for etcdcluster/\(cluster)" }
                     ?? "no data of etcdcluster/\(cluster) is left, and it has no backup; restore a copy with \"lodestone "

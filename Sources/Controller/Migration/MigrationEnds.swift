@@ -118,12 +118,15 @@ struct MigrationEnds: Sendable {
         let end = try await end(cluster, target: try await access.target(for: cluster), isRead: true)
         let expected = migration.status.sourceClusterID
         guard try end.belongs(to: expected) else {
+            // A destination with data stays: it may be the only copy.
+            let copy: String? = migration.status.applied.map {
+                "\(migration.spec.destinationRef.name) keeps revision \($0) of the former cluster"
+            }
             throw MigrationFailure(
                 MigrationFailure.sourceReplaced,
                 "EtcdCluster \"\(cluster.metadata.name)\" now belongs to cluster \(end.clusterID), but the migration "
-                    + "started from cluster \(expected); create a new migration",
-                // A destination with data stays: it may be the only copy.
-                migration.status.applied == nil ? .over : .again)
+                    + "started from cluster \(expected); \(copy ?? "create a new migration")",
+                copy == nil ? .over : .again)
         }
         return end
     }

@@ -60,8 +60,10 @@ enum MigrationConditions {
             }
             return Condition(.synced, .unknown, reason: "NotFollowing", message: "the migration has ended")
         }
-        if let ready = status.conditions[.ready], status.failures > 0, ready.reason == "SourceHistoryChanged" {
-            return Condition(.synced, .false, reason: ready.reason, message: ready.message)
+        // A source that was recovered has another cluster ID, and so another history too.
+        let otherHistory: [String] = ["SourceHistoryChanged", MigrationFailure.sourceReplaced]
+        if let ready = status.conditions[.ready], status.failures > 0, otherHistory.contains(ready.reason) {
+            return Condition(.synced, .false, reason: "SourceHistoryChanged", message: ready.message)
         }
         guard [.replaying, .ready, .cutOver].contains(status.phase) else {
             return Condition(.synced, .unknown, reason: "NotFollowing", message: "the destination does not follow yet")

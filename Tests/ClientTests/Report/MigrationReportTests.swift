@@ -69,6 +69,24 @@ struct MigrationReportTests {
         if let text { #expect(finding?.message.hasSuffix(text) == true) }
     }
 
+    @Test(
+        "If the source has another history, the remedy offers the failover before any deletion",
+        arguments: [
+            ("SourceHistoryChanged", false, true), ("SourceHistoryChanged", true, false), ("Behind", false, false),
+        ])
+    func otherHistory(reason: String, isWayBack: Bool, isOffered: Bool) throws {
+        var migration = migration(.ready, [Condition(.synced, .false, reason: reason, message: "x")])
+        migration.metadata.name = "spare"
+        migration.spec.sourceRef = LocalReference(name: "orders")
+        migration.spec.destinationRef = LocalReference(name: "standby")
+        migration.spec.reverses = isWayBack ? LocalReference(name: "move") : nil
+        let remedy = try #require(MigrationReport(migration, at: Self.now).finding?.finding).remedySteps.description
+        let offer =
+            "standby may have the only copy of writes that orders has lost. To open standby for clients, run "
+            + "`lodestone migrate failover spare`."
+        #expect(remedy.hasPrefix(offer) == isOffered, "\(remedy)")
+    }
+
     @Test("A migration whose cut-over has failed is not OK while it follows, and its finding has the cause")
     func failedCutOver() {
         let synced = Condition(.synced, .true, reason: "CaughtUp", message: "0 behind")

@@ -157,12 +157,16 @@ struct FeatureOperation {
         try await controller.wait(for: EtcdCluster.self, "orders", until: "has no quorum") {
             [.quorumLost, .failed].contains($0.status.phase)
         }
-        let plan = try Value(json: try await controller.succeed("recover", "orders", "--dry-run", "-o", "json"))
+        let survey = try await controller.call(["recover", "orders", "--dry-run", "-o", "json"])
+        try #require(survey.status == 0, "\(survey.errors)")
+        let plan = try Value(json: survey.output)
         let kept = try #require(plan.array?.first?["revision"]?.integer)
         if kept < newest {
             lost = (kept + 1)...newest
             #expect(plan.array?.first?["lostRevisions"]?.integer != 0, "\(plan.json)")
         }
+        let copied = try await controller.record(EtcdMigration.self, "orders-to-standby")?.status.applied ?? 0
+        #expect(survey.errors.contains("migrate failover orders-to-standby") == (copied > kept), "\(survey.errors)")
         try await controller.succeed("recover", "orders", "--yes")
         try await cluster.settle("is recovered") { $0.status.clusterID != old.status.clusterID }
         try await eventually("the watch is at the recovered state", timeout: .seconds(30), poll: .milliseconds(200)) {

@@ -95,6 +95,8 @@ struct FeatureTests {
                 $0.status.applied ?? 0 >= revision && $0.status.conditions[.synced]?.status == .true
             }
         case .trialRestore:
+            // A recovery begins another history, for which the report asks for a new trial.
+            if features.operation == .recover { try await controller.succeed("backup", "drill", "orders") }
             let record = try await controller.wait(for: EtcdCluster.self, "orders", until: "has a trial restore") {
                 $0.status.drill?.history.isEmpty == false
             }

@@ -322,6 +322,7 @@ struct MigrationPlanTests {
             (0, 0, "", ConditionStatus.true, "CaughtUp"), (20, 1, "", .true, "CaughtUp"),
             (20, 11, "", .false, "Behind"),
             (5000, 1, "", .false, "Behind"), (0, 0, "SourceHistoryChanged", .false, "SourceHistoryChanged"),
+            (0, 0, "SourceReplaced", .false, "SourceHistoryChanged"),
             (0, 0, "ClusterUnavailable", .unknown, "NotFollowing"),
         ] as [(Int64, Int64, String, ConditionStatus, String)])
     func synced(revisions: Int64, seconds: Int64, failure: String, status: ConditionStatus, reason: String) throws {

@@ -24,6 +24,7 @@ enum MigrationFinding {
         if losing != nil, report.state != .critical { remedy = catchUpRemedy(metadata, report) }
         if report.state != .critical, startFailure(of: migration) != nil { remedy = startRemedy(metadata, report) }
         if report.state != .critical, let own = remedyAfterEnd(of: migration) { remedy = own }
+        if let own = remedyForOtherHistory(of: migration) { remedy = own }
         var finding = Finding(
             .migrationProblem, report.state == .critical ? .critical : .warning,
             "migration \(name) to \(report.destination): \(trouble(of: migration, report, stall))", remedy: remedy)
@@ -50,6 +51,21 @@ enum MigrationFinding {
         remedy += " Copy the keys that you need from \(destination)."
         remedy += " Then run \(metadata.command("delete em \(name)"))."
         if migration.isDestinationFrozen { remedy += " That also lifts the freeze of \(destination)." }
+        return remedy
+    }
+
+    /// The remedy if the source has lost the history that the destination copied; nil for other problems.
+    private static func remedyForOtherHistory(of migration: EtcdMigration) -> Remedy? {
+        let hasOtherHistory: Bool = migration.status.conditions[.synced]?.reason == "SourceHistoryChanged"
+        guard hasOtherHistory, migration.spec.reverses == nil, migration.spec.goal == .migrated else { return nil }
+        let (metadata, name): (ObjectMeta, String) = (migration.metadata, migration.metadata.name)
+        let (source, destination): (String, String) = (
+            migration.spec.sourceRef.name, migration.spec.destinationRef.name
+        )
+        var remedy: Remedy = "\(destination) may have the only copy of writes that \(source) has lost."
+        remedy += " To open \(destination) for clients, run \(metadata.command("migrate failover \(name)"))."
+        remedy += " If you do not need these writes, run \(metadata.command("delete em \(name)")), delete "
+        remedy += "\(destination), and create the migration again."
         return remedy
     }
 
