@@ -364,6 +364,7 @@ story_killed_command() {
     erase 2
     break_data 3
     recover_with_kills 1 prod --here "${storage[@]}" --gone "$(others 1)"
-    undisturbed 1 1 recover_with_kills 2 prod "${storage[@]}"
+    # The first backup of the new cluster no longer lists this member, and the node has no saved files.
+    undisturbed 1 1 recover_with_kills 2 prod "${storage[@]}" --member "$(member 2)"
     undisturbed 1 2 recover_with_kills 3
 }
