@@ -284,12 +284,12 @@ story_nodes_return() {
     for n in 2 3; do undisturbed 1 1 leave_former_cluster "$n"; done
 }
 
-# If an API server has written to the former cluster since its return, the command must ask which history counts.
+# If an API server has written to the former cluster since its return, the command must ask before it drops that.
 leave_former_cluster() {
     local code=0
     try_recover "$1" prod "${storage[@]}" || code=$?
     if [ "$code" -ne 0 ]; then
-        shows 'are two histories' cat said
+        shows 'are two histories|does not accept the loss of [0-9]+ write' cat said
         try_recover "$1" prod "${storage[@]}" --join "https://${address[1]}:2379"
     fi
     ctl "$1" get any --command-timeout 30s
