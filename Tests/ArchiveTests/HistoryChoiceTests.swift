@@ -1,5 +1,6 @@
 import Crypto
 import Etcd
+import Glibc
 import Model
 import TestSupport
 import Testing
@@ -110,6 +111,21 @@ struct HistoryChoiceTests {
             try await choices.keep(accepted, lastBackup: nil, time: Self.time(60))
             #expect(try await choices.abandoned() == [x])
             #expect(try await storage.list(below: try ObjectKey([])).count == 2)
+        }
+    }
+
+    @Test(
+        "The user of the controller can read a choice that root has stored", .enabled(if: geteuid() == 0, "needs root"))
+    func owner() async throws {
+        try await withTemporaryDirectory { directory in
+            try FileTree.makeDirectories("\(directory)/default/prod")
+            try #require(chown("\(directory)/default/prod", 12345, 23456) == 0)
+            let storage = try DirectoryStorage(path: directory)
+            try await Self.choices(storage).store(chosen: Self.id("y"), abandoned: [Self.id("x")], time: Self.time(1))
+            let stored = try #require(try await storage.list(below: try ObjectKey([])).first)
+            var status = stat()
+            try #require(stat(storage.address(of: stored.key), &status) == 0)
+            #expect([status.st_uid, status.st_gid, status.st_mode & 0o777] == [12345, 23456, 0o600])
         }
     }
 

@@ -51,6 +51,8 @@ struct NoteFolder: Sendable {
         try await BlockingTask.run {
             let file: StagingFile = try await storage.stage(object)
             defer { file.discard() }
+            // Root writes notes on the nodes, and the controller reads them as its own user.
+            try file.giveToOwnerOfDirectory()
             let writer: FormWriter = FormWriter(
                 StoredForm(compression: .zstd, key: key), identity: object.description, into: file)
             try bytes.withUnsafeBytes { try writer.write($0) }

@@ -93,6 +93,19 @@ public final class StagingFile: Sendable {
             .storageFull, place, "there is no space for the \(byteCount) bytes of the backup")
     }
 
+    /// Gives the file to the owner of its directory, if this process is root.
+    ///
+    /// That user can then read it, so this is not for the data of a cluster.
+    ///
+    /// - Throws: `ArchiveError` if the directory is gone.
+    func giveToOwnerOfDirectory() throws(ArchiveError) {
+        guard geteuid() == 0 else { return }
+        var status: stat = stat()
+        guard stat(File.parent(path), &status) == 0 else { throw .system("creating a file", place, errno: errno) }
+        // Some network mounts choose the owner of each file themselves, and refuse this.
+        _ = state.withLock { fchown($0.descriptor, status.st_uid, status.st_gid) }
+    }
+
     /// Appends bytes.
     ///
     /// - Throws: `ArchiveError` with the code `storageFull` if there is no space.
