@@ -98,6 +98,18 @@ struct NodeDiagnosisTests {
         #expect(causes { $0.end() } == ["MemberStopped repair: \(start); lodestone check"])
     }
 
+    @Test("A single member that serves gets no repair for the calls of strangers, so its remedy is advice")
+    func strangers() {
+        let found = causes {
+            $0.facts.sightings.removeLast(2)
+            $0.facts.disk.members.removeLast(2)
+            $0.list { $0.removeLast(2) }
+            $0.machine.lastWords = .init(command: "journalctl")
+            $0.machine.lastWords?.warnings = ["request cluster ID mismatch"]
+        }
+        #expect(found == ["MemberOfOtherCluster advice: lodestone check; recover --join URL"])
+    }
+
     @Test("A full disk is an obstacle only if etcd cannot start on it")
     func space() {
         let measure = "du --one-file-system --max-depth=2 --human-readable /"

@@ -13,6 +13,13 @@ import Transport
 @Suite(.timeLimit(.minutes(5)))
 struct NodeSurveyTests {
     private func diagnose(_ etcd: RealEtcd, with changed: [String: String] = [:]) async throws -> NodeDiagnosis {
+        let (facts, machine) = try await survey(etcd, with: changed)
+        return NodeDiagnosis(facts, machine, .init(recover: "recover", recoverElsewhere: "recover", namesUser: false))
+    }
+
+    private func survey(_ etcd: RealEtcd, with changed: [String: String] = [:]) async throws
+        -> (NodeFacts, MachineFacts)
+    {
         let member = etcd.members[0]
         let flags = [
             "name": member.name, "data-dir": member.dataDirectory, "listen-client-urls": member.clientURL,
@@ -25,9 +32,7 @@ struct NodeSurveyTests {
         let survey = NodeSurvey(node: node, files: NodeFiles(), peers: PeerSurvey(engine: engine), environment: [:])
         var facts = NodeFacts(own: node.member)
         try await survey.look(&facts, further: [])
-        return NodeDiagnosis(
-            facts, try await survey.machine(beside: facts, at: .now),
-            .init(recover: "recover", recoverElsewhere: "recover", namesUser: false))
+        return (facts, try await survey.machine(beside: facts, at: .now))
     }
 
     @Test(
@@ -46,6 +51,23 @@ struct NodeSurveyTests {
             let stale = try await diagnose(etcd)
             #expect(stale.cures == [.updatePeerURLs(of: id, to: [member.peerURL])])
             #expect(stale.judgement.message == "\(member.name) serves")
+        }
+    }
+
+    @Test("A member that was recovered alone finds the former cluster by the data that was set aside, while that runs")
+    func formerMembers() async throws {
+        try await withRealEtcd(members: 3) { former in
+            try await withRealEtcd { alone in
+                #expect(try await survey(alone).0.sightings.count == 1)
+                try await former.stop(0)
+                let aside = "\(alone.members[0].dataDirectory)/member.before-20270105041427"
+                try #require(rename("\(former.members[0].dataDirectory)/member", aside) == 0)
+                let others = try await survey(alone).0.sightings.filter { $0.cluster != nil }.flatMap(\.member.peerURLs)
+                #expect(Set(others) == Set((former.members[1...] + alone.members).map(\.peerURL)))
+
+                for index in 1...2 { try await former.stop(index) }
+                #expect(try await survey(alone).0.sightings.count == 1)
+            }
         }
     }
 

@@ -148,7 +148,7 @@ struct MembershipCauses {
             remedy: """
                 Run `lodestone check` as root on the other nodes. If they have the right data, run \
                 \(node.recover(["--join", "URL"])) here, with the client URL of one of them.
-                """, .repair)
+                """, node.serves ? .advice : .repair)
     }
 
     /// etcd takes its peer URLs from its flags only at its first start.

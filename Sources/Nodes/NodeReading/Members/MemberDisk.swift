@@ -17,18 +17,32 @@ package struct MemberDisk: Sendable {
 
     package init(_ dataDirectory: String, logDirectory: String?) {
         let own: String = "\(dataDirectory)/member"
-        func names(_ path: String) -> [String] { ((try? File.entries(of: path)) ?? []).sorted() }
         // An etcd that was started meanwhile on no data has left no raft snapshot.
         let isHeld: Bool =
             File.isDirectory(own + Self.heldMark)
-            && (InputFile.exists("\(own)/\(Self.copyMark)") || !names("\(own)/snap").contains { $0.hasSuffix(".snap") })
+            && (InputFile.exists("\(own)/\(Self.copyMark)")
+                || !Self.names("\(own)/snap").contains { $0.hasSuffix(".snap") })
         func place(_ path: String) -> String {
             isHeld && File.isDirectory(path + Self.heldMark) ? path + Self.heldMark : path
         }
-        let log: String = logDirectory.map(place) ?? "\(place(own))/wal"
-        (self.isHeld, database) = (isHeld, "\(place(own))/snap/db")
-        logFiles = names(log).filter { $0.hasSuffix(".wal") }.map { "\(log)/\($0)" }
+        self.init(member: place(own), log: logDirectory.map(place), isHeld: isHeld)
     }
+
+    private init(member: String, log: String?, isHeld: Bool) {
+        let log: String = log ?? "\(member)/wal"
+        (self.isHeld, database) = (isHeld, "\(member)/snap/db")
+        logFiles = Self.names(log).filter { $0.hasSuffix(".wal") }.map { "\(log)/\($0)" }
+    }
+
+    /// The data that repairs have set aside, the newest first.
+    static func setAside(in dataDirectory: String, logDirectory: String?) -> [MemberDisk] {
+        names(dataDirectory).filter { $0.hasPrefix("member" + FormerFile.mark) }.reversed().map { name in
+            let ending: Substring = name.dropFirst("member".count)
+            return MemberDisk(member: "\(dataDirectory)/\(name)", log: logDirectory.map { $0 + ending }, isHeld: false)
+        }
+    }
+
+    private static func names(_ path: String) -> [String] { ((try? File.entries(of: path)) ?? []).sorted() }
 
     /// The IDs of the member and its cluster; nil without a readable log.
     package var identity: RaftIdentity? { logFiles.compactMap(RaftIdentity.init(logFile:)).last }

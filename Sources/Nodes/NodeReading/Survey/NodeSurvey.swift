@@ -57,9 +57,15 @@ package struct NodeSurvey: Sendable {
             ? try await BlockingTask.run { LoggedMembers(files: disk.logFiles).members } : []
         // An old backup of etcd 3.5.1 to 3.5.19 has no names for the members that have joined.
         facts.remembered = facts.remembered.map { $0.completed(by: facts.disk.members + logged) }
-        let known: [EtcdMember] = facts.disk.members + further + (machine.isPlanned ? [] : node.initialMembers) + logged
+        var known: [EtcdMember] = facts.disk.members + further + (machine.isPlanned ? [] : node.initialMembers) + logged
         let id: MemberID? = facts.disk.identity?.member
         await sight(known, unproven: unproven, as: id, &facts)
+        let former: [MemberDisk] = MemberDisk.setAside(in: node.dataDirectory ?? "", logDirectory: node.logDirectory)
+        let forgotten: [EtcdMember] = try await FormerMembers(disks: former, peers: peers).running(beside: facts)
+        if !forgotten.isEmpty {
+            known += forgotten
+            await sight(known, unproven: unproven, as: id, &facts)
+        }
         if !isOfPackage, facts.ownSighting?.serves != true {
             facts.disk = try await BlockingTask.run { NodeFacts.Disk(reading: disk, stored: stored) }
         }
