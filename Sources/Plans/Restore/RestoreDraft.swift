@@ -116,6 +116,7 @@ struct RestoreDraft {
     mutating func giveUp(_ failure: RestoreFailure) throws(Awaited<RestoreEffect>) -> Outcome {
         try facts.after(.members(.stop()), .members(.removeStaging), .members(.releaseFence(restore.fence)))
         (restore.phase, restore.fence) = (.failed, [:])
+        (cluster.status.readyMembers, cluster.status.leader) = (0, "")
         (restore.completionTime, restore.message) = (now.wholeSeconds, failure.description)
         report(failure)
         return .settled

@@ -333,6 +333,8 @@ struct RemedyCommandTests {
         var clusters = phases.map { phase in ReportFixtures.cluster { $0.status.phase = phase } }
         clusters.append(ReportFixtures.cluster { $0.status.observedTime = ReportFixtures.ago(900) })
         clusters.append(ReportFixtures.cluster { $0.spec.paused = true })
+        let over = Condition(.ready, .false, reason: "MigrationOver", message: "its EtcdMigration was deleted")
+        clusters.append(ReportFixtures.cluster { ($0.status.phase, $0.status.conditions) = (.failed, [over]) })
         let outdated = Condition(.refillable, .false, reason: "Outdated", message: "its etcd is too old")
         clusters.append(ReportFixtures.cluster { $0.status.conditions = [outdated] })
         clusters.append(ReportFixtures.cluster { ($0.spec.backup, $0.status.backup) = (nil, nil) })

@@ -180,6 +180,25 @@ struct ReportBuilderTests {
         #expect(only({ $0.status.phase = phase }, [health, F.inspection(.consistency)]).state == state)
     }
 
+    @Test(
+        "A restore that was given up has failed since its end, and only a former destination is to be deleted",
+        arguments: [
+            (RestorePhase.failed, "MigrationOver", 30), (.failed, "KeyMissing", 30), (.fetching, "RestoreDelayed", 900),
+        ])
+    func givenUp(phase: RestorePhase, reason: String, seconds: Int64) throws {
+        let report = only {
+            var restore = ClusterRestoreStatus()
+            (restore.phase, restore.completionTime) = (phase, phase == .failed ? F.ago(30) : nil)
+            ($0.status.restore, $0.status.phase, $0.status.conditions) = (restore, .failed, [])
+            $0.status.conditions.set(
+                Condition(.ready, .false, reason: reason, message: "x"), at: F.ago(900), generation: 1)
+        }
+        let finding = try #require(report.findings.first { $0.finding.code == .clusterFailed }).finding
+        #expect(finding.since == F.ago(seconds))
+        let deletes = finding.remedySteps.description.contains("`lodestone delete ec orders --unprotect`")
+        #expect(deletes == (reason == "MigrationOver"))
+    }
+
     @Test("Findings are listed most severe first, with the inspection that found them")
     func findings() {
         let health = F.inspection(.health) {

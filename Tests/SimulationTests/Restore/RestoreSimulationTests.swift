@@ -56,6 +56,7 @@ extension Simulator {
             status?.restore?.phase == .failed && status?.conditions[.restored]?.reason == reason, .converges,
             "the restore has not failed with \(reason): \(status?.restore?.message ?? "")")
         life.require(world.homes.allSatisfy { $0.process == nil }, .verified, "a member runs after the restore failed")
+        life.require(status?.readyMembers == 0, .verified, "stopped members count as ready")
         life.require(controller.restores.staged.isEmpty, .converges, "the snapshot is still staged")
         life.count("the restore is given up")
     }

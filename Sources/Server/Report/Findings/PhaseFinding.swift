@@ -16,9 +16,7 @@ struct PhaseFinding {
         let message = said.isEmpty ? "the cluster is \(cluster.status.phase.rawValue)" : said
         var finding: Finding
         switch cluster.status.phase {
-        case .failed:
-            let remedy: Remedy = LostQuorum.isHeadline(message) ? describe + afterLossOfData : describe
-            finding = Finding(.clusterFailed, .critical, message, remedy: remedy)
+        case .failed: finding = failed(message)
         case .quorumLost: finding = lostQuorum(message)
         case .degraded: finding = degraded(message)
         default: return nil
@@ -59,6 +57,20 @@ struct PhaseFinding {
         guard cluster.spec.provider == .local else { return Remedy() }
         return " If the majority of the members lost their data, run "
             + "\(cluster.metadata.command("recover \(cluster.metadata.name)")) to see what is left."
+    }
+
+    private func failed(_ message: String) -> Finding {
+        var remedy: Remedy = LostQuorum.isHeadline(message) ? describe + afterLossOfData : describe
+        if cluster.status.conditions[.ready]?.reason == "MigrationOver" {
+            let name: String = cluster.metadata.name
+            remedy = "\(name) does not start again, but its members keep what was copied. If you need that data, run "
+            remedy += "`lodestone snapshot export DATA-DIRECTORY/member/snap/db saved.db` for one member. Then run "
+            remedy += "\(cluster.metadata.command("delete ec \(name) --unprotect"))."
+        }
+        var finding: Finding = Finding(.clusterFailed, .critical, message, remedy: remedy)
+        // Ready has been false since the restore began.
+        if let restore = cluster.status.restore, restore.phase == .failed { finding.since = restore.completionTime }
+        return finding
     }
 
     private func degraded(_ message: String) -> Finding {
