@@ -28,7 +28,9 @@ enum NewerCopies {
         }
     }
 
-    /// Reads the migrations and prints the warnings. A user may lack the right to read them, and then learns that.
+    /// Reads the migrations and prints the warnings.
+    ///
+    /// A user may lack the right to read them, and then learns that.
     static func warn(
         for cluster: EtcdCluster, at revision: Int64?, _ connection: Connection, in session: Session
     ) async throws {

@@ -61,7 +61,7 @@ package struct NodeSurvey: Sendable {
         let id: MemberID? = facts.disk.identity?.member
         await sight(known, unproven: unproven, as: id, &facts)
         let former: [MemberDisk] = MemberDisk.setAside(in: node.dataDirectory ?? "", logDirectory: node.logDirectory)
-        let forgotten: [EtcdMember] = try await FormerMembers(disks: former, peers: peers).running(beside: facts)
+        let forgotten: [EtcdMember] = try await ForgottenMembers(disks: former, peers: peers).running(beside: facts)
         if !forgotten.isEmpty {
             known += forgotten
             await sight(known, unproven: unproven, as: id, &facts)

@@ -6,7 +6,7 @@ import Threads
 /// Finds the members that a node has left when it started a new cluster, and that still run the former one.
 ///
 /// The new cluster, its backups and its record soon forget them. Only the data that was set aside still names them.
-struct FormerMembers {
+struct ForgottenMembers {
     /// The data that repairs have set aside, the newest first.
     let disks: [MemberDisk]
     let peers: PeerSurvey
