@@ -4,7 +4,7 @@ import Testing
 
 @testable import Archive
 
-@Suite(.timeLimit(.minutes(10)), .enabled(if: access("/usr/bin/rclone", X_OK) == 0, "rclone is not installed"))
+@Suite(.timeLimit(.minutes(10)), .enabled(if: Companions.hasRclone, "rclone is not installed"))
 struct RcloneStorageTests {
     /// A storage in the remote `far`, which has these settings.
     static func storage(_ settings: String, path: String = "fleet", remote: String = "far", in directory: String) throws

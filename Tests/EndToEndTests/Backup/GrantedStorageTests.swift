@@ -5,7 +5,7 @@ import Transport
 
 /// Backups with the controller's own role, and in its remotes of rclone.
 @Suite(
-    .timeLimit(.minutes(15)),
+    .timeLimit(.minutes(15)), .enabled(if: Companions.hasRclone, "rclone is not installed"),
     .enabled(
         if: RealMinIO.isInstalled && Companions.apiServer != nil,
         "put micromamba on the PATH and run scripts/fetch-companions"))

@@ -26,7 +26,6 @@ struct MinIOTests {
             for hasLocks in [false, true] { try await longLog(minio, hasLocks: hasLocks) }
             try await withoutDeletion(minio)
             try await role(minio)
-            try await remote(minio)
         }
     }
 
@@ -174,11 +173,14 @@ struct MinIOTests {
     }
 
     /// rclone treats remotes with buckets differently from those with files.
-    private func remote(_ minio: RealMinIO) async throws {
-        let settings =
-            "type = s3\nprovider = Minio\nendpoint = \(minio.url)\naccess_key_id = \(minio.accessKeyID)\n"
-            + "secret_access_key = \(minio.secretAccessKey)"
-        let storage = try await RcloneStorageTests.storage(settings, path: minio.makeBucket(), in: directory.path)
-        try await BackupStorageConformance(storage, manyObjects: 1).run()
+    @Test("A bucket is a storage through rclone too", .enabled(if: Companions.hasRclone, "rclone is not installed"))
+    func remote() async throws {
+        try await RealMinIO.with { minio in
+            let settings =
+                "type = s3\nprovider = Minio\nendpoint = \(minio.url)\naccess_key_id = \(minio.accessKeyID)\n"
+                + "secret_access_key = \(minio.secretAccessKey)"
+            let storage = try await RcloneStorageTests.storage(settings, path: minio.makeBucket(), in: directory.path)
+            try await BackupStorageConformance(storage, manyObjects: 1).run()
+        }
     }
 }
