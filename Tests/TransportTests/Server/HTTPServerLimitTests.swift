@@ -101,7 +101,7 @@ struct HTTPServerLimitTests {
             let client = try RawClient(port: server.port)
             client.send("GET /slow HTTP/1.1\r\nHost: x\r\n\r\n")
             #expect(try await client.read { $0.contains("[slow]") }.contains("200 OK"))
-            client.send("GET / HT")
+            client.send("GET / HTTP/1.1\r\nX-Slow: ")
             try await eventually("the server has closed the connection", poll: .milliseconds(50)) {
                 client.send("X")
                 return client.isClosed
