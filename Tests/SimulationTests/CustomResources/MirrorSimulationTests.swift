@@ -39,6 +39,8 @@ struct MirrorScenario: Scenario {
         let simulator = Simulator(life, hosts: 1)
         simulator.add(PoolModel(simulator.controller))
         simulator.patience = 3000
+        // A comparison that became too old would rightly change the status of the idle resource.
+        simulator.controller.inspections.loop.lateness = .seconds(600)
         let resources = ResourceModel(simulator.controller)
         simulator.controller.add(resources)
         MirrorScenario(life: life, simulator: simulator, resources: resources).run()
@@ -71,6 +73,10 @@ struct MirrorScenario: Scenario {
 
     private func cause(_ event: Event) {
         life.count(event.rawValue, "EVENT \(event.rawValue)")
+        // A resource that was restored a moment ago has no annotations yet from which its members could be adopted.
+        if event == .velero {
+            simulator.run(atMost: 50) { resources.document?[path: "metadata", "annotations"] != [:] }
+        }
         let (manifest, former) = (spec, resources.document)
         switch event {
         case .edit: resources.patch(["spec": ["size": manifest["size"] == 1 ? 3 : 1]])

@@ -235,10 +235,12 @@ final class MigrationPromises: Activity {
         guard old.record != nil, let raft = new.raft, status.wayBack?.state != .returned || back == nil else {
             return nil
         }
+        let isFrozen = raft.isFrozen(by: migration.rollbackTag)
+        // Another alarm prevents the freeze, unless a delayed request raises it afterwards.
+        let others = raft.state.alarms.map(\.memberID).filter { $0 != migration.rollbackTag }
         let mustFreeze =
             migration.spec.cutover.freeze == .alarm && status.wayBack?.state != .returned
-            && !raft.state.keys.users.isEnabled && raft.state.alarms.allSatisfy { $0.memberID == migration.rollbackTag }
-        let isFrozen = raft.isFrozen(by: migration.rollbackTag)
+            && !raft.state.keys.users.isEnabled && others.allSatisfy { isFrozen && model.alarms.late.contains($0) }
         guard isFrozen == mustFreeze, status.conditions[.destinationFrozen]?.status == (isFrozen ? .true : .false)
         else {
             return (.oneWriter, "the destination is \(isFrozen ? "" : "not ")frozen: \(status.conditions)")

@@ -41,6 +41,8 @@ final class NodeSite {
     var followed = ClusterID(7)
     /// Whether a person has given up the stored history of that cluster.
     var beginsHistory = false
+    /// The IDs whose backups have begun again with a lower revision.
+    private(set) var replacedHistories: Set<ClusterID> = []
 
     init(_ life: Life, size: Int, hasStorage: Bool) {
         self.life = life
@@ -131,6 +133,7 @@ final class NodeSite {
         // A revision that goes back waits for a person.
         let wentBack = all.contains { $0.data.cluster == data.cluster && $0.data.revision > data.revision }
         guard !wentBack || beginsHistory else { return }
+        if wentBack { replacedHistories.insert(data.cluster) }
         (followed, beginsHistory) = (data.cluster, false)
         life.advance(by: .seconds(60))
         all.removeAll { $0.data.cluster == data.cluster }

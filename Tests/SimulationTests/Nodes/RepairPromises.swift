@@ -22,7 +22,9 @@ final class RepairPromises {
             checkLoss(of: .storage, stored.writes(notIn: kept), run)
         }
         guard case .found(let fromDisk) = run.plan.choice else { return }
-        let isDefault = !run.facts.keeps && !fromDisk
+        // The backups of an abandoned cluster are read only if a person names their incarnation.
+        let isNamed = run.facts.abandoned.contains(kept.cluster)
+        let isDefault = !run.facts.keeps && !fromDisk && !isNamed
         life.require(
             !isDefault || rejected.isDisjoint(with: kept.writes), .personChooses,
             "\(run.node.name) founds a cluster with writes that a person has given up")
@@ -46,7 +48,7 @@ final class RepairPromises {
         }
         guard run.outcome == .done, let kept = run.node.data else { return }
         // A repair leaves the backups of the cluster's own ID as they are.
-        if let stored = run.lines[.storage], run.plan.choice.group != nil,
+        if let stored = run.lines[.storage], run.plan.choice.group != nil, !isHidden(stored, by: kept),
             stored.cluster != kept.cluster || stored.revision > kept.revision,
             !site.abandoned.contains(stored.cluster) || run.plan.abandoning.contains(stored.cluster)
         {
@@ -70,6 +72,13 @@ final class RepairPromises {
     }
 
     func endNight() { founders = [] }
+
+    /// A limit of the plan: a cluster that was restored from a later revision of an ID is not compared with the backups of
+    /// that ID, also if a person has given them another history since. That history keeps its cluster and its backups.
+    private func isHidden(_ stored: NodeData, by kept: NodeData) -> Bool {
+        site.replacedHistories.contains(stored.cluster)
+            && RestoredCluster.isRestored(kept.cluster, from: stored.cluster)
+    }
 
     private func hasSeen(_ other: RepairModel, by run: RepairModel) -> Bool {
         run.facts.peers.contains {

@@ -17,10 +17,13 @@ import Testing
 
 /// A cluster in Pods, or on its way there, meets a few events that overlap, and must then reach its spec.
 enum PodScenario: Scenario {
+    /// Any end of a Pod destroys a deleted claim, so that event is only safe alone.
+    private static let overlapping = PodEvents.Kind.allCases.filter { $0 != .deletedClaims }
+
     static let expected =
         ["write", "a Pod starts", "the spec is reached"]
         + (Soak.isLong
-            ? PodEvents.Kind.allCases.map(\.rawValue) + [
+            ? overlapping.map(\.rawValue) + [
                 "an agent stops its member", "a write of the pool fails", "a creation finds its object",
                 "a trial Pod is created",
             ] : [])
@@ -55,8 +58,7 @@ enum PodScenario: Scenario {
             kills: life.either(0, 0, 10), lostAnswers: life.either(0, 0, 30), lostWrites: life.either(0, 0, 15))
         events.saveRecords()
         if isOnMachines { events.cause(.move) }
-        // Any end of a Pod destroys a deleted claim, so that event is only safe alone.
-        let kinds = PodEvents.Kind.allCases.filter { $0 != .deletedClaims } + [.olderRecords, .emptyList, .silentNode]
+        let kinds = overlapping + [.olderRecords, .emptyList, .silentNode]
         for _ in 0..<life.draw(2...4) where !life.hasFailed {
             events.cause(life.pick(kinds) ?? .eviction)
             simulator.run(steps: life.either(0, life.draw(1...8), life.draw(8...40)))

@@ -26,6 +26,7 @@ final class LogMergeModel: Activity {
 
     private unowned let controller: ControllerModel
     private var runs: [Run] = []
+    private var isInterrupted = false
 
     init(_ controller: ControllerModel) {
         self.controller = controller
@@ -72,6 +73,9 @@ final class LogMergeModel: Activity {
             run.state = .failed(error)
         }
         life.require(points == before, .promisesRestore, "\(action) changes what the log restores")
+        // Other jobs may finish their work when the controller is killed, and change the log.
+        if isInterrupted { controller.kill() }
+        isInterrupted = false
     }
 
     private func answer(_ action: LogMerge.Action, _ run: Run, in storage: ModelStorage) throws -> LogMerge.Answer {
@@ -113,7 +117,7 @@ final class LogMergeModel: Activity {
     private func isKilled() -> Bool {
         guard kills > 0, life.chance(kills) else { return false }
         life.count("a merge is interrupted")
-        controller.kill()
+        isInterrupted = true
         return true
     }
 }

@@ -79,8 +79,9 @@ private enum RestoreMapScenario: Scenario {
             simulator.run(for: .seconds(life.either(200, 1000)))
             controller.backups.logs.hasHistory = life.chance(40)
             harm(storage, during: story)
-            // A lost object is noticed within 15 minutes.
-            simulator.run(for: .seconds(900))
+            // A lost object is noticed within 15 minutes, or after the next start of the controller.
+            simulator.run(for: .seconds(900) + controller.clusters.loop.lateness)
+            story.run(for: .seconds(3600)) { life.now - controller.startTime >= .seconds(60) }
             history.requirePromises(of: story.cluster, in: storage)
         }
         controller.mishaps = ControllerModel.Mishaps()

@@ -63,12 +63,22 @@ final class UserModel {
         facts.applied = book(of: cluster)?.applied
         facts.job = controller.clusters.changes[cluster].peek(Self.job)
         facts.migrations = controller.store.migrations.all
+        if isIdle(cluster), isDisabled(in: cluster) { facts.reading = .disabled }
         guard let auth = UserStep.wanted(by: cluster, facts) else { return facts }
         let name = auth.secretRef.name
         facts.passwords = UserPasswords.read(auth, from: controller.store.secrets[name].map { [name: $0] } ?? [:])
         guard case .complete(let passwords) = facts.passwords else { return facts }
         (facts.fingerprint, facts.summary) = (Self.fingerprint(of: passwords.root, in: cluster), "the users")
         return facts
+    }
+
+    /// Whether a reading like that of `UserWatch` finds that etcd no longer requires the users that were applied.
+    private func isDisabled(in cluster: EtcdCluster) -> Bool {
+        guard let book = book(of: cluster), !["", Book.unknown].contains(book.applied),
+            UserReading.isDue(for: cluster, after: nil, at: controller.life.now)
+        else { return false }
+        let raft = try? login(book.possiblePasswords, to: cluster, at: cluster.plannedMembers.map(\.endpoint))
+        return raft?.state.keys.users.isEnabled == false
     }
 
     /// Starts the job; without a password it disables authentication.

@@ -8,13 +8,14 @@ struct ClusterGap {
 
     private var world: World { subject.world }
 
-    /// Whether a deleted cluster had removed this member while its host was away.
+    /// Whether a deleted cluster had removed this member while its host was away, or had an older record without it.
     ///
     /// The controller reports such a home as `OrphanMembers`, and leaves it to a person.
     private func isOrphan(_ home: Home) -> Bool {
         let deleted = subject.controller.store.clusters.deleted.last { $0.metadata.name == subject.name }
-        guard let deleted, home.host.hasBeenSilent, let data = home.data else { return false }
-        return data.raft[data.id] == nil
+        guard let deleted, let data = home.data else { return false }
+        let wasReplaced = home.host.hasBeenSilent && data.raft[data.id] == nil
+        return (wasReplaced || home.isForgotten)
             && !deleted.hostedMembers.contains { world.home(of: $0, in: deleted) === home }
     }
 

@@ -133,6 +133,8 @@ final class Home {
     var process: Process?
     /// Whether the other members do not reach it, although clients and the controller do.
     var isIsolated = false
+    /// Whether an older record was restored that does not have it.
+    var isForgotten = false
     /// How long a linearizable read takes.
     var readTime = Duration.milliseconds(1)
 

@@ -143,7 +143,9 @@ final class Simulator {
         controller.mishaps = ControllerModel.Mishaps()
         let intact = world.homes.filter { $0.data != nil && store.clusters[$0.cluster]?.isDrill != true }
         var lastGap = ""
-        let isReached = run(atMost: patience) {
+        // The only member of a cluster is restarted after it has hung for 15 minutes, with about a step each second.
+        let hangs = world.homes.contains { $0.process?.hangs ?? false }
+        let isReached = run(atMost: patience + (hangs ? 1500 : 0)) {
             help()
             guard let gap else { return true }
             if gap != lastGap { life.note("not yet: \(gap)") }

@@ -80,6 +80,8 @@ final class User {
             if isRestoredByCommand, UnfinishedWork.needsCheck(saved) {
                 saved.metadata.annotations[EtcdCluster.unconfirmedKey] = EtcdCluster.uncheckedValue
             }
+            let known = saved.hostedMembers.compactMap { simulator.world.home(of: $0, in: saved) }
+            for home in subject.homes { home.isForgotten = !known.contains { $0 === home } }
             controller.kill()
             simulator.store.clusters.replace(saved)
             spec = saved.spec
@@ -198,10 +200,11 @@ final class User {
     func help() {
         endHangingProcesses()
         for host in simulator.world.hosts where host.trouble == .destroyed && !host.isRemoved {
-            let advice = subject.record?.status.lastOperation?.description ?? ""
-            guard advice.contains("`lodestone host remove \(host.name) --force`") else { continue }
+            let (status, command) = (subject.record?.status, "`lodestone host remove \(host.name) --force`")
+            let isDeleting = status?.lastOperation?.description.contains(command) ?? false
+            guard isDeleting || status?.hibernation?.message.contains(command) ?? false else { continue }
             host.isRemoved = true
-            life.count("a deletion gives up a host", "USER \(host.name) is removed")
+            life.count("a \(isDeleting ? "deletion" : "hibernation") gives up a host", "USER \(host.name) is removed")
         }
         guard let cluster = subject.record, let progress = cluster.status.conditions[.progressing] else { return }
         if progress.reason == EtcdCluster.olderRecordReason, cluster.isUnconfirmed {
