@@ -1,3 +1,4 @@
+import Members
 import Model
 import Plans
 import Store
@@ -6,7 +7,11 @@ extension ReservationStage: WorkedStage {}
 
 extension RestStage: WorkedStage {}
 
-extension StopStage: WorkedStage {}
+extension StopStage: WorkedStage {
+    static func facts(of cluster: EtcdCluster, in _: ClusterPass, from parts: ClusterParts) -> Facts {
+        parts.local.hosts.silentHosts(for: cluster)
+    }
+}
 
 extension HibernationStage: WorkedStage {
     static func facts(of cluster: EtcdCluster, in _: ClusterPass, from parts: ClusterParts) async throws -> Facts {

@@ -31,7 +31,7 @@ package struct ClusterPass {
     var unreadSource: RestoreFailure?
     /// The planned restart or defragmentation that explains a missing member.
     var work: PlannedWork?
-    /// The hosts that did not answer when the disposal began.
+    /// The hosts that did not answer when the members were about to be stopped.
     var silentHosts: [String] = []
     /// The pass continues after this stage.
     var lastSkipped: (any ClusterStage.Type)?
@@ -51,4 +51,12 @@ package struct ClusterPass {
 
     /// When the pass began; all its steps use this time.
     package var now: Timestamp { observed.now }
+
+    /// The message of a failed stop, with the command that gives up each silent host of the members.
+    func namingSilentHosts(of cluster: EtcdCluster, after failure: String, work: String, risk: String) -> String {
+        cluster.hostedMembers.byHost.map(\.name).filter(silentHosts.contains).reduce(failure) { message, host in
+            "\(message.withoutFullStop). The \(work) \(FixedPhrase.awaitedHost(host)) \(risk). "
+                + "If it never returns, run `lodestone host remove \(host) --force`"
+        }
+    }
 }

@@ -60,12 +60,9 @@ package enum DisposalStage: ClusterStage {
         var step: Step<EtcdCluster, Never> = Step(cluster, failing: error)
         guard !(error is CancellationError) else { return step }
         let now: Timestamp = pass.now
-        var message: String = "EtcdCluster \(step.record.displayName) cannot be deleted: \(error)"
-        for host in step.record.hostedMembers.byHost.map(\.name) where pass.silentHosts.contains(host) {
-            message =
-                "\(message.withoutFullStop). The deletion \(FixedPhrase.awaitedHost(host)) which may hold data. "
-                + "If it never returns, run `lodestone host remove \(host) --force`"
-        }
+        let message: String = pass.namingSilentHosts(
+            of: cluster, after: "EtcdCluster \(cluster.displayName) cannot be deleted: \(error)", work: "deletion",
+            risk: "which may hold data")
         step.record.status.lastOperation = LastOperation(type: "Delete", state: "Error", description: message, at: now)
         step.error("DeletionBlocked", message, at: now)
         // Some members may have been stopped, and nothing observes the others any more.

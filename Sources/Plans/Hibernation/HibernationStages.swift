@@ -32,10 +32,14 @@ package enum RestStage: ClusterStage {
 
 /// Stops the members of a hibernated cluster; its inspections are suspended before.
 package enum StopStage: ClusterStage {
-    package static func step(_ cluster: EtcdCluster, _: Void, in pass: inout ClusterPass) -> Step<
+    /// The hosts that do not answer.
+    package typealias Facts = [String]
+
+    package static func step(_ cluster: EtcdCluster, _ silentHosts: Facts, in pass: inout ClusterPass) -> Step<
         EtcdCluster, MemberEffect
     > {
         var step: Step<EtcdCluster, MemberEffect> = Step(cluster)
+        pass.silentHosts = silentHosts
         step.effects = [.stop()]
         step.next = pass.nextBackup.map { .again(after: $0 - pass.now, because: "the next check of a storage is due") }
         // The phase and the event are true only after the effect.
@@ -45,6 +49,22 @@ package enum StopStage: ClusterStage {
             step.normal("Hibernated", step.record.status.conditions[.ready]?.message ?? "the members are stopped")
             step.next = .again(after: .zero, because: "the members are stopped")
         }
+        return step
+    }
+
+    /// Shows why not all members are stopped. Some of them may be, and nothing observes the others any more.
+    package static func step(_ cluster: EtcdCluster, after error: any Error, in pass: inout ClusterPass) -> Step<
+        EtcdCluster, Never
+    > {
+        var step: Step<EtcdCluster, Never> = Step(cluster, failing: error)
+        guard !(error is CancellationError), cluster.status.phase != .hibernated else { return step }
+        let message: String = pass.namingSilentHosts(
+            of: cluster, after: "not all members are stopped: \(error)", work: "hibernation",
+            risk: "where a member may still run")
+        if cluster.status.hibernation?.message != message { step.error("NotHibernated", message, at: pass.now) }
+        step.record.status.hibernation?.message = message
+        step.record.status.phase = .unknown
+        step.record.status.showMembers(as: .unreachable)
         return step
     }
 }
@@ -112,19 +132,25 @@ extension EtcdClusterStatus {
             Condition(.available, .unknown, reason: "Hibernating", message: message), at: now, generation: generation)
     }
 
-    /// Shows a cluster whose members are stopped on request: nothing about it is known or missing.
-    fileprivate mutating func showHibernation(at now: Timestamp, generation: Int64?) {
-        phase = .hibernated
+    /// Drops what was observed of the members while they served.
+    fileprivate mutating func showMembers(as shown: MemberPhase) {
         (leader, readyMembers, inspections) = ("", 0, [])
         for index in members.indices {
-            (members[index].phase, members[index].role) = (.stopped, .unknown)
+            (members[index].phase, members[index].role) = (shown, .unknown)
             (members[index].pid, members[index].unhealthyTime, members[index].message) = (nil, nil, "")
         }
         for index in learners.indices {
-            (learners[index].phase, learners[index].pid, learners[index].unhealthyTime) = (.stopped, nil, nil)
+            (learners[index].phase, learners[index].pid, learners[index].unhealthyTime) = (shown, nil, nil)
             learners[index].lag?.entries = nil
             learners[index].lag?.revisions = nil
         }
+    }
+
+    /// Shows a cluster whose members are stopped on request: nothing about it is known or missing.
+    fileprivate mutating func showHibernation(at now: Timestamp, generation: Int64?) {
+        phase = .hibernated
+        hibernation?.message = ""
+        showMembers(as: .stopped)
         let since = hibernation?.time.map { " since \($0)" } ?? ""
         let message = "the members are stopped\(since) because spec.hibernated is true"
         conditions.removeAll { $0.type != .ready && $0.type != .restored }

@@ -212,11 +212,14 @@ public struct ReportBuilder: Sendable {
         guard let message = cluster.status.hibernation?.message, !message.isEmpty, cluster.spec.hibernated else {
             return []
         }
+        let isStopping: Bool = cluster.status.hibernation?.time != nil
+        let edit: ShellCommand = cluster.metadata.command("edit ec \(cluster.metadata.name)")
         return [
             Finding(
-                .notHibernated, .warning, "the members still run although spec.hibernated is true: \(message)",
-                remedy: "If this does not end by itself, run "
-                    + "\(cluster.metadata.command("edit ec \(cluster.metadata.name)")) and correct the spec.")
+                .notHibernated, .warning,
+                isStopping ? message : "the members still run although spec.hibernated is true: \(message)",
+                remedy: StoppedWorkRemedy(cluster: cluster).awaitedHosts(in: message)
+                    ?? "If this does not end by itself, run \(edit) and correct the spec.")
         ]
     }
 

@@ -127,6 +127,19 @@ struct StoppedWorkTests {
         #expect(found.flatMap(\.remedySteps.commands).last?.line == "lodestone \(command)")
     }
 
+    @Test("A hibernation that waits for a machine has the command that gives it up, and does not blame the controller")
+    func hibernation() {
+        var (cluster, member, state) = (EtcdCluster(), MemberStatus(), ClusterHibernationStatus())
+        (member.host, state.time, state.message) = ("b", now - .seconds(600), "waits for machine b, where")
+        (cluster.metadata, cluster.spec.hibernated) = (ObjectMeta(name: "a", namespace: "default"), true)
+        (cluster.status.phase, cluster.status.members, cluster.status.hibernation) = (.unknown, [member], state)
+        cluster.status.observedTime = state.time
+        let found = ReportBuilder(at: now).report([cluster], inspections: [], backups: [], migrations: [])
+            .clusters.flatMap(\.findings).map(\.finding).filter { [.notHibernated, .statusStale].contains($0.code) }
+        #expect(found.map(\.code) == [.notHibernated])
+        #expect(found.flatMap(\.remedySteps.commands).map(\.line) == ["lodestone host remove b --force"])
+    }
+
     @Test("A deletion has a command that ends it, and none that skips the controller's own work")
     func deletions() {
         var (cluster, migration, member) = (EtcdCluster(), EtcdMigration(), MemberStatus())

@@ -43,9 +43,33 @@ struct HibernationPlanTests {
         _ = OwnedInspectionStage.step(stopping, [:], in: &pass)
         #expect(Set(pass.observed.inspections.map(\.spec.suspend)) == [true])
 
-        let stop = StopStage.step(stopping, (), in: &pass)
+        let stop = StopStage.step(stopping, [], in: &pass)
         #expect(stop.record.status.phase == .hibernated && !stop.countsIfEffectFails && stop.events.count == 1)
-        #expect(StopStage.step(stop.record, (), in: &pass).events.isEmpty)
+        #expect(StopStage.step(stop.record, [], in: &pass).events.isEmpty)
+    }
+
+    @Test("A stop that waits for a silent machine shows no serving member, and names the way out")
+    func silentHost() throws {
+        var member = MemberStatus()
+        (member.name, member.host, member.peerURL) = ("orders-0", "rack2", "https://10.0.0.2:2380")
+        (member.phase, member.role) = (.running, .leader)
+        let cluster = Self.cluster {
+            $0.status.hibernation = Self.state("b", time: 1, revision: 50)
+            ($0.status.members, $0.status.leader, $0.status.readyMembers) = ([member], "orders-0", 1)
+        }
+        var pass = ClusterPass(over: cluster, at: Timestamp(secondsSinceEpoch: 2))
+        let problem = AccessProblem(reason: "HostSilent", description: "rack2 does not answer")
+        _ = StopStage.step(cluster, ["rack2", "rack3"], in: &pass)
+        let failed = StopStage.step(cluster, after: problem, in: &pass)
+        let status = failed.record.status
+        #expect(failed.failure != nil && failed.events.count == 1)
+        #expect(status.phase == .unknown && status.leader.isEmpty && status.members.map(\.phase) == [.unreachable])
+        #expect(try #require(status.hibernation).message.hasSuffix("run `lodestone host remove rack2 --force`"))
+        #expect(StopStage.step(failed.record, after: problem, in: &pass).events.isEmpty)
+
+        let resting = StopStage.step(failed.record, [], in: &pass).record
+        #expect(resting.status.phase == .hibernated && resting.status.hibernation?.message == "")
+        #expect(StopStage.step(resting, after: problem, in: &pass).record == resting)
     }
 
     @Test("The members are stopped only after a good backup")

@@ -92,10 +92,10 @@ struct MemberModel {
         return host
     }
 
-    /// The planned members; a deletion leaves out those on hosts whose record was removed.
+    /// The planned members; a deletion and a hibernation leave out those on hosts whose record was removed.
     private func placed(_ cluster: EtcdCluster) -> [MemberStatus] {
-        guard cluster.metadata.deletionTimestamp != nil else { return cluster.plannedMembers }
-        return cluster.hostedMembers.filter { world.host($0.hostName) != nil }
+        let all = cluster.metadata.deletionTimestamp == nil ? cluster.plannedMembers : cluster.hostedMembers
+        return cluster.isShuttingDown ? all.filter { world.host($0.hostName) != nil } : all
     }
 
     private func reachableHomes(of cluster: EtcdCluster) -> [Home] {

@@ -66,7 +66,11 @@ extension ReservationStage: ModelledStage {}
 
 extension RestStage: ModelledStage {}
 
-extension StopStage: ModelledStage {}
+extension StopStage: ModelledStage {
+    static func facts(of _: EtcdCluster, in _: ClusterPass, _ controller: ControllerModel) -> [String] {
+        controller.world.silentHosts
+    }
+}
 
 extension HibernationStage: ModelledStage {
     static func facts(of cluster: EtcdCluster, in _: ClusterPass, _ controller: ControllerModel) -> EtcdBackup? {

@@ -61,8 +61,8 @@ extension HostBoard {
         let all = cluster.metadata.deletionTimestamp == nil ? cluster.plannedMembers : cluster.hostedMembers
         for (name, members) in all.byHost {
             guard let first = members.first else { continue }
-            // Nothing leads to the members of a deleted cluster on a host whose record was deleted too.
-            if cluster.metadata.deletionTimestamp != nil, self[name] == nil { continue }
+            // Nothing leads to the members on a host whose record was deleted.
+            if self[name] == nil, cluster.isShuttingDown { continue }
             placed.append((try host(of: first), members))
         }
         return placed

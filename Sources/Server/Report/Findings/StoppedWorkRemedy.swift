@@ -173,9 +173,7 @@ struct StoppedWorkRemedy {
     /// The remedy for a deletion of the cluster that does not end.
     func deletion(_ message: String, among migrations: [EtcdMigration]) -> Remedy {
         let metadata: ObjectMeta = cluster.metadata
-        let hosts: Set<String> = Set((cluster.status.members + cluster.status.learners).map(\.host))
-        let silent: [String] = hosts.filter { FixedPhrase.awaitedHost($0).occurs(in: message) }.sorted()
-        guard silent.isEmpty else { return Self.givingUp(silent) }
+        if let remedy = awaitedHosts(in: message) { return remedy }
         guard let holder = migrations.first(where: { metadata.finalizers.contains($0.sourceHold) })?.metadata else {
             return Self.deletion(of: EtcdCluster.kind, metadata, status: [:])
         }
@@ -204,7 +202,11 @@ struct StoppedWorkRemedy {
             "Start the source, so that the controller can lift its freeze. If the source no longer exists, run \(abandon)."
     }
 
-    private static func givingUp(_ hosts: [String]) -> Remedy {
+    /// The remedy for the silent machines that a message names; nil if it names none.
+    func awaitedHosts(in message: String) -> Remedy? {
+        let used: Set<String> = Set((cluster.status.members + cluster.status.learners).map(\.host))
+        let hosts: [String] = used.filter { FixedPhrase.awaitedHost($0).occurs(in: message) }.sorted()
+        guard !hosts.isEmpty else { return nil }
         let removals: Remedy = Remedy(inOrder: hosts.map { "lodestone host remove \($0) --force" })
         return
             "Start the agent on \(hosts.joined(separator: ", ")). Only for a machine that never returns, run \(removals)."
