@@ -234,8 +234,9 @@ struct RestoreCommand: Command {
         guard cluster.status.restore?.phase == .succeeded else { return false }
         let users = cluster.status.conditions["UsersReady"]
         let isApplying = cluster.spec.auth?.enabled ?? false && ["Preparing", "Applying", nil].contains(users?.reason)
-        // Members that reject the controller stay unknown.
-        let isUnseen = cluster.status.phase == .unknown && cluster.status.restore?.authEnabled == false
+        // Members that reject the controller stay unknown, unless they have got the present password since.
+        let hasPassword: Bool = ["Applied", "NotObserved"].contains(users?.reason)
+        let isUnseen = cluster.status.phase == .unknown && (cluster.status.restore?.authEnabled == false || hasPassword)
         return isApplying || isUnseen
     }
 

@@ -80,6 +80,16 @@ struct UserBook: Equatable, Sendable {
         return book
     }
 
+    /// The book for a cluster into which the users were copied. No comparison covers passwords, so they are set again.
+    var copied: UserBook {
+        var book: UserBook = distrusted
+        book.applied = ""
+        return book
+    }
+
+    /// The book for another cluster with data from an earlier time, of which only the passwords of root are known.
+    var rootPasswords: UserBook { UserBook(rootPassword: rootPassword, formerRootPasswords: formerRootPasswords) }
+
     /// The passwords of which etcd requires one from root, unless a person has changed it there.
     var possibleRootPasswords: [String] {
         [rootPassword] + (isApplied ? [] : formerRootPasswords)

@@ -32,7 +32,8 @@ struct SuccessionExecutor: Sendable {
                 certificates.pass(to: &book)
                 if book != before { try await secrets.put(cluster.authoritySecret, book.texts) }
                 facts.needsNewAuthority = certificates.authority == nil && before.authority == nil
-            case .passUsers(let source): try await passUsers(of: source, to: cluster)
+            case .passUsers(let source): try await pass(\.copied, of: source, to: cluster)
+            case .passRootPasswords(let source): try await pass(\.rootPasswords, of: source, to: cluster)
             }
         } catch  where facts.toleratesFailure && (error is RestoreFailure || error is AccessProblem) {
             facts.failure = RestoreFailure(error)
@@ -62,13 +63,11 @@ struct SuccessionExecutor: Sendable {
         _ = try await store.update(copy)
     }
 
-    private func passUsers(of source: EtcdCluster, to cluster: EtcdCluster) async throws {
-        guard try await UserBook.read(of: cluster, store) == nil, var book = try await UserBook.read(of: source, store)
+    /// Begins the book of a copy with a part of that of its source.
+    private func pass(_ part: (UserBook) -> UserBook, of source: EtcdCluster, to cluster: EtcdCluster) async throws {
+        guard try await UserBook.read(of: cluster, store) == nil, let book = try await UserBook.read(of: source, store)
         else { return }
-        // No comparison covers passwords, so they are set again.
-        book.applied = ""
-        book.users = book.users.mapValues { $0.isEmpty || $0 == UserBook.unknown ? $0 : UserBook.unconfirmed }
-        try await book.write(for: cluster, store)
+        try await part(book).write(for: cluster, store)
     }
 }
 

@@ -14,6 +14,8 @@ package indirect enum SuccessionEffect: Equatable, Sendable {
     case passAuthority(of: EtcdCluster?, SourceSettings)
     /// Notes which users the data has, so that those with certificates are not created again while clients use them.
     case passUsers(of: EtcdCluster)
+    /// Notes the present and former passwords of root; a backup requires the one of its time, and may have other users.
+    case passRootPasswords(of: EtcdCluster)
 }
 
 /// What a pass has learned for the succession of a copy; a field has a meaning only after its effect.
@@ -76,7 +78,10 @@ package enum SuccessionStep {
             guard let source = facts.source else { return step }
             try inherit(from: source, &step, facts, isLate: false)
             guard step.next == nil else { return step }
-            if cluster.spec.restore != nil {
+            if let restore = cluster.spec.restore {
+                if restore.migrationRef == nil, let record = source.record(withUsersOf: cluster) {
+                    try facts.after(.passRootPasswords(of: record))
+                }
                 note(source, &step, facts)
             } else if let endpoint = source.networkEndpoint {
                 // The destination of a copy of keys is compared with nothing, but it needs machines that clients reach.
@@ -115,11 +120,7 @@ package enum SuccessionStep {
             } else if serves {
                 try inherit(from: source, &step, facts, isLate: true)
                 guard step.next == nil else { return step }
-                if let record = source.record, cluster.spec.auth?.enabled ?? false,
-                    record.spec.auth == cluster.spec.auth
-                {
-                    try facts.after(.passUsers(of: record))
-                }
+                if let record = source.record(withUsersOf: cluster) { try facts.after(.passUsers(of: record)) }
             }
             note(source, &step, facts)
             return step
@@ -199,5 +200,12 @@ package enum SuccessionStep {
                 "spec.\(shortfall.field) is not taken from the backup: it may name a file or an address, and a manifest "
                     + "is not authenticated; set it in the record, or name it in spec.restore.without")
         }
+    }
+}
+
+extension CopySource {
+    /// The record of the source, if the controller manages the same users in it and in a copy.
+    fileprivate func record(withUsersOf copy: EtcdCluster) -> EtcdCluster? {
+        copy.spec.auth?.enabled ?? false && record?.spec.auth == copy.spec.auth ? record : nil
     }
 }

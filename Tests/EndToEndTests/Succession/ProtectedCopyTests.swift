@@ -74,6 +74,38 @@ struct ProtectedCopyTests {
         }
     }
 
+    @Test("A backup from before a change of the password is restored with the present one, also without TLS")
+    func formerPassword() async throws {
+        try await ControllerFixture.run { fixture, _ in
+            func set(_ password: String) async throws {
+                try await fixture.apply(
+                    "{apiVersion: v1, kind: Secret, metadata: {name: root}, stringData: {password: \(password)}}")
+            }
+            func read(_ name: String, with password: String) async throws -> String? {
+                let endpoint = try await fixture.waitForCluster(name).status.members[0].endpoint
+                let arguments = ["--user=root:\(password)", "get", "a", "--print-value-only"]
+                let result = try await Etcdctl.attempt(endpoint, arguments)
+                return result.status == 0 ? result.output : nil
+            }
+            try await set("former")
+            let users = "  auth: {enabled: true, secretRef: {name: root}}\n  args: {bcrypt-cost: \"4\"}"
+            try await fixture.apply(ControllerFixture.manifest("orders", size: 1, more: users))
+            try await fixture.succeed("wait", "ec/orders", "--for", "condition=Ready", "--timeout", "90s")
+            let source = try await fixture.waitForCluster("orders")
+            _ = try await Etcdctl.run(source.status.members[0].endpoint, ["--user=root:former", "put", "a", "1"])
+            try await fixture.succeed("backup", "orders", "--name", "first")
+            try await set("present")
+            try await eventually("the source has the new password") {
+                try await read("orders", with: "present") == "1\n"
+            }
+
+            let output = try await fixture.lodestone("restore", "copy", "--from-backup", "first", "--size", "1")
+            #expect(output.status == 0 && !output.errors.contains("no valid password"), "\(output)")
+            #expect(try await read("copy", with: "present") == "1\n")
+            #expect(try await read("copy", with: "former") == nil)
+        }
+    }
+
     @Test("A migration makes no destination while its source names certificates that do not exist")
     func missingCertificates() async throws {
         try await ControllerFixture.run { fixture, _ in

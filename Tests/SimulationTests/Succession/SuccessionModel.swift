@@ -27,7 +27,7 @@ struct SuccessionModel {
                 let outline = UpgradeOutline(upgraded, replacing: cluster, installed: World.installed)
                 facts.upgradeRefusal = outline?.refusal?.description
             case .passAuthority(let source, _): facts.needsNewAuthority = !passAuthority(of: source, to: cluster)
-            case .passUsers(let source):
+            case .passUsers(let source), .passRootPasswords(let source):
                 guard controller.users.book(of: cluster) == nil, var book = controller.users.book(of: source) else {
                     return
                 }

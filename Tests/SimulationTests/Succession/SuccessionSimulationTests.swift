@@ -45,6 +45,7 @@ enum SuccessionScenario: Scenario {
         guard let backup = user.awaitBackup(), let record = source.record else {
             return life.require(false, .converges, "the backup fails")
         }
+        let password = simulator.store.password(of: record)
         if life.chance(40) {
             user.changePassword()
             simulator.settle()
@@ -56,6 +57,10 @@ enum SuccessionScenario: Scenario {
         case .restore: restore(backup, in: simulator).requireReachable(like: reach)
         case .restoreAfterDeletion:
             delete(source, in: simulator)
+            // The former passwords have ended with the record; only TLS opens the data without that of the backup.
+            if let password, !isOnNetwork, record.spec.tls == nil {
+                simulator.store.set(password: password, in: "\(source.name)-root")
+            }
             restore(backup, in: simulator).requireReachable(like: reach, hasNewAuthority: true)
         case .recovery:
             // Even if the machines of all members are lost, one on the network is left.
