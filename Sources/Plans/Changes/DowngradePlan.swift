@@ -56,6 +56,9 @@ struct DowngradePlan {
                 return .wait(
                     reason: "Converting", "etcd is ending a former downgrade; all members must answer for that")
             }
+            if let joining = situation.planned.first(where: { $0.isJoining && !$0.id.isEmpty }) {
+                return .wait(reason: "Joining", "the downgrade continues when \(joining.name) has joined the cluster")
+            }
             guard situation.status.downgradingTo == next.line else { return .rollout(.downgrade(next.line)) }
             return action(.enableDowngrade, because: "etcd must convert its data to \(next.line) first")
         }

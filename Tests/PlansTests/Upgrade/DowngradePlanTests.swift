@@ -97,12 +97,18 @@ struct DowngradePlanTests {
         #expect(Self.decision("coc", joining) == "CancelDowngrade ")
         #expect(Self.decision("kok", isNoted: false, joining) == "Join m-2")
         // The settings of a member were stored before a cancellation.
-        let restart = Self.decision("nnn") {
-            $0.status.members[1].formerSettings = $0.status.members[1].settings
-            $0.status.members[1].settings?.version = "3.5.30"
-            $0.processes["m-1"]?.isOutdated = true
+        func stored(_ situation: inout ClusterSituation) {
+            situation.status.members[1].formerSettings = situation.status.members[1].settings
+            situation.status.members[1].settings?.version = "3.5.30"
+            situation.processes["m-1"]?.isOutdated = true
         }
-        #expect(restart == "EnableDowngrade ")
+        #expect(Self.decision("nnn", stored) == "EnableDowngrade ")
+        let whileStarting = Self.decision("nnn") {
+            stored(&$0)
+            $0.status.members[2].joiningFor = .repair
+            ClusterPlanTests.observe("m-2", in: &$0, serving: false, learner: true)
+        }
+        #expect(whileStarting == "Joining", "etcd would reject the new member")
     }
 
     @Test("A write that downgrades gets a warning, and so does a learner that cannot follow")
