@@ -72,10 +72,11 @@ struct RepairPlan {
     /// one that restarts without a quorum no longer answers serializable reads.
     var withoutQuorum: Decision {
         var message = "the members are not changed while no quorum serves"
+        // A member that is only planned is none of the cluster yet.
+        let count: Int = situation.status.members.count { !$0.isJoining || !$0.id.isEmpty }
         // Without a quorum no member issues a token, so all of them can seem to hang.
         let mayLackToken =
-            situation.spec.auth != nil && situation.status.members.count > 1
-            && situation.voters.allSatisfy { $0.status.answer == nil }
+            situation.spec.auth != nil && count > 1 && situation.voters.allSatisfy { $0.status.answer == nil }
         for member in situation.planned where !mayLackToken {
             // A member that has not served since its start may be reading its data, or waiting for the others.
             let limit = member.servingTime == nil ? MemberLimits.start : MemberLimits.hang
@@ -84,7 +85,7 @@ struct RepairPlan {
                 let seen = situation.health?.members.first(where: { $0.name == member.name }),
                 seen.connection.answer != nil, seen.status.failure?.failureClass == .timeout
             else { continue }
-            if situation.status.members.count == 1, situation.spec.repair == .automatic, member.servingTime != nil,
+            if count == 1, situation.spec.repair == .automatic, member.servingTime != nil,
                 situation.status.action?.type != .defragment, situation.now - since >= MemberLimits.start
             {
                 let reason = "\(member.name) runs but has not served for \(MemberLimits.start.goText)"
