@@ -72,7 +72,8 @@ struct EncryptionPlan {
             + "annotation \(EtcdCluster.dropOldClients) to true"
         switch situation.oldClients {
         case .gone: return nil
-        case .quiet: return .wait(reason: "WaitingForClients", "no client connects \(way) any more; this is confirmed")
+        case .quiet:
+            return .wait(reason: "WaitingForClients", "checking for a minute that no client connects \(way) any more")
         case .connected(let counts):
             let text = counts.sorted { $0.key < $1.key }.map { "\($0.value) to \($0.key)" }.joined(separator: ", ")
             return .hold(reason: "WaitingForClients", "connections \(way): \(text). \(remedy)")
