@@ -186,8 +186,9 @@ struct MapPlan {
         let last: Timestamp = map.checkedTime ?? now
         for record in records where record.status.verifiedTime.map({ $0 >= last }) ?? false {
             if record.status.phase == .succeeded { order.verified.insert(record.storedName) }
-            // A user who verifies a backup relies on the changes after it too.
-            let next: Int64? = records.map(\.heldRevision).filter { $0 > record.heldRevision }.min()
+            // A user who verifies a backup relies on the changes after it too, up to the next one that is not lost.
+            let later: [EtcdBackup] = records.filter { $0.heldRevision > record.heldRevision }
+            let next: Int64? = later.filter { $0.status.phase == .succeeded }.map(\.heldRevision).min()
             order.suspects.append(StorageContents.Segment(after: record.heldRevision, through: next ?? .max))
         }
         if let drill = failedDrill, drill.completionTime ?? last >= last {
