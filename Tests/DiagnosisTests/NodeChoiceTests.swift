@@ -105,6 +105,13 @@ struct NodeChoiceTests {
         #expect(choice(Self.seen("bc"), gone: "bc") { $0.disk = .init() } == "join bc -a")
         let apart = Self.seen("e", 1_000_000_090, of: "e", in: Self.new)
         #expect(choice(Self.seen("bcd", of: "abcde"), apart) { $0.disk = .init() } == "join bcd -ea")
+        // A member that has started empty keeps the ID of the cluster, and etcd adds no member while it is listed.
+        func beside(_ other: [PeerSighting]) -> String {
+            choice(Self.seen("bcd", of: "abcde"), other) { $0.disk = .init() }
+        }
+        #expect(beside(Self.seen("e", 1, of: "e")) == "join bcd -ea")
+        #expect(beside(Self.seen("e", 1, of: "ae", serves: false)) == "join bcd -ea")
+        #expect(beside(Self.seen("e", 1, of: "abcde", serves: false)) == "join bcd -a")
         #expect(choice(Self.seen("bc")) { $0.storageProblem = "down" } == "start")
         #expect(choice(Self.seen("bc", of: "bcd"), gone: "d") { $0.disk = .init() } == "join bc -d")
         #expect(choice(Self.seen("bc", of: "Abc"), Self.seen("A", of: "Abc", serves: false)) == "promote")

@@ -110,7 +110,17 @@ struct MemberQuestions {
     }
 
     /// The other members of the cluster that answer.
-    private var alive: [EtcdMember] { peers.filter { $0.cluster == group.cluster }.map(\.member) }
+    ///
+    /// One that has started empty or with `--force-new-cluster` keeps the cluster's ID. It has left all the same: it serves
+    /// apart, or knows none of the members that serve.
+    private var alive: [EtcdMember] {
+        let apart: [PeerSighting] = facts.peers(apartFrom: group)
+        let serving: Set<MemberID> = Set(group.sightings.map(\.member.id))
+        return peers.filter { peer in
+            let knowsCluster: Bool = peer.members.isEmpty || !serving.isDisjoint(with: peer.members.map(\.id))
+            return knowsCluster && !apart.contains(peer)
+        }.map(\.member)
+    }
 
     /// The entries that a new member on this node replaces.
     ///
