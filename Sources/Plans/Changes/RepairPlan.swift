@@ -72,8 +72,11 @@ struct RepairPlan {
     /// one that restarts without a quorum no longer answers serializable reads.
     var withoutQuorum: Decision {
         var message = "the members are not changed while no quorum serves"
-        // A member that is only planned is none of the cluster yet.
-        let count: Int = situation.status.members.count { !$0.isJoining || !$0.id.isEmpty }
+        // A member that joins has no vote, unless its promotion has begun. Until it starts, it is also listed by its ID.
+        let members: [MemberStatus] =
+            situation.planned.contains(where: \.isJoining) ? situation.planned : situation.status.members
+        let isPromoting: Bool = situation.status.action?.type == .promote
+        let count: Int = members.count { $0.isVoter || isPromoting }
         // Without a quorum no member issues a token, so all of them can seem to hang.
         let mayLackToken =
             situation.spec.auth != nil && count > 1 && situation.voters.allSatisfy { $0.status.answer == nil }

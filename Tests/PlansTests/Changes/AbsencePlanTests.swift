@@ -332,11 +332,18 @@ struct AbsencePlanTests {
         #expect(hanging(3, 900) == "advice")
         #expect(hanging(3, 900) { $0.spec.auth = ClusterAuth() } == "wait")
         #expect(hanging(1, 900) { $0.spec.auth = ClusterAuth() } == "Restart m-0")
-        let beforeGrowth = hanging(2, 900) {
-            ($0.spec.auth, $0.status.members[1]) = (ClusterAuth(), $0.status.members[1].joining(for: .size))
-            $0.health?.members.removeLast()
+        func growing(during step: ClusterAction.Kind) -> String {
+            hanging(2, 900) {
+                ($0.spec.auth, $0.status.members[1]) = (ClusterAuth(), $0.status.members[1].joining(for: .size))
+                $0.status.action = ClusterAction(step, "m-1", for: .size, because: "")
+                $0.health?.members.removeLast()
+                var unstarted = MemberStatus()
+                (unstarted.name, unstarted.id) = ("2", "2")
+                $0.status.members.append(unstarted)
+            }
         }
-        #expect(beforeGrowth == "Restart m-0")
+        #expect(growing(during: .join) == "Restart m-0")
+        #expect(growing(during: .promote) == "wait")
         #expect(hanging(1, 900) { $0.spec.repair = .manual } == "advice")
         #expect(hanging(1, 899) { $0.status.members[0].servingTime = nil } == "wait")
         #expect(hanging(1, 900) { $0.status.members[0].servingTime = nil } == "advice")
