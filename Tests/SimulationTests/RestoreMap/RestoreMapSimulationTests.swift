@@ -74,7 +74,8 @@ private enum RestoreMapScenario: Scenario {
         }
         let story = BackupStory(policy, in: simulator)
         let (history, storage) = (History(simulator), simulator.world.storage(policy.storage))
-        controller.clusters.loop.lateness = .seconds(40)
+        // A rest of the model would delay the checks.
+        (controller.clusters.loop.lateness, controller.clusters.loop.longestRest) = (.seconds(40), .zero)
         for _ in 0..<life.draw(1...3) {
             simulator.run(for: .seconds(life.either(200, 1000)))
             controller.backups.logs.hasHistory = life.chance(40)
