@@ -80,7 +80,7 @@ struct UserBook: Equatable, Sendable {
         return book
     }
 
-    /// The book for a cluster into which the users were copied. No comparison covers passwords, so they are set again.
+    /// The book for a cluster into which the users were copied; no comparison covers passwords, so they are set again.
     var copied: UserBook {
         var book: UserBook = distrusted
         book.applied = ""

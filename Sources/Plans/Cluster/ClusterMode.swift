@@ -96,3 +96,8 @@ package enum ClusterMode: Int, CaseIterable, Sendable {
         }
     }
 }
+
+extension EtcdCluster {
+    /// Whether the members are stopped for a deletion or a hibernation; neither waits for a host that was removed.
+    package var isShuttingDown: Bool { [.deleting, .hibernated].contains(ClusterMode(of: self)) }
+}

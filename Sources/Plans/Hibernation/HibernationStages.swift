@@ -52,7 +52,7 @@ package enum StopStage: ClusterStage {
         return step
     }
 
-    /// Shows why not all members are stopped. Some of them may be, and nothing observes the others any more.
+    /// Shows why not all members are stopped; some of them may be, and nothing observes the others any more.
     package static func step(_ cluster: EtcdCluster, after error: any Error, in pass: inout ClusterPass) -> Step<
         EtcdCluster, Never
     > {

@@ -7,9 +7,6 @@ extension EtcdCluster {
     /// All members that have a home on a host: the planned ones and the learners.
     package var hostedMembers: [MemberStatus] { plannedMembers + status.learners }
 
-    /// Whether the members are stopped for a deletion or a hibernation; neither waits for a host that was removed.
-    package var isShuttingDown: Bool { [.deleting, .hibernated].contains(ClusterMode(of: self)) }
-
     /// A client URL at which other machines reach the cluster; nil if there is none.
     package var networkEndpoint: String? {
         (spec.endpoints + status.members.map(\.endpoint) + spec.endpointMap.map(\.advertised))

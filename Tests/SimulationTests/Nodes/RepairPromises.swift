@@ -73,8 +73,10 @@ final class RepairPromises {
 
     func endNight() { founders = [] }
 
-    /// A limit of the plan: a cluster that was restored from a later revision of an ID is not compared with the backups of
-    /// that ID, also if a person has given them another history since. That history keeps its cluster and its backups.
+    /// Whether the plan has a known limit for this stored state.
+    ///
+    /// A cluster that was restored from a later revision of an ID is not compared with the backups of that ID, also if a
+    /// person has given them another history since. That history keeps its cluster and its backups.
     private func isHidden(_ stored: NodeData, by kept: NodeData) -> Bool {
         site.replacedHistories.contains(stored.cluster)
             && RestoredCluster.isRestored(kept.cluster, from: stored.cluster)

@@ -24,7 +24,7 @@ public enum Companions {
     /// The path of kubeadm; nil if it is not here.
     public static let kubeadm: String? = ["\(directory)/kubernetes/kubeadm"].first { access($0, X_OK) == 0 }
 
-    /// Whether rclone is installed. It comes from Debian, whose testing release does not always have it.
+    /// Whether rclone is installed; it comes from Debian, whose testing release does not always have it.
     public static let hasRclone: Bool = access("/usr/bin/rclone", X_OK) == 0
 
     private static func numbers(_ version: String) -> [Int] { version.split(separator: ".").compactMap { Int($0) } }
