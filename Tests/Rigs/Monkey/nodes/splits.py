@@ -49,11 +49,14 @@ def reunite(life: Life, chance: random.Random, sides: list[tuple[list[str], list
     return wanted
 
 
-def accept_lower_revision(life: Life, forced_revision: int) -> None:
-    """While only the forced member served, the controller may have seen the revision go back, as clients would."""
+def accept_lower_revision(life: Life, forced_revision: int, kept_revision: int) -> None:
+    """The controller may have seen the revision go back, as clients would: to that of the forced member, or from it."""
     history = life.field('status.history', {})
-    if history.get('lowerRevision', forced_revision + 1) <= forced_revision < history['highestRevision']:
-        life.lab.run('accept', 'a', '--lost-revision', str(history['highestRevision']))
+    if 'lowerRevision' not in history:
+        return
+    lower, highest = history['lowerRevision'], history['highestRevision']
+    if lower <= forced_revision < highest or lower <= kept_revision < highest <= forced_revision:
+        life.lab.run('accept', 'a', '--lost-revision', str(highest))
 
 
 def calling_gone(names: list[str]) -> list[str]:
@@ -101,7 +104,7 @@ def step_force_cluster(life: Life, chance: random.Random) -> None:
         time.sleep(chance.choice([0, 10]))
         forced_revision = life.imported.ask(victim, Etcd.revision) or 0
         if victim not in reunite(life, chance, sides):
-            accept_lower_revision(life, forced_revision)
+            accept_lower_revision(life, forced_revision, life.imported.ask(others[0], Etcd.revision) or 0)
 
 
 def step_two_owners(life: Life, chance: random.Random) -> None:
