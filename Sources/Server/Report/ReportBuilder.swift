@@ -229,7 +229,7 @@ public struct ReportBuilder: Sendable {
     ) -> [(report: InspectionReport, findings: [ReportedFinding])] {
         let present = inspections.sorted {
             ($0.spec.type.order, $0.metadata.name) < ($1.spec.type.order, $1.metadata.name)
-        }.map(inspectionReport)
+        }.map { inspectionReport($0, of: cluster) }
         // A missing checkup says nothing about the present.
         let missing = [InspectionType.health, .consistency].filter { type in
             cluster.spec.inspections[type].enabled && !inspections.contains { $0.spec.type == type }
@@ -243,7 +243,7 @@ public struct ReportBuilder: Sendable {
     }
 
     private func inspectionReport(
-        _ inspection: EtcdInspection
+        _ inspection: EtcdInspection, of cluster: EtcdCluster
     ) -> (report: InspectionReport, findings: [ReportedFinding]) {
         let status = inspection.status
         var report = InspectionReport()
@@ -262,7 +262,9 @@ public struct ReportBuilder: Sendable {
         report.age = .seconds(age.components.seconds)
         report.isStale = inspection.isStale(at: now)
         report.verdict = report.isStale ? .unknown : status.verdict
-        var findings = status.findings.map { ReportedFinding($0, by: inspection.metadata.name) }
+        // The health inspection says which members served before the controller stopped them.
+        let isOutdated: Bool = report.type == .health && cluster.hasFailedToStop
+        var findings = isOutdated ? [] : status.findings.map { ReportedFinding($0, by: inspection.metadata.name) }
         if report.isStale {
             report.message =
                 "\(inspection.spec.suspend ? "suspended" : "stale"); last verdict \(status.verdict.rawValue)"

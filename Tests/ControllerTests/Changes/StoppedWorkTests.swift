@@ -140,6 +140,30 @@ struct StoppedWorkTests {
         #expect(found.flatMap(\.remedySteps.commands).map(\.line) == ["lodestone host remove b --force"])
     }
 
+    @Test(
+        "Once a hibernation has stopped members, only the findings about their data remain",
+        arguments: [(false, ["HashesDiffer", "MemberUnreachable"]), (true, ["HashesDiffer"])])
+    func findingsBeforeAStop(hasFailed: Bool, expected: [String]) {
+        let phase: ClusterPhase = hasFailed ? .unknown : .degraded
+        var cluster = EtcdCluster()
+        var state = ClusterHibernationStatus()
+        state.time = now - .seconds(10)
+        (cluster.metadata, cluster.spec.hibernated) = (ObjectMeta(name: "a", namespace: "default"), true)
+        (cluster.status.phase, cluster.status.hibernation, cluster.status.observedTime) = (phase, state, state.time)
+        let codes: [InspectionType: FindingCode] = [.health: .memberUnreachable, .consistency: .hashesDiffer]
+        let inspections = codes.map { type, code in
+            var inspection = EtcdInspection()
+            inspection.metadata = ObjectMeta(name: type.rawValue, namespace: "default")
+            (inspection.spec.type, inspection.spec.clusterRef.name, inspection.spec.suspend) = (type, "a", true)
+            inspection.status.lastRunTime = state.time
+            inspection.status.findings = [Finding(code, .warning, "found", remedy: "Look.")]
+            return inspection
+        }
+        let found = ReportBuilder(at: now).report([cluster], inspections: inspections, backups: [])
+            .clusters.flatMap(\.findings).map(\.finding.code)
+        #expect(found.filter(codes.values.contains).map(\.rawValue).sorted() == expected)
+    }
+
     @Test("A deletion has a command that ends it, and none that skips the controller's own work")
     func deletions() {
         var (cluster, migration, member) = (EtcdCluster(), EtcdMigration(), MemberStatus())
