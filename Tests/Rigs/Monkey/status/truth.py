@@ -108,6 +108,7 @@ class Truth:
                 self.fetched = began
         user = self.life.user('root')
         found = pool.map(lambda flags: ask(flags, self.certificates, user, revisions), processes)
+        served = self.serving
         self.running = {member.flags['name']: member for member in found}
         self.serving = {name: member for name, member in self.running.items() if member.serves}
         views = {(member.cluster_id, frozenset((each['id'], each['learner']) for each in member.listed))
@@ -116,6 +117,10 @@ class Truth:
         if self.listed:
             self.lists[self.ids] = began
         for name, member in self.serving.items():
+            # A member that has joined since the last look began with the keys of its cluster, which no look has seen on it.
+            peers = {peer: former for peer, former in served.items() if former.cluster_id == member.cluster_id}
+            if name not in peers:
+                self.past[name, 'keys'].extend((began, former.figures['keys']) for former in peers.values())
             for figure, value in member.figures.items():
                 for values in (self.past[name, figure], self.past['', figure]):
                     values.append((began, value))
