@@ -117,7 +117,7 @@ class Truth:
         if self.listed:
             self.lists[self.ids] = began
         for name, member in self.serving.items():
-            # A member that has joined since the last look began with the keys of its cluster, which no look has seen on it.
+            # A member that has joined since the last look began with the keys that its cluster had then.
             peers = {peer: former for peer, former in served.items() if former.cluster_id == member.cluster_id}
             if name not in peers:
                 self.past[name, 'keys'].extend((began, former.figures['keys']) for former in peers.values())
