@@ -129,6 +129,7 @@ struct TicketCollector: Sendable {
         return await entries + [log]
     }
 
+    /// The controller has removed the values and credentials.
     private func log(of member: String) async throws -> [UInt8] {
         let age = since.map { [("sinceSeconds", "\($0.components.seconds)")] } ?? []
         let bytes = try await client.bytes(path + "/log", [("member", member)] + age)
@@ -136,7 +137,7 @@ struct TicketCollector: Sendable {
             let period = since.map { " in the last \($0.goText)" } ?? ""
             throw CommandFailure("the member has written no line\(period), or its machine does not answer")
         }
-        return Redaction.log(bytes)
+        return bytes
     }
 
     private func keptProfiles() async -> [Entry] {

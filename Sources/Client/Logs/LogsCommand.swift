@@ -16,8 +16,8 @@ struct LogsCommand: Command {
     static let summary = "Show the logs of a cluster's members, sorted by time"
     static let discussion = """
         Without MEMBER the lines of all members are merged. At most the newest 8 MiB of each member are shown, also from
-        before its last start. Only Local clusters have logs here. To find slow requests and elections in logs, use
-        "lodestone logs analyze".
+        before its last start. Values and credentials are replaced by "[removed]". Only Local clusters have logs here. To
+        find slow requests and elections in logs, use "lodestone logs analyze".
         """
     static let operands: [Operand<LogsCommand>] = [
         Operand("CLUSTER", \.cluster, completing: .records(EtcdCluster.kind), "Name of the EtcdCluster"),

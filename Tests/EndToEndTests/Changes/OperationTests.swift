@@ -34,6 +34,8 @@ struct OperationTests {
             #expect(unknown.status == 1 && unknown.errors.contains("has no member \"orders-9\""), "\(unknown)")
             let log = try await fixture.succeed("logs", "orders", leader, "--tail", "5")
             #expect(log.split(separator: "\n").count == 5)
+            let whole = try await fixture.succeed("logs", "orders", leader)
+            #expect(whole.contains("--initial-cluster-token=[removed]") || whole.contains(#"token":"[removed]"#))
             let analysis = try await fixture.succeed("logs", "analyze", "orders")
             #expect(analysis.contains("(\(next)) is the leader") && analysis.contains("Defragmented"), "\(analysis)")
             let skew = try await fixture.succeed("inspect", "orders", "skew")

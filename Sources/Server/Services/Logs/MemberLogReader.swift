@@ -5,7 +5,7 @@ import Plans
 package import Store
 import Synchronization
 
-/// Reads the logs of Local members and of gateways for clients, merged by time.
+/// Reads the logs of Local members and of gateways for clients, merged by time and without values and credentials.
 public final class MemberLogReader: Sendable {
     /// How much of each member's log a client can read.
     static let limit = 8 << 20
@@ -96,7 +96,8 @@ public final class MemberLogReader: Sendable {
             for start in stride(from: 0, to: lines.count, by: 500) {
                 let part = lines[start..<min(start + 500, lines.count)]
                 let bytes = part.flatMap { member, line in
-                    (selection.member == nil ? Array("\(member) ".utf8) : []) + line.bytes + [UInt8(ascii: "\n")]
+                    let name: [UInt8] = selection.member == nil ? Array("\(member) ".utf8) : []
+                    return name + Redaction.line(Array(line.bytes)) + [UInt8(ascii: "\n")]
                 }
                 guard await write(bytes) else { return }
             }

@@ -1,11 +1,9 @@
 import Model
 import Testing
 
-@testable import Client
-
 struct RedactionTests {
     private static func log(_ line: String) -> String {
-        String(decoding: Redaction.log(Array(line.utf8)).dropLast(), as: UTF8.self)
+        String(decoding: Redaction.line(Array(line.utf8)), as: UTF8.self)
     }
 
     @Test(

@@ -1,13 +1,11 @@
-import Model
-
-/// Removes values and credentials from records and from etcd's log, which leave the organisation with a ticket.
+/// Removes values and credentials from etcd's log before the controller serves it, and from the records of a ticket.
 ///
 /// etcd logs slow and failed requests in the text form of Protocol Buffers. What it hides there depends on the release:
 /// 3.5.1 shows the tokens of logins and the values of version 2. It also logs rejected tokens, its command line and its
 /// environment. So a quoted field of a request stays only if it is known to be harmless, such as a key.
-enum Redaction {
+package enum Redaction {
     /// The text in place of what was removed.
-    static let mark: String = "[removed]"
+    package static let mark: String = "[removed]"
 
     /// The quoted fields of requests that stay.
     private static let harmless: Set<String> = [
@@ -17,7 +15,7 @@ enum Redaction {
     private static let endings: [String] = ["value", "password", "passwd", "token", "discovery", "discovery-url"]
 
     /// A record without its managed fields, and without the values of other programs' annotations.
-    static func record(_ record: Value) -> Value {
+    package static func record(_ record: Value) -> Value {
         var record = record
         record["metadata"]?["managedFields"] = nil
         for name in record[path: "metadata", "annotations"]?.members?.keys ?? []
@@ -27,19 +25,15 @@ enum Redaction {
         return document(record)
     }
 
-    /// A log, whose lines are JSON or text.
-    static func log(_ bytes: [UInt8]) -> [UInt8] {
-        var result: [UInt8] = []
-        for line in bytes.split(separator: UInt8(ascii: "\n")) {
-            let entry = line.first == UInt8(ascii: "{") ? try? Value(exactJSON: Array(line)) : nil
-            result += entry.map { document($0).jsonBytes } ?? text(Array(line))
-            result.append(UInt8(ascii: "\n"))
-        }
-        return result
+    /// A line of a log without its end, in JSON or text; one with nothing to remove keeps its bytes.
+    package static func line(_ bytes: [UInt8]) -> [UInt8] {
+        guard bytes.first == UInt8(ascii: "{"), let entry = try? Value(exactJSON: bytes) else { return text(bytes) }
+        let shown: Value = document(entry)
+        return shown == entry ? bytes : shown.jsonBytes
     }
 
     /// A document; the names of its fields stay.
-    static func document(_ value: Value) -> Value {
+    package static func document(_ value: Value) -> Value {
         switch value {
         case .string(let content): return .string(text(content))
         case .array(let elements):
@@ -59,7 +53,7 @@ enum Redaction {
         }
     }
 
-    static func text(_ line: String) -> String { String(decoding: text(Array(line.utf8)), as: UTF8.self) }
+    package static func text(_ line: String) -> String { String(decoding: text(Array(line.utf8)), as: UTF8.self) }
 
     private static func text(_ bytes: [UInt8]) -> [UInt8] {
         var result: [UInt8] = []
