@@ -53,7 +53,10 @@ public struct WebhookReceiver: Structure {
     public init() {}
 
     public static let fields: [Field<WebhookReceiver>] = [
-        Field("url", \.url, "The URL, such as \"https://hooks.example.com/etcd\"."),
+        Field(
+            "url", \.url,
+            "The URL, such as \"https://hooks.example.com/etcd\". Only users who may change the notifier see its path and query."
+        ),
         Field("urlSecretRef", \.urlSecretRef, "A Secret with url, for a URL that contains a secret."),
         Field(
             "signingSecretRef", \.signingSecretRef,

@@ -119,13 +119,11 @@ final class AccessControl: Sendable {
         }
     }
 
-    /// Removes the values of Secrets that the user may not see, and ends a stream when the user loses the right to it.
+    /// Removes the values that the user may not see, and ends a stream when the user loses the right to it.
     func guarded(
         _ response: HTTPServerResponse, _ target: RecordTarget, _ action: AccessAttributes, for requester: Requester
     ) -> HTTPServerResponse {
-        let isOpen = !target.kind.kind.isConfidential || requester.groups.contains(Role.adminGroup)
-        let shown = isOpen ? response : AnswerMask(isMasked: masking(for: requester)).masked(response)
-        return watches.guarding(shown, requester, action)
+        watches.guarding(mask(of: target.kind.kind, for: requester)?.masked(response) ?? response, requester, action)
     }
 
     /// Ends a stream when the user loses the right to it.
@@ -162,6 +160,22 @@ final class AccessControl: Sendable {
         case .allowed: nil
         case .denied(let reason): action.refusal(of: requester.user, because: reason)
         }
+    }
+
+    /// The mask for the records of a kind; nil if nothing in them can be hidden from the user.
+    private func mask(of kind: Kind, for requester: Requester) -> AnswerMask? {
+        guard !requester.groups.contains(Role.adminGroup) else { return nil }
+        if kind.isConfidential {
+            return AnswerMask(kind: kind, isMasked: masking(for: requester)) { SecretMask.masked($0) }
+        }
+        guard kind == EtcdNotifier.kind else { return nil }
+        let isMasked: @Sendable (RecordID) -> Bool = { [index] id in
+            ![AccessVerb.update, .patch].contains { verb in
+                let action: AccessAttributes = AccessAttributes(verb, kind, namespace: id.namespace, name: id.name)
+                return index.policy.decide(user: requester.user, groups: requester.groups, action).isAllowed
+            }
+        }
+        return AnswerMask(kind: kind, isMasked: isMasked) { NotifierMask.masked($0) }
     }
 
     /// Returns a function that checks whether a record's values are hidden from the user, by the current rights.

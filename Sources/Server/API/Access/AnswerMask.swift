@@ -2,12 +2,14 @@ import Model
 import Store
 import Transport
 
-/// Removes the values of Secrets from responses of every form: record, list, table and watch.
+/// Removes the hidden values of Secrets and notifiers from responses of every form: record, list, table and watch.
 ///
 /// It runs last, before a response is sent, so that no code path can leave it out.
 struct AnswerMask: Sendable {
-    /// Whether the values of a Secret are hidden from the user.
+    let kind: Kind
+    /// Whether the values of a record are hidden from the user.
     let isMasked: @Sendable (RecordID) -> Bool
+    let mask: @Sendable (Value) -> Value
 
     /// Returns the response without the hidden values.
     func masked(_ response: HTTPServerResponse) -> HTTPServerResponse {
@@ -54,7 +56,7 @@ struct AnswerMask: Sendable {
         }
         guard let name = document[path: "metadata", "name"]?.string else { return result }
         let namespace = document[path: "metadata", "namespace"]?.string ?? ""
-        guard isMasked(RecordID(Secret.kind, namespace: namespace, name: name)) else { return result }
-        return SecretMask.masked(result)
+        guard isMasked(RecordID(kind, namespace: namespace, name: name)) else { return result }
+        return mask(result)
     }
 }

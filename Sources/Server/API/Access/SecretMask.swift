@@ -16,7 +16,7 @@ enum SecretMask {
     static let mask = Base64.encode(Array(text.utf8))
     /// The mask decoded, in the length that `kubectl describe` shows.
     private static let text: String = Secret.mask
-    private static let annotation = "kubectl.kubernetes.io/last-applied-configuration"
+    static let annotation = "kubectl.kubernetes.io/last-applied-configuration"
 
     /// Masks the values of a Secret, also in the annotation in which `kubectl apply` stores its last configuration.
     static func masked(_ document: Value) -> Value {
@@ -35,7 +35,7 @@ enum SecretMask {
             result[field] = .object(hidden)
         }
         if let memory = document[path: "metadata", "annotations"]?[annotation] {
-            result.setAnnotation(annotation, .string(masked(memory: memory)))
+            result.setAnnotation(annotation, .string(masked(memory: memory, by: masked)))
         }
         return result
     }
@@ -98,17 +98,17 @@ enum SecretMask {
 
     // MARK: The last-applied annotation
 
-    private static func masked(memory: Value) -> String {
+    static func masked(memory: Value, by mask: (Value) -> Value) -> String {
         guard let text = memory.string, let document = try? Value(json: Array(text.utf8)), document.members != nil
         else { return "" }
-        return String(decoding: masked(document).jsonBytes, as: UTF8.self)
+        return String(decoding: mask(document).jsonBytes, as: UTF8.self)
     }
 
     private static func unmasked(
         memory: String, stored: Value?, values data: Value?
     ) -> Result<Value?, UnknownMask> {
         // The annotation is unchanged, so the stored text is used, whatever it is.
-        if let stored, memory == masked(memory: stored) { return .success(stored) }
+        if let stored, memory == masked(memory: stored, by: masked) { return .success(stored) }
         guard let document = try? Value(json: Array(memory.utf8)), document.members != nil else {
             return .success(.string(memory))
         }
