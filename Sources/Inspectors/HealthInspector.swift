@@ -213,7 +213,9 @@ public struct HealthInspector: Inspector {
             Finding(
                 .newConnectionsFail, closed.count == serving.count ? .critical : .warning, members: names,
                 "new connections to \(names.listed) fail, although open ones still work: \(failure)",
-                remedy: remedies.admitClients(at: names, isOfCertificates: failure.failureClass == .refused))
+                remedy: closed.allSatisfy(\.acceptsOnlyTLS)
+                    ? "The controller restarts \(names.listed) when all members serve. etcd 3.4.25 and 3.5.8 correct this error."
+                    : remedies.admitClients(at: names, isOfCertificates: failure.failureClass == .refused))
         ]
     }
 

@@ -289,8 +289,7 @@ public struct ControllerAssembly: Sendable {
     /// The job that makes the stored change of a cluster.
     func actuator(for cluster: EtcdCluster, _ action: ClusterAction) -> ClusterActuator {
         ClusterActuator(
-            action, of: cluster, reader: membership, executor: local.executor, engine: engine,
-            gateways: gatewayInstances
+            action, of: cluster, reader: membership, executor: local.executor, gateways: gatewayInstances
         ) {
             [origins] in try await origins.verdict(on: cluster)
         }

@@ -29,6 +29,9 @@ extension ClusterTarget {
                     KnownMember(name: $0.name, endpoint: $0.endpoint, peerURL: $0.peerURL)
                 },
                 quota: cluster.appliedSpec.storage.quota ?? .gibibytes(2))
+            bothWays = cluster.status.members.filter { $0.settings?.needsSlowStart ?? false }.map {
+                MemberProcess(member: $0.name, pid: $0.pid)
+            }
         case .imported:
             let map = cluster.spec.endpointMap.map { ($0.advertised, $0.reachable) }
             self.init(

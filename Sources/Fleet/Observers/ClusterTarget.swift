@@ -19,6 +19,14 @@ public struct ClusterTarget: Sendable, Equatable {
         }
     }
 
+    /// One run of a member, as its record knows it.
+    package struct MemberProcess: Sendable, Hashable {
+        package let member: String
+        package let pid: Int64?
+    }
+
+    /// The members that should accept connections with and without TLS, and whose etcd may fail at that.
+    package var bothWays: [MemberProcess] = []
     /// Client URLs from which the member list is read.
     public var endpoints: [String]
     /// The client URLs to use in place of advertised ones.

@@ -14,11 +14,13 @@ public struct HealthObserver: Sendable {
     private let quotas: MemberQuotas
     private let counter: KeyCounter
     private let newConnections: NewConnections = NewConnections()
+    private let bothWays: BothWayProbes
 
     public init(finder: MemberFinder) {
         self.finder = finder
         quotas = MemberQuotas(finder: finder)
         counter = KeyCounter(finder: finder)
+        bothWays = BothWayProbes(finder: finder)
     }
 
     /// Observes a cluster; returns after `timeout` at the latest, with the evidence so far.
@@ -57,6 +59,10 @@ public struct HealthObserver: Sendable {
             members = await climbAll(membership, until: deadline)
         }
         await connectAnew(to: &members, of: membership, named: name, until: deadline)
+        let rung: Duration = Self.rung(until: deadline)
+        await bothWays.correct(&members, of: membership.members, target, named: name, timeout: rung) {
+            await climb($0, in: membership.clusterID, rung: rung)
+        }
         var learners = withLearners ? await climbLearners(membership, after: members, until: deadline) : []
         if countsKeys {
             let common: Int64? = KeyCountPace.commonRevision(of: members)
@@ -124,10 +130,15 @@ public struct HealthObserver: Sendable {
         return voters.count { $0.status.answer != nil } * 2 > voters.count
     }
 
+    /// The time for one probe of a member.
+    private static func rung(until deadline: ContinuousClock.Instant) -> Duration {
+        max(.milliseconds(50), (deadline - ContinuousClock.now) / 3)
+    }
+
     private func climbAll(
         _ membership: MemberFinder.Membership, until deadline: ContinuousClock.Instant
     ) async -> [MemberHealth] {
-        let rung = max(.milliseconds(50), (deadline - ContinuousClock.now) / 3)
+        let rung: Duration = Self.rung(until: deadline)
         let clusterID: ClusterID? = membership.clusterID
         return await membership.members.atOnce { await climb($0, in: clusterID, rung: rung) }
     }

@@ -16,6 +16,7 @@ extension MemberStatus {
             keyCount = nil
         }
         let isServing = member.isServing
+        if isServing, !member.acceptsOnlyTLS { oneWayStarts = nil }
         guard let sample = member.status.answer?.answer else {
             role = member.isLearner ? .learner : .unknown
             guard !isServing else {

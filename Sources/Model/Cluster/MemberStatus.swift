@@ -42,6 +42,8 @@ public struct MemberStatus: Structure {
     public var peerURL = ""
     /// Another peer URL at which it listens while the cluster changes between connections with and without TLS.
     public var otherPeerURL = ""
+    /// How often it was restarted to accept both kinds of connection; nil once it does.
+    public var oneWayStarts: Int64?
     /// The machine on which Lodestone runs the member: `local` is the controller's; empty for Imported clusters.
     public var host = ""
     /// The node of Kubernetes on which its Pod runs; empty on a machine, or while the Pod has none.
@@ -106,6 +108,9 @@ public struct MemberStatus: Structure {
         Field(
             "otherPeerURL", \.otherPeerURL,
             "Another peer URL of the member, while the cluster changes between connections with and without TLS."),
+        Field(
+            "oneWayStarts", \.oneWayStarts,
+            "How often the member was restarted to accept connections with and without TLS; missing once it does."),
         Field(
             "host", \.host, "The machine on which Lodestone runs the member; \"local\" is the controller's machine."),
         Field("node", \.node, "The node of Kubernetes, if the member runs in a Pod."),

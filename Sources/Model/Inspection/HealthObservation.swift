@@ -114,12 +114,20 @@ public struct MemberHealth: Sendable, Equatable {
     public var linearizableRead: Evidence<Duration>
     /// Why a new client cannot connect although the open connection works; nil if no such failure is known.
     public var newConnectionFailure: EvidenceFailure?
+    /// Whether it rejects connections without TLS although it should accept both kinds; the probes then used TLS.
+    public var acceptsOnlyTLS: Bool = false
     /// How many connections the member has ended so far; each restart ends one.
     public var lostConnections = 0
     /// The newest count of its keys, which an earlier probe can have made; nil if there is none.
     public var keyCount: KeyCount?
     /// The URLs at which the other members reach it; none if they are unknown.
     public var peerURLs: [String] = []
+
+    /// Its client URL with TLS.
+    package var encryptedURL: String { endpoint.hasPrefix("http://") ? "https" + endpoint.dropFirst(4) : endpoint }
+
+    /// Its client URL without TLS.
+    package var plainURL: String { endpoint.hasPrefix("https://") ? "http" + endpoint.dropFirst(5) : endpoint }
 
     /// Whether a member that joins has its vote; the quorum then counts it, even if it has never served.
     ///

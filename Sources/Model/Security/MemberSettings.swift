@@ -57,3 +57,15 @@ public struct MemberSettings: Structure {
             "Whether the member writes a raft snapshot at once, as it must before it gets etcd 3.6 or 3.7."),
     ]
 }
+
+extension MemberSettings {
+    /// Whether etcd confuses connections with and without TLS at one port if it starts too fast.
+    ///
+    /// Before 3.4.25 and 3.5.8, the server for the first kind may take over those of the second. A slow start, as
+    /// with many copies of the trusted authorities, makes this rare, but any start on a busy machine can do it.
+    package var needsSlowStart: Bool {
+        guard tls == .optional, let version = EtcdVersion(version) else { return false }
+        let fixed = (version.major, version.minor) == (3, 4) ? EtcdVersion("3.4.25") : EtcdVersion("3.5.8")
+        return fixed.map { version < $0 } ?? false
+    }
+}

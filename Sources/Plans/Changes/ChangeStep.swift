@@ -98,8 +98,10 @@ struct ChangeStep {
             cluster.status.members[index].settings = cluster.settingsOfNewMember(member.settings)
         case .restart:
             cluster.status.members[index].unhealthyTime = nil
+            let mayBeOneWay: Bool = member.settings?.needsSlowStart ?? false
+            cluster.status.members[index].oneWayStarts = mayBeOneWay ? (member.oneWayStarts ?? 0) + 1 : nil
             if member.formerSettings != nil { cluster.status.rollout?.memberTime = time.wholeSeconds }
-        case .changePeerURL: cluster.status.members[index].move()
+        case .changePeerURL where result.peerURL == member.otherPeerURL: cluster.status.members[index].move()
         default: break
         }
     }

@@ -85,7 +85,7 @@ package struct ClusterPlan {
         if let reopening = repair.reopening, situation.status.operation?.state != .running { return reopening }
         let wish =
             GrowthPlan(situation: situation).next ?? operation.next ?? members.resize ?? moves.relocation
-            ?? rollout.unfitQuota ?? rollout.unfitLimits ?? rollout.next
+            ?? rollout.unfitQuota ?? rollout.unfitLimits ?? encryption.correction ?? rollout.next
         // A wish that waits for a person does not hold up the maintenance.
         let upkeep = wish?.isBlocked ?? false ? maintenance.next : nil
         if let work = space.relief(before: wish) ?? upkeep ?? encryption.preparation(for: wish) ?? wish { return work }

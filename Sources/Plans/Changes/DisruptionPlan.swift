@@ -39,6 +39,8 @@ struct DisruptionPlan {
         case (.defragment, .maintenance): return request(action.member, .maintenance)
         case (.restart, .version), (.restart, .settings), (.restart, .certificates):
             guard let member = planned(action.member), serves(member.name), !isUrgent else { return nil }
+            // Clients are locked out of it, so this restart is a repair.
+            if situation.isOneWay(member), situation.processes[member.name]?.isOutdated != true { return nil }
             let isStopped = situation.status.rollout.map { $0.completionTime == nil && !$0.stopReason.isEmpty }
             return member.formerSettings == nil && isStopped == true ? nil : request(member.name, action.cause)
         // A move that was held up has lost its turn, and the planner may have chosen another host.

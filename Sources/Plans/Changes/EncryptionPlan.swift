@@ -16,6 +16,11 @@ extension ClusterSituation {
         return (stage, trust)
     }
 
+    /// Whether a member should accept both ways, and its etcd accepts only TLS since its start.
+    func isOneWay(_ member: MemberStatus) -> Bool {
+        member.settings?.tls == .optional && voters.contains { $0.name == member.name && $0.acceptsOnlyTLS }
+    }
+
     private var nextStage: MemberTLS {
         let (start, end): (MemberTLS, MemberTLS) = spec.tls != nil ? (.off, .required) : (.required, .off)
         let stages = Set(planned.compactMap { $0.settings?.tls })
@@ -32,7 +37,32 @@ extension ClusterSituation {
 struct EncryptionPlan {
     typealias Decision = ClusterPlan.Decision
 
+    /// How often a member is started until it accepts both ways.
+    static let oneWayStarts: Int64 = 10
+
     let situation: ClusterSituation
+
+    /// Takes back a new peer URL that the record does not have, while the member still listens at both.
+    ///
+    /// The answer to its change was lost, and `spec.tls` was turned back before the change could be repeated.
+    var correction: Decision? {
+        let member: MemberStatus? = situation.planned.first { member in
+            member.isMoved(toTLS: situation.spec.tls != nil)
+                && situation.voters.contains { $0.id == member.knownID && $0.peerURLs == [member.otherPeerURL] }
+        }
+        return member.map(move)
+    }
+
+    private func move(_ member: MemberStatus) -> Decision {
+        guard situation.allServe else {
+            return .wait(reason: "MembersMissing", "\(member.name) gets its new address when all members serve")
+        }
+        let way: String = situation.spec.tls != nil ? "with" : "without"
+        return .act(
+            ClusterAction(
+                .changePeerURL, member.name, id: member.id, for: .certificates,
+                because: "the members connect to \(member.name) \(way) TLS"))
+    }
 
     /// Lets the members trust new authorities before another one is planned, whose certificate may need them.
     func preparation(for change: Decision?) -> Decision? {
@@ -57,15 +87,7 @@ struct EncryptionPlan {
             return .hold(reason: "CertificatesMissing", status?.message ?? "the certificates are being created")
         }
         guard situation.planned.contains(where: { $0.settings?.tls == .optional }) else { return nil }
-        if let member = situation.planned.first(where: { !$0.isMoved(toTLS: isEncrypted) }) {
-            guard situation.allServe else {
-                return .wait(reason: "MembersMissing", "\(member.name) gets its new address when all members serve")
-            }
-            return .act(
-                ClusterAction(
-                    .changePeerURL, member.name, id: member.id, for: .certificates,
-                    because: "the members connect to \(member.name) \(isEncrypted ? "with" : "without") TLS"))
-        }
+        if let member = situation.planned.first(where: { !$0.isMoved(toTLS: isEncrypted) }) { return move(member) }
         let way = isEncrypted ? "without TLS" : "with TLS"
         let remedy =
             "Members accept both until no such client is left for a minute. To disconnect these clients now, set the "

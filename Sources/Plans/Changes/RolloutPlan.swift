@@ -16,7 +16,7 @@ struct RolloutPlan {
 
     /// Restarts a member that does not run with its stored settings, and undoes settings with which it does not serve.
     var restart: Decision? {
-        let outdated = situation.planned.filter { situation.processes[$0.name]?.isOutdated ?? false }.map(\.name)
+        let outdated: [String] = situation.planned.filter { isOutdated($0) || needsAnotherStart($0) }.map(\.name)
         if let name = situation.leaderLast(outdated).first,
             let member = situation.planned.first(where: { $0.name == name })
         {
@@ -29,6 +29,10 @@ struct RolloutPlan {
             // Neither of two members can be stopped without the quorum, so the cluster gets its size first.
             let isPair = situation.allServe && situation.voters.count == 2 && situation.planned.count == 2
             if isPair, let resize = MembershipPlan(situation: situation).resize { return resize }
+            guard isOutdated(member) else {
+                let reason: String = "\(name) starts again, because it rejects connections without TLS"
+                return .act(ClusterAction(.restart, name, id: member.id, for: .certificates, because: reason))
+            }
             return .act(
                 ClusterAction(
                     .restart, name, id: member.id, for: member.cause,
@@ -38,6 +42,12 @@ struct RolloutPlan {
         let process = situation.processes[changed.name]
         if let objection = changed.objectionToLowerLimit(since: situation.status.rollout?.memberTime) {
             return upgrade.undo(changed, reason: "MemoryLimitTooLow", objection)
+        }
+        if situation.isOneWay(changed) {
+            return upgrade.undo(
+                changed, reason: "OneWayOnly",
+                "\(changed.name) accepts only connections with TLS after \(EncryptionPlan.oneWayStarts) starts; etcd "
+                    + "\(changed.settings?.version ?? "") has this error, which 3.4.25 and 3.5.8 correct")
         }
         // A member that may have converted its data gets further starts with the new version, which surely reads it.
         let isUncertain: Bool = upgrade.wayBack(of: changed) == .uncertain
@@ -83,6 +93,15 @@ struct RolloutPlan {
         return upgrade.undo(
             changed, reason: "MemberDoesNotServe",
             "\(changed.name) did not serve within \(limit.goText) with its new settings\(loss)")
+    }
+
+    private func isOutdated(_ member: MemberStatus) -> Bool { situation.processes[member.name]?.isOutdated ?? false }
+
+    /// Any start can leave a member with one way, also one after a crash.
+    ///
+    /// If all starts do so after its settings were accepted, the change goes on, because its end cures the member.
+    private func needsAnotherStart(_ member: MemberStatus) -> Bool {
+        situation.isOneWay(member) && member.oneWayStarts ?? 0 < EncryptionPlan.oneWayStarts
     }
 
     /// What is done about new settings while no quorum serves; nil if they cannot be the reason.

@@ -101,12 +101,15 @@ package struct ChangeCalls: Equatable, Sendable {
             calls.append(.member(.stopMember(try Self.planned(action, in: cluster))))
             result.message = "stopped \(action.member): \(action.reason)" + (next.map { "; \($0) leads instead" } ?? "")
         case .changePeerURL:
-            // The member listens at its second URL already.
-            let (url, member) = (try Self.planned(action, in: cluster).otherPeerURL, try Self.listed(action, in: list))
+            // The member listens at both URLs already.
+            let own: MemberStatus = try Self.planned(action, in: cluster)
+            let url: String = own.isMoved(toTLS: cluster.spec.tls != nil) ? own.peerURL : own.otherPeerURL
+            let member: ConfirmedMembers.Entry = try Self.listed(action, in: list)
             guard !member.isLearner, !url.isEmpty else {
                 throw ChangeRefusal(reason: "NotReady", description: "\(action.member) cannot change its address yet")
             }
             if member.peerURLs != [url] { calls = [.update(member.id, peerURL: url)] }
+            result.peerURL = url
             result.message = "the members reach \(action.member) at \(url)"
         case .enableDowngrade:
             guard let line = cluster.status.downgradingTo else {

@@ -36,15 +36,3 @@ extension MemberStatus {
         url.hasPrefix("https://") ? "http://" + url.dropFirst(8) : "https://" + url.dropFirst(7)
     }
 }
-
-extension MemberSettings {
-    /// Whether etcd confuses connections with and without TLS at one port if it starts too fast.
-    ///
-    /// Before 3.4.25 and 3.5.8, the server for the first kind may take over those of the second. This cannot happen if
-    /// the start takes long enough, for which many copies of the trusted authorities suffice.
-    package var needsSlowStart: Bool {
-        guard tls == .optional, let version = EtcdVersion(version) else { return false }
-        let fixed = (version.major, version.minor) == (3, 4) ? EtcdVersion("3.4.25") : EtcdVersion("3.5.8")
-        return fixed.map { version < $0 } ?? false
-    }
-}

@@ -124,6 +124,67 @@ struct EncryptionPlanTests {
         }
     }
 
+    @Test(
+        "A member that accepts only TLS starts again when all serve, but not for ever",
+        arguments: [
+            // Its settings are new; its starts so far; another member is down.
+            (true, 1, false, "restart m-1"), (false, 0, false, "restart m-1"), (true, 9, false, "restart m-1"),
+            (true, 1, true, "MembersMissing"), (true, 10, false, "revert m-1 OneWayOnly"),
+            (false, 10, false, "configure m-2"),
+        ] as [(Bool, Int64, Bool, String)])
+    func oneWay(isNew: Bool, starts: Int64, isOtherDown: Bool, expected: String) {
+        var simulation = Simulation(encrypted: false)
+        simulation.situation.spec.tls = ClusterTLS()
+        let former = simulation.situation.status.members[1].settings
+        _ = simulation.step()
+        var situation = simulation.situation
+        situation.status.members[1].formerSettings = isNew ? former : nil
+        situation.status.members[1].oneWayStarts = starts
+        situation.health?.members[1].acceptsOnlyTLS = true
+        if isOtherDown { situation.health?.members[2].linearizableRead = .notAsked }
+        let decision = ClusterPlan(situation: situation).next()
+        let text: String =
+            switch decision {
+            case .act(let action) where action.type == .restart: "restart \(action.member)"
+            case .revert(let name, let reason, _): "revert \(name) \(reason)"
+            case .configure(let name, _, _): "configure \(name)"
+            case .wait(let reason, _): reason
+            default: "\(decision)"
+            }
+        #expect(text == expected)
+        // The restart is a repair, and waits for no turn.
+        if case .act = decision { #expect(DisruptionPlan(situation: situation, decision: decision).need == nil) }
+    }
+
+    @Test(
+        "A peer URL that only etcd knows is taken back before the member stops listening at it",
+        arguments: [true, false])
+    func lostMove(wasEncrypted: Bool) throws {
+        var simulation = Simulation(encrypted: wasEncrypted)
+        simulation.situation.spec.tls = wasEncrypted ? nil : ClusterTLS()
+        for _ in 0..<3 { _ = simulation.step() }
+        var situation = simulation.situation
+        let member = situation.status.members[0]
+        situation.health?.members[0].peerURLs = [member.otherPeerURL]
+        situation.spec.tls = wasEncrypted ? ClusterTLS() : nil
+        situation.oldClients = .gone
+        guard case .act(let action) = ClusterPlan(situation: situation).next() else {
+            Issue.record("the URL stays")
+            return
+        }
+        var cluster = EtcdCluster()
+        (cluster.spec, cluster.status) = (situation.spec, situation.status)
+        cluster.status.action = action
+        let entry = ConfirmedMembers.Entry(
+            id: 1, name: member.name, peerURLs: [member.otherPeerURL], isLearner: false, answers: true, isServing: true,
+            applied: 1)
+        let change = try ChangeCalls(for: action, in: cluster, among: ConfirmedMembers(members: [entry], leader: 1))
+        #expect(change.calls == [.update(1, peerURL: member.peerURL)])
+        var step = ChangeStep(cluster, at: situation.now)
+        step.follow(.succeeded(change.result), at: situation.now)
+        #expect(step.step.record.status.members[0] == member)
+    }
+
     @Test("Clients in the old way are waited for, and the plan says who they are")
     func oldClients() {
         var simulation = Simulation(encrypted: false)

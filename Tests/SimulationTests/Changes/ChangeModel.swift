@@ -63,7 +63,7 @@ struct ChangeModel {
         observer.refresh()
         let health = observer.observe(cluster).members
         guard let first = health.first(where: { !$0.isLearner && $0.isServing }),
-            let raft = world.listener(at: first.endpoint)?.data?.raft
+            let raft = world.listener(at: first.acceptsOnlyTLS ? first.encryptedURL : first.endpoint)?.data?.raft
         else { return nil }
         let members = raft.state.members.map { member in
             let seen = health.first { $0.id == member.id }

@@ -138,7 +138,24 @@ final class Observer {
     /// Probes every member.
     func observe(_ cluster: EtcdCluster) -> HealthObservation {
         let client = controller.connections.client(of: cluster)
-        func probe(_ member: Raft.Member) -> MemberHealth { self.probe(member, as: client) }
+        func probe(_ member: Raft.Member) -> MemberHealth {
+            var health = self.probe(member, as: client)
+            // Like `BothWayProbes`.
+            if world.blindSpot != .oneWay, world.listener(at: health.encryptedURL)?.process?.isOneWay == true,
+                cluster.status.members.contains(where: { $0.name == member.name && $0.settings?.needsSlowStart == true }
+                )
+            {
+                var other = member
+                other.clientURL = health.encryptedURL
+                let encrypted = self.probe(other, as: client)
+                if encrypted.status.answer != nil {
+                    health = encrypted
+                    (health.endpoint, health.acceptsOnlyTLS) = (member.clientURL, true)
+                }
+            }
+            if world.blindSpot != .peerURLs, member.id != 0 { health.peerURLs = [member.peerURL] }
+            return health
+        }
         var listing = listing(of: cluster)
         var members = listing.members.map(probe)
         if members.contains(where: { $0.status.failure?.failureClass == .otherMember }) {

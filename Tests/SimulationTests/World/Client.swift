@@ -39,7 +39,7 @@ struct Client: Equatable, CustomStringConvertible {
             guard certificate.trusted.contains(other.issuer), other.trusted.contains(certificate.issuer) else {
                 return "\(home.name) has the authority \(other.issuer)"
             }
-        } else if launch.settings.tls == .required {
+        } else if launch.settings.tls == .required || home.process?.isOneWay == true {
             return "\(home.name) requires TLS"
         }
         return isLoggedIn(by: users) ? nil : "\(home.name) rejects the password"

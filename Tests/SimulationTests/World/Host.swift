@@ -114,6 +114,8 @@ final class Home {
         /// A member answers clients only after it has announced itself through the log, which needs a quorum.
         var answers = false
         var hangs = false
+        /// Whether it rejects connections without TLS, although it should accept both ways.
+        var isOneWay = false
         /// Whether the controller stopped a serving process for this one, which has not served yet.
         var isChange = false
     }
@@ -150,6 +152,8 @@ final class Home {
     var isBlocked = false
     var restartTime: Timestamp?
     var failures = 0
+    /// How many of its last processes have accepted only TLS.
+    var oneWayStarts = 0
     /// The exits that the controller has not seen yet.
     var newExits: Int64 = 0
 

@@ -12,6 +12,7 @@ import Model
 /// | the downgrade from 3.6 | `UpgradeTests`, where etcd 3.6 is installed |
 /// | lost members, rejected flags, and what a probe of them shows | `LostMemberTests`, `LocalTroubleTests` |
 /// | what a host does with processes, homes and its quarantine | `MemberHostConformance` |
+/// | a member that accepts only TLS | `BothWayProbesTests` |
 /// | a killed controller | `KilledControllerTests` |
 /// | faults of hosts | `MachineFaultTests`, `MachineFailureTests` |
 /// | Pods that end, return and lose their claim | the tests in `Tests/EndToEndTests/Pools` |
@@ -22,14 +23,21 @@ import Model
 /// the time that elections and defragmentations take.
 final class World {
     /// The etcd versions of every host.
-    static let versions = ["3.4.37", "3.5.30", "3.5.33", "3.6.14"]
+    static let versions = ["3.4.23", "3.4.37", "3.5.30", "3.5.33", "3.6.14"]
     static let installed = HostVersions(byHost: [HostName.own: versions])
     /// What is counted when etcd does not start because the cluster has a newer version.
     static let earlyStart = "etcd cannot read newer data"
     /// A flag with which etcd does not start.
     static let badFlag = "no-such-flag"
 
+    /// What is counted when etcd accepts only TLS at a port for both ways.
+    static let oneWayStart = "etcd starts with one way"
+
+    /// What the probes can be made to miss, which shows that the simulation needs it.
+    enum BlindSpot: CaseIterable { case oneWay, peerURLs }
+
     let life: Life
+    var blindSpot: BlindSpot?
     /// The controller's own host first.
     var hosts: [Host]
     /// Clients that keep their way of connecting while a cluster changes to TLS or back, by the name of the cluster.
@@ -81,6 +89,7 @@ final class World {
         for host in hosts {
             for home in host.homes {
                 guard let launch = home.process?.launch else { continue }
+                if home.process?.isOneWay == true, url.hasPrefix("http://") { continue }
                 if launch.clientURL == url { return home }
                 if launch.settings.tls == .optional, MemberStatus.otherScheme(of: launch.clientURL) == url {
                     return home
@@ -187,6 +196,11 @@ final class World {
         home.process = Home.Process(
             pid: lastPID, launch: launch, startTime: life.now, readyTime: life.now + .milliseconds(time))
         (home.trouble, home.isBlocked) = (nil, false)
+        // Real etcd is not that unlucky ten times in a row, after which the controller gives up.
+        let isOneWay = launch.settings.needsSlowStart && home.oneWayStarts < 3 && life.chance(40)
+        home.process?.isOneWay = isOneWay
+        home.oneWayStarts = isOneWay ? home.oneWayStarts + 1 : 0
+        if isOneWay { life.count(Self.oneWayStart, "\(home.name) will accept only TLS") }
         life.count("start", "\(home.name) starts on \(home.host.name)\(launch.isFenced ? ", fenced" : "")")
     }
 

@@ -4,7 +4,6 @@ package import Model
 import Observers
 package import Plans
 import Threads
-package import Transport
 
 /// Makes one stored change to a cluster's members.
 ///
@@ -22,18 +21,17 @@ package struct ClusterActuator: Job {
     private let cluster: EtcdCluster
     private let reader: MembershipReader
     private let executor: MemberExecutor
-    private let engine: HTTPEngine
     private let gateways: GatewayInstances
     /// Reads the present verdict on the members.
     private let verdict: @Sendable () async throws -> MemberVerdict
 
     package init(
         _ action: ClusterAction, of cluster: EtcdCluster, reader: MembershipReader, executor: MemberExecutor,
-        engine: HTTPEngine, gateways: GatewayInstances,
+        gateways: GatewayInstances,
         verdict: @escaping @Sendable () async throws -> MemberVerdict
     ) {
         (self.action, self.cluster, self.reader) = (action, cluster, reader)
-        (self.executor, self.engine, self.gateways, self.verdict) = (executor, engine, gateways, verdict)
+        (self.executor, self.gateways, self.verdict) = (executor, gateways, verdict)
     }
 
     /// Makes the change.
@@ -68,16 +66,7 @@ package struct ClusterActuator: Job {
         for call in change.calls {
             // Without a list, a change has no calls to etcd.
             if case .member(let effect) = call {
-                let outcome = try await drain.renewing {
-                    let outcome = try await executor.outcome(of: effect, for: cluster)
-                    if case .restart(let member, _) = effect {
-                        try await BothWaysCheck(cluster: cluster, reader: reader, engine: engine).confirm(member, clock)
-                        {
-                            try await executor.perform(.restart(member), for: cluster)
-                        }
-                    }
-                    return outcome
-                }
+                let outcome = try await drain.renewing { try await executor.outcome(of: effect, for: cluster) }
                 if case .retire = effect, action.type == .retire { result.message = outcome }
             } else if let membership, let added = try await send(call, to: membership, drain, clock) {
                 result.memberID = added

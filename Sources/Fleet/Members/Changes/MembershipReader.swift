@@ -49,7 +49,8 @@ package struct MembershipReader: Sendable {
         let health = await observer.observe(target, named: cluster.displayName, timeout: Self.patience)
         var clients: [MemberID: EtcdClient] = [:]
         for member in health.members where member.status.answer != nil {
-            if let id = member.id { clients[id] = try finder.client(for: member.endpoint, of: target) }
+            let url: String = member.acceptsOnlyTLS ? member.encryptedURL : member.endpoint
+            if let id = member.id { clients[id] = try finder.client(for: url, of: target) }
         }
         guard let first = health.members.first(where: { !$0.isLearner && $0.isServing }), let id = first.id,
             let client = clients[id]

@@ -103,7 +103,7 @@ final class NewConnections: Sendable {
         }
     }
 
-    private static func attempt(_ client: EtcdClient, timeout: Duration) async -> EvidenceFailure? {
+    static func attempt(_ client: EtcdClient, timeout: Duration) async -> EvidenceFailure? {
         await Evidence<Bool>.asking { () async throws(EtcdError) in
             try await client.connectAnew(timeout: timeout)
             return true
