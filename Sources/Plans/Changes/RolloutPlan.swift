@@ -99,7 +99,7 @@ struct RolloutPlan {
 
     /// Any start can leave a member with one way, also one after a crash.
     ///
-    /// If all starts do so after its settings were accepted, the change goes on, because its end cures the member.
+    /// If all starts do so after its settings were accepted, the change continues, because its end cures the member.
     private func needsAnotherStart(_ member: MemberStatus) -> Bool {
         situation.isOneWay(member) && member.oneWayStarts ?? 0 < EncryptionPlan.oneWayStarts
     }
