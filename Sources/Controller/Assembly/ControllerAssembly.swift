@@ -42,6 +42,7 @@ public struct ControllerAssembly: Sendable {
     let archives: BackupArchives
     let jobs: JobBoard<TransferProgress, StoredBackup>
     let restores: JobBoard<RestoreProgress, RestoreResult>
+    let surveys: JobBoard<Never, BootstrapSurvey>
     let looks: JobBoard<Never, RestoreLook>
     let changes: JobBoard<Never, ChangeResult>
     let presence: JobBoard<Never, BackupPresence.Found>
@@ -126,6 +127,7 @@ public struct ControllerAssembly: Sendable {
         self.spools = spools
         jobs = JobBoard("backups", limit: backupsAtOnce, wakeups: wakeups, logger: logger)
         restores = JobBoard("restores", limit: 2, wakeups: wakeups, logger: logger)
+        surveys = JobBoard("searches for former backups", limit: 64, wakeups: wakeups, logger: logger)
         looks = JobBoard("plans of restores", limit: 64, wakeups: wakeups, logger: logger)
         changes = JobBoard("changes of members", limit: 1000, wakeups: wakeups, logger: logger)
         presence = JobBoard("checks of backups", limit: 8, wakeups: wakeups, logger: logger)
@@ -216,7 +218,10 @@ public struct ControllerAssembly: Sendable {
                 RolloutChecker(
                     cluster: $0, before: $1, versions: $2, access: access, consistency: consistency, finder: members,
                     engine: engine, installed: installedEtcd)
-            }, creation: ClusterCreator(store: store, reach: reach, local: local, users: users), succession: succession,
+            },
+            bootstrap: BootstrapSurveyor(
+                store: store, access: access, reach: reach, archives: archives, remains: local.remains, jobs: surveys),
+            creation: ClusterCreator(store: store, reach: reach, local: local, users: users), succession: succession,
             restorer: restorer, recovery: recovery,
             drills: DrillExecutor(store: store, hosts: local.hosts, turns: drillTurns), backups: backupScheduler,
             maps: RestoreMapKeeper(

@@ -107,7 +107,7 @@ public enum ControllerLoops {
                 logger: logger, metrics: metrics),
             parts.observer, parts.jobs, parts.presence, parts.chores, parts.logs, parts.copies, parts.restores,
             parts.observing.deferrable, parts.probes, parts.sealing.jobs, parts.storageChecks, parts.merges,
-            parts.migrations, parts.changes, parts.looks, parts.readings, parts.watches,
+            parts.migrations, parts.changes, parts.looks, parts.surveys, parts.readings, parts.watches,
             parts.events, parts.leaks, parts.trends, parts.budget, parts.pools,
             parts.mirrorLoop(options, logger: logger, metrics: metrics), parts.memberWatch, parts.gatewayOrphans,
             parts.deletionWatch(logger: logger), parts.stoppedWork,

@@ -27,6 +27,7 @@ struct ClusterParts: Sendable {
     let actuator: @Sendable (EtcdCluster, ClusterAction) -> ClusterActuator
     let checker: @Sendable (EtcdCluster, _ before: Int64?, _ versions: [String]) -> RolloutChecker
 
+    @Box var bootstrap: BootstrapSurveyor
     @Box var creation: ClusterCreator
     @Box var succession: SuccessionExecutor
     @Box var restorer: RestoreExecutor

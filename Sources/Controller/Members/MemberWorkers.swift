@@ -38,6 +38,7 @@ extension ShutdownEffect: SharedEffect {
         case .members(let effect): try await parts.local.executor.perform(effect, for: cluster)
         case .cancelJobs:
             _ = await parts.looks.forget(cluster)
+            _ = await parts.bootstrap.jobs.forget(cluster)
             if await parts.restores.forget(cluster) { _ = await parts.changes.forget(cluster) }
         case .endChangeLog: _ = await parts.logs.forget(cluster)
         case .keepUsers:

@@ -34,7 +34,8 @@ extension EtcdCluster {
     ///
     /// The others would start empty after an undeletion. No client has written to such a cluster.
     package var awaitsRestoredData: Bool {
-        guard let restore = spec.restore, restore.migrationRef == nil, status.recovery == nil, status.clusterID.isEmpty
+        guard let restore = appliedRestore, restore.migrationRef == nil, status.recovery == nil,
+            status.clusterID.isEmpty
         else { return false }
         return [.pending, .fetching, .restoring].contains(status.restore?.phase ?? .pending)
     }

@@ -140,6 +140,8 @@ public struct EtcdClusterSpec: Structure {
     public var backup: BackupPolicy?
     /// The backup that a new cluster is restored from; Local only, cannot be added later.
     @Indirect public var restore: ClusterRestore?
+    /// What a new cluster does with stored backups of its name; nil waits beside those of another controller.
+    public var bootstrap: BootstrapPolicy?
     public var inspections = InspectionSwitches()
     /// The longest time for which one call of Lodestone may hold up a member; `HoldRule.standardLimit` if not given.
     public var holdLimit: Duration?
@@ -208,6 +210,13 @@ public struct EtcdClusterSpec: Structure {
                 + "not serve within 90 s, or 15 minutes while it reads a large database. The members of a new cluster "
                 + "have no former flags: they wait for a correction, and keep their data.",
             .atMost(64)),
+        Field(
+            "bootstrap", \.bootstrap,
+            "What a new cluster does if the storage or a copy in spec.backup has backups of its namespace and name. "
+                + "RestoreOrEmpty: it gets their latest state, with the key of spec.backup.encryption, and starts "
+                + "empty if there are none; it waits while the former cluster answers or writes. Empty: it starts "
+                + "empty. If not given, it waits beside backups that this controller never knew. Local only. It has "
+                + "no effect with spec.restore, or once the cluster has members."),
         Field(
             "restore", indirect: \._restore,
             "The backup that a new cluster is restored from. Local only; cannot be added later."),
@@ -294,6 +303,7 @@ public struct EtcdClusterSpec: Structure {
             }
             refuse(version != nil, "version")
             refuse(restore != nil, "restore")
+            refuse(bootstrap != nil, "bootstrap")
             refuse(size != nil, "size")
             refuse(!args.isEmpty, "args")
             refuse(storage != ClusterStorage(), "storage")

@@ -55,6 +55,7 @@ public struct EtcdClusterStatus: Structure {
     public var backup: ClusterBackupStatus?
     /// The restore that created the cluster, if it was created from a backup or by a migration.
     @Indirect public var restore: ClusterRestoreStatus?
+    @Indirect public var bootstrap: ClusterBootstrapStatus?
     @Indirect public var source: SourceProtection?
     @Indirect public var drill: ClusterDrillStatus?
     @Indirect public var action: ClusterAction?
@@ -107,6 +108,7 @@ public struct EtcdClusterStatus: Structure {
         Field(
             "restore", indirect: \._restore,
             "The restore that created the cluster, if it was created from a backup or by a migration."),
+        Field("bootstrap", indirect: \._bootstrap, "The backups of its own name that the new cluster has found."),
         Field("source", indirect: \._source, "What protected the cluster whose data this cluster received."),
         Field("drill", indirect: \._drill, "The trial restores of the cluster's backups."),
         Field("action", indirect: \._action, "The change to the members that the controller makes now or next."),

@@ -30,6 +30,7 @@ public enum Inheritance {
         ("tuning", .inherited(takeTuning)),
         ("learners", .inherited { $0.learners = $0.learners ?? $1.learners }),
         ("restore", .own),
+        ("bootstrap", .own),
         (
             "backup",
             .inherited {

@@ -63,7 +63,7 @@ public struct SourceProtection: Structure {
 
     /// Where a copy has less than the source, except for the fields that `spec.restore.without` names.
     public func shortfalls(of copy: EtcdCluster) -> [Shortfall] {
-        let (spec, dropped) = (copy.spec, copy.spec.restore?.without ?? [])
+        let (spec, dropped) = (copy.spec, copy.appliedRestore?.without ?? [])
         var found: [Shortfall] = []
         func check(_ field: String, _ isLess: Bool, _ text: String) {
             if isLess, !dropped.contains(field) { found.append(Shortfall(field: field, text: text)) }
@@ -73,7 +73,7 @@ public struct SourceProtection: Structure {
             "\(name) requires TLS, but this cluster serves its data without TLS and client certificates")
         // Restored data brings its users; whether it has any is known once the snapshot is read.
         let restore = copy.status.restore
-        let hasUsers = spec.restore != nil && (restore?.revision == nil || restore?.authEnabled ?? false)
+        let hasUsers = copy.hasRestore && (restore?.revision == nil || restore?.authEnabled ?? false)
         check(
             "auth", auth && !hasUsers && spec.auth?.enabled != true,
             "\(name) requires a user, but the data of this cluster does not")
@@ -101,7 +101,7 @@ public struct SourceProtection: Structure {
 
     /// Why the clients of the source cannot reach a copy; nil if they can, or if `spec.restore.without` accepts it.
     public func isolation(of copy: EtcdCluster) -> String? {
-        guard !networkEndpoint.isEmpty, copy.spec.restore?.without.contains("placement") == false,
+        guard !networkEndpoint.isEmpty, copy.appliedRestore?.without.contains("placement") == false,
             let own = copy.status.members.first?.endpoint,
             !copy.status.members.contains(where: { HostName.isOnNetwork(url: $0.endpoint) })
         else { return nil }

@@ -4,8 +4,8 @@ package import Model
 package struct ClusterDriver {
     /// The copy of the record on which the stages work.
     ///
-    /// It has the applied spec, with the TLS that other hosts need and the values of the autopilot, and it can have the
-    /// phase `Standby`.
+    /// It has the applied spec, with the TLS that other hosts need, the values of the autopilot and the restore that
+    /// `spec.bootstrap` has chosen, and it can have the phase `Standby`.
     package var cluster: EtcdCluster
     package var pass: ClusterPass
     private let stored: EtcdCluster
@@ -23,6 +23,7 @@ package struct ClusterDriver {
         if stored.metadata.deletionTimestamp == nil, stored.spec.tls == nil, let tls = stored.appliedTLS {
             cluster.spec.tls = tls
         }
+        if stored.isRebuilt { cluster.spec.restore = stored.appliedRestore }
         mode = ClusterMode(of: cluster)
         stages = mode.stages
     }

@@ -26,7 +26,7 @@ package enum ClusterMode: Int, CaseIterable, Sendable {
     package typealias Recovering = Stages<Opening, RecoveryStage, Certificates, RebuildStage>
     package typealias Imported = Stages<Opening, Observation, ConfirmationStage, AutopilotStage, Changes, ReportStage>
     package typealias Creating = Stages<
-        Opening, ClaimStage, TakeOverStage, InheritanceStage, UnreadSourceStage, PlanningStage
+        Opening, ClaimStage, TakeOverStage, BootstrapStage, InheritanceStage, UnreadSourceStage, PlanningStage
     >
     package typealias Following = Stages<
         Preparation, RestoreStage, RunStage, OwnedInspectionStage, EvidenceStage, StatusStage, PlacementStage, Changes,
@@ -70,7 +70,7 @@ package enum ClusterMode: Int, CaseIterable, Sendable {
                 .creating
             } else if cluster.status.isFollowing {
                 .following
-            } else if cluster.spec.restore != nil && cluster.status.restore?.phase != .succeeded || cluster.isDrill {
+            } else if cluster.hasRestore && cluster.status.restore?.phase != .succeeded || cluster.isDrill {
                 .restoring
             } else if HibernationPlan(cluster: cluster).early != .none {
                 .hibernated

@@ -37,7 +37,7 @@ package enum InterruptedRebuild {
                 + "and without the annotation \(EtcdCluster.undeletionKey)"
         }
         // With a cluster ID, no member starts empty. A cluster without a source has never had data.
-        guard former.status.clusterID.isEmpty, former.spec.restore != nil || former.status.recovery?.startTime != nil
+        guard former.status.clusterID.isEmpty, former.hasRestore || former.status.recovery?.startTime != nil
         else { return nil }
         let isMigrated: Bool = former.spec.restore?.migrationRef != nil && former.status.recovery == nil
         // The end of a migration says nothing against its copy.

@@ -14,6 +14,7 @@ struct ReachFieldsTests {
     private static let inside: [String: String] = [
         "EtcdCluster": """
         spec: provider version size repair holdLimit hibernated paused deletionPolicy deletionProtection rehearseUpgrades
+        spec: bootstrap
         spec.endpointMap[]: advertised
         spec.tls: automatic secretRef.name serverName insecureSkipVerify
         spec.auth: secretRef.name enabled users[].name users[].secretRef.name users[].roles[] roles[].name

@@ -143,6 +143,10 @@ enum ClusterFields {
         let open = ["restore.inherit", "restore.without"]
         return [
             local.refused(["provider": nil], by: RecordRules.problems(ofCluster:replacing:)),
+            local.with(["backup": ["interval": "1h"]]).decided(["bootstrap": "Empty"]) { record, _ in
+                var pass = ClusterPass(over: record, at: now)
+                return BootstrapStage.step(record, BootstrapFacts(), in: &pass).effects
+            },
             copy.refused(["restore": nil], except: open, by: RecordRules.problems(ofCluster:replacing:)),
             copy.decided(["restore.inherit": true]) { record, _ in
                 SuccessionStep.takesAuthority(record.spec, without: [], isLate: true)

@@ -10,11 +10,7 @@ enum CreationModel {
         switch effect {
         case .requireReach: break
         case .plan:
-            if found(in: controller.world, for: cluster).contains(where: { $0.isRunning || $0.holdsData }) {
-                throw AccessProblem(reason: "MembersExist", description: "members of an earlier cluster exist")
-            }
-            let silent = controller.world.hosts.filter { !$0.answers }.map(\.name)
-            try UnheardHosts(for: cluster, controller.members.placement(for: cluster), silent: silent).requireNone()
+            try requireNoLeftovers(of: cluster, controller)
             facts.members = try controller.members.planMembers(of: cluster)
             facts.incarnation = "token-\(controller.world.newID())"
         case .findAdoptable(let wish): facts.adoption = try adoption(wish, for: cluster, in: controller.world)
@@ -22,6 +18,14 @@ enum CreationModel {
             facts.former = controller.store.clusters.deleted.last { $0.metadata.uid == uid }
             if facts.former == nil { throw ModelError("no cluster has the uid \(uid)") }
         }
+    }
+
+    static func requireNoLeftovers(of cluster: EtcdCluster, _ controller: ControllerModel) throws {
+        if found(in: controller.world, for: cluster).contains(where: { $0.isRunning || $0.holdsData }) {
+            throw AccessProblem(reason: "MembersExist", description: "members of an earlier cluster exist")
+        }
+        let silent = controller.world.hosts.filter { !$0.answers }.map(\.name)
+        try UnheardHosts(for: cluster, controller.members.placement(for: cluster), silent: silent).requireNone()
     }
 
     /// The answer of the hosts; nil if they have no member that the record lacks.

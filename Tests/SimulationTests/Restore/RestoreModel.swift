@@ -161,7 +161,10 @@ final class RestoreModel {
     }
 
     func backup(of cluster: EtcdCluster) throws -> ClusterRestoreStatus {
-        let wanted = cluster.spec.restore?.backupRef?.name ?? cluster.spec.restore?.backup ?? ""
+        let latest = cluster.spec.restore?.cluster?.incarnation.flatMap { incarnation in
+            world.storage(cluster.spec.restore?.storage).files.last { $0.owner.incarnation == incarnation }
+        }
+        let wanted = cluster.spec.restore?.backupRef?.name ?? cluster.spec.restore?.backup ?? latest?.name ?? ""
         let name = controller.store.backups[wanted]?.storedName ?? wanted
         try interfere()
         let (file, storage) = try find(name)

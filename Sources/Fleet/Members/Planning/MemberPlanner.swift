@@ -120,7 +120,7 @@ package actor MemberPlanner {
     /// take its clients, but not its data.
     ///
     /// - Throws: `AccessProblem` with the processes, the directories and the remedy, or with the hosts that may have some.
-    func requireNoLeftovers(of cluster: EtcdCluster) async throws {
+    package func requireNoLeftovers(of cluster: EtcdCluster) async throws {
         var (homes, silent): ([MemberHome], [String]) = ([], [])
         for host in hosts.all(for: cluster) {
             let found = try await hosts.reach(host.name) { try await $0.examine(cluster.displayName) }

@@ -15,7 +15,14 @@ package enum CreationWarnings {
         let (metadata, name): (ObjectMeta, String) = (cluster.metadata, cluster.metadata.name)
         guard let former = await deleted(metadata.namespace).first(where: { $0.name == name }) else { return [] }
         let end: String = former.expirationTime.map { " until \($0.wholeSeconds)" } ?? ""
-        let start: String = cluster.spec.restore == nil ? "starts empty" : "does not get that data"
+        let start: String =
+            if cluster.spec.restore != nil {
+                "does not get that data"
+            } else if cluster.spec.bootstrap == .restoreOrEmpty {
+                "gets only what its backups have"
+            } else {
+                "starts empty"
+            }
         return [
             "the data of a deleted cluster \(name) is in quarantine\(end), and the new cluster \(start)",
             "to get the former data, delete the new cluster, and run \(metadata.command("undelete \(name) --uid \(former.uid)"))",

@@ -20,7 +20,14 @@ enum SourceFindings {
         guard !shortfalls.isEmpty else { return [] }
         let fields = shortfalls.map(\.field).joined(separator: ", ")
         let edit = cluster.metadata.command("edit ec \(cluster.metadata.name)")
-        let accept: Remedy = "If the difference is intended, run \(edit) and add \(fields) to spec.restore.without."
+        let dropped: [String] = (cluster.appliedRestore?.without ?? []) + shortfalls.map(\.field)
+        let annotation: String = "\(EtcdCluster.bootstrapWithoutKey)=\(dropped.joined(separator: ","))"
+        let annotate: ShellCommand = cluster.metadata.command(
+            "annotate ec \(cluster.metadata.name) \(annotation) --overwrite")
+        let accept: Remedy =
+            cluster.isRebuilt
+            ? "If the difference is intended, run \(annotate)."
+            : "If the difference is intended, run \(edit) and add \(fields) to spec.restore.without."
         // The members of a standby get neither TLS nor users while they follow.
         let needsNewCopy = shortfalls.contains { ["tls", "auth"].contains($0.field) }
         let remedy: Remedy =

@@ -1,0 +1,63 @@
+/// What a new Local cluster does with the backups that its storages have of its namespace and name.
+public enum BootstrapPolicy: String, Choice {
+    /// It gets their latest state, and starts empty if there are none.
+    case restoreOrEmpty = "RestoreOrEmpty"
+    /// It starts empty, and the storages are not read.
+    case empty = "Empty"
+}
+
+/// The backups of its own name that a new cluster has found, and which of them it restores.
+public struct ClusterBootstrapStatus: Structure {
+    public var location: String = ""
+    public var lastWrite: Timestamp?
+    public var quietTime: Timestamp?
+    public var wasActive: Bool = false
+    public var incarnation: String = ""
+    public var copy: String = ""
+    public var generation: Int64?
+    public var decisionTime: Timestamp?
+
+    public init() {}
+
+    public static let fields: [Field<ClusterBootstrapStatus>] = [
+        Field("location", \.location, "The storage in which backups were found."),
+        Field("lastWrite", \.lastWrite, "When a former cluster last stored something, by the clock of the storage."),
+        Field("quietTime", \.quietTime, "Since when the controller has seen no sign of life of a former cluster."),
+        Field("wasActive", \.wasActive, "Whether a former cluster has written or answered while this one waited."),
+        Field("incarnation", \.incarnation, "The incarnation that is restored; empty while the cluster waits."),
+        Field("copy", \.copy, "The copy from which it is restored; empty for the first storage."),
+        Field("generation", \.generation, "The generation of the spec for which the restore was decided."),
+        Field("decisionTime", \.decisionTime, "When the restore was decided."),
+    ]
+}
+
+extension EtcdCluster {
+    /// The annotation that names the incarnation which `spec.bootstrap` restores, in place of the last one.
+    package static let bootstrapIncarnationKey: String = "lodestone.dev/restore-incarnation"
+    /// The annotation that has the meaning of `spec.restore.without` for such a restore, as a list with commas.
+    package static let bootstrapWithoutKey: String = "lodestone.dev/restore-without"
+
+    /// Whether the data of the cluster comes from a restore that `spec.bootstrap` has chosen.
+    package var isRebuilt: Bool { status.bootstrap?.incarnation.isEmpty == false }
+
+    /// Whether a restore gives the cluster its data.
+    package var hasRestore: Bool { spec.restore != nil || isRebuilt }
+
+    /// The restore that gives the cluster its data: the one that `spec.bootstrap` has chosen, or `spec.restore`.
+    ///
+    /// The first is never stored in the spec and inherits nothing, so that the manifest stays equal to the record.
+    package var appliedRestore: ClusterRestore? {
+        guard isRebuilt, let chosen = status.bootstrap else { return spec.restore }
+        var owner: BackedUpCluster = BackedUpCluster()
+        owner.name = metadata.name
+        owner.incarnation = chosen.incarnation
+        var restore: ClusterRestore = ClusterRestore()
+        restore.cluster = owner
+        restore.storage = spec.backup?.copies.first { $0.name == chosen.copy }?.storage ?? spec.backup?.storage
+        restore.encryption = spec.backup?.encryption
+        restore.latest = true
+        restore.inherit = false
+        restore.without = metadata.annotations[Self.bootstrapWithoutKey]?.split(separator: ",").map(String.init) ?? []
+        return restore
+    }
+}

@@ -1,0 +1,68 @@
+import Glibc
+import Model
+import TestSupport
+import Testing
+
+/// Two controllers get the same manifest, key and storage.
+@Suite(.timeLimit(.minutes(10)))
+struct RebuildTests {
+    @Test("A second controller waits, starts no twin, and restores the latest state when the first site is lost")
+    func rebuild() async throws {
+        try await ControllerFixture.run { first, firstController in
+            let vault = first.file("vault")
+            try #require(mkdir(vault, 0o700) == 0)
+            let key = try await first.succeed("backup", "key", "new", "--secret", "keys")
+            let plain = ControllerFixture.manifest(
+                "orders", size: 1,
+                more: """
+                      tls: {automatic: true}
+                      backup:
+                        interval: 1h
+                        log: {interval: 1s}
+                        storage: {path: \(vault)}
+                        encryption: {secretRef: {name: keys}}
+                    """)
+            let declared = plain + "\n  bootstrap: RestoreOrEmpty"
+            try await first.apply(key)
+            try await first.apply(declared)
+            try await first.wait(for: EtcdCluster.self, "orders", until: "has a log") {
+                $0.status.backup?.log?.revision != nil
+            }
+            try await first.succeed("load", "orders", "--keys", "20")
+            let old = try await first.wait(for: EtcdCluster.self, "orders", until: "has logged the keys") {
+                $0.status.revision ?? 0 > 1 && $0.status.backup?.log?.revision == $0.status.revision
+            }
+
+            try await ControllerFixture.run { second, controller in
+                func wait(for reason: String) async throws {
+                    try await second.wait(for: EtcdCluster.self, "orders", until: "waits with \(reason)") {
+                        $0.status.conditions[.ready]?.reason == reason
+                    }
+                    #expect(second.members.isEmpty)
+                }
+                try await second.apply(plain)
+                try await wait(for: "BackupsExist")
+                let report = try await second.lodestone("report").output
+                #expect(report.contains(#"'{"spec":{"bootstrap":"RestoreOrEmpty"}}'"#), "\(report)")
+                try await second.apply(declared)
+                try await wait(for: "FormerClusterRuns")
+                #expect(directoryEntries(vault + "/default/orders") == [old.status.incarnation])
+
+                // A new record and old files spare the test the watch of the storage.
+                try await second.succeed("delete", "ec", "orders")
+                try await firstController.end()
+                endMembers(under: first.data)
+                _ = try await ChildProcess.run(
+                    "/usr/bin/find", [vault, "-exec", "/usr/bin/touch", "-d", "1 hour ago", "{}", "+"])
+                try await second.apply(declared)
+                try await wait(for: "KeyMissing")
+                try await second.killAndStart(&controller)
+                try await second.apply(key)
+                let new = try await second.waitForCluster("orders")
+                #expect(new.status.restore?.cluster?.incarnation == old.status.incarnation)
+                #expect(new.status.restore?.keys == 20)
+                #expect(try await second.apply(declared).output.contains("unchanged"))
+            }
+        }
+    }
+}
