@@ -1,0 +1,35 @@
+extension EtcdCluster {
+    /// The annotation that makes a new cluster take over existing members of its name; its value is their incarnation,
+    /// or `true` if there is only one.
+    ///
+    /// The controller removes it when the cluster has taken over the members.
+    public static let adoptionKey = "lodestone.dev/adopt"
+    /// The annotation that names the incarnation which `spec.bootstrap` restores, in place of the last one.
+    package static let bootstrapIncarnationKey: String = "lodestone.dev/restore-incarnation"
+    /// The annotation that has the meaning of `spec.restore.without` for such a restore, as a list with commas.
+    package static let bootstrapWithoutKey: String = "lodestone.dev/restore-without"
+
+    /// Whether the data of the cluster comes from a restore that `spec.bootstrap` has chosen.
+    package var isRebuilt: Bool { status.bootstrap?.incarnation.isEmpty == false }
+
+    /// Whether a restore gives the cluster its data.
+    package var hasRestore: Bool { spec.restore != nil || isRebuilt }
+
+    /// The restore that gives the cluster its data: the one that `spec.bootstrap` has chosen, or `spec.restore`.
+    ///
+    /// The first is never stored in the spec and inherits nothing, so that the manifest stays equal to the record.
+    package var appliedRestore: ClusterRestore? {
+        guard isRebuilt, let chosen = status.bootstrap else { return spec.restore }
+        var owner: BackedUpCluster = BackedUpCluster()
+        owner.name = metadata.name
+        owner.incarnation = chosen.incarnation
+        var restore: ClusterRestore = ClusterRestore()
+        restore.cluster = owner
+        restore.storage = spec.backup?.copies.first { $0.name == chosen.copy }?.storage ?? spec.backup?.storage
+        restore.encryption = spec.backup?.encryption
+        restore.latest = true
+        restore.inherit = false
+        restore.without = metadata.annotations[Self.bootstrapWithoutKey]?.split(separator: ",").map(String.init) ?? []
+        return restore
+    }
+}
