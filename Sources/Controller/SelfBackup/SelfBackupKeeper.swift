@@ -65,9 +65,7 @@ package final class SelfBackupKeeper: Component {
         repeat {
             let now: Timestamp = .now
             do {
-                let outline: [String] = SelfBackupSchedule.outline(
-                    try await store.readable(EtcdCluster.self).objects,
-                    try await store.readable(EtcdMigration.self).objects)
+                let outline: [String] = try await outline()
                 guard plan.isDue(outline, at: now) else { continue }
                 try await backUp(at: now)
                 plan.succeed(outline, at: now)
@@ -78,6 +76,22 @@ package final class SelfBackupKeeper: Component {
             }
             schedule.withLock { [plan] in $0 = plan }
         } while (try? await Task.sleep(for: plan.pause)) != nil
+    }
+
+    func outline() async throws -> [String] {
+        func all<Object: Resource>(_ type: Object.Type) async throws -> [Object] {
+            try await store.readable(type).objects
+        }
+        var rights: [ObjectMeta] = try await all(AccessToken.self).map(\.metadata)
+        rights += try await all(Role.self).map(\.metadata)
+        rights += try await all(RoleBinding.self).map(\.metadata)
+        rights += try await all(Secret.self).map(\.metadata)
+        // A namespace has the grants of its records.
+        rights += try await all(Namespace.self).map(\.metadata)
+        // The record of a machine admits its agent; its status changes all the time.
+        let machines: [String] = try await all(EtcdHost.self).map(\.metadata.uid)
+        return try await SelfBackupSchedule.outline(all(EtcdCluster.self), all(EtcdMigration.self))
+            + SelfBackupSchedule.outline(ofRights: rights) + machines
     }
 
     func backUp(at now: Timestamp) async throws {

@@ -15,8 +15,8 @@ package struct SelfBackupSchedule: Sendable {
         (self.interval, self.location, self.start) = (interval, location, start)
     }
 
-    /// The shortest time between two attempts.
-    package var pause: Duration { min(interval, .seconds(60)) }
+    /// The time between two attempts; with that of two backups, a change is stored within a minute.
+    package var pause: Duration { min(interval, .seconds(40)) }
 
     package var isFailing: Bool { failure != nil }
 
@@ -28,6 +28,11 @@ package struct SelfBackupSchedule: Sendable {
         }
         return ofClusters
             + migrations.map { "\($0.metadata.uid) \($0.metadata.generation ?? 0) \($0.status.phase.isOver)" }
+    }
+
+    /// The same for records that give access: each change counts, and so does a deletion.
+    package static func outline(ofRights records: [ObjectMeta]) -> [String] {
+        records.map { "\($0.uid) \($0.resourceVersion)" }
     }
 
     package func isDue(_ outline: [String], at now: Timestamp) -> Bool {

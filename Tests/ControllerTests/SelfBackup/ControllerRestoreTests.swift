@@ -58,6 +58,37 @@ struct ControllerRestoreTests {
         return term / ControllerSignals.termsPerGeneration
     }
 
+    @Test("Each change of a token, a role, a binding or a Secret makes a backup of the controller due")
+    func rights() async throws {
+        let watch = try await backUp()
+        let store = try await RecordStore.open(StoreOptions(directory: directory.path))
+        let keeper = SelfBackupKeeper(
+            store: store, successors: watch, location: "site", interval: .seconds(900),
+            retention: RetentionPolicy(keepLast: 9, periods: [:]), readKeys: { keys }, describe: { SelfBackupHeader() })
+        func follow<Object: Resource>(_ new: Object, _ change: (inout Object) -> Void) async throws {
+            var record = new
+            record.metadata = ObjectMeta(name: "a", namespace: Object.kind.isNamespaced ? "default" : "")
+            record = try await store.create(record)
+            let created = try await keeper.outline()
+            #expect(try await keeper.outline() == created)
+            change(&record)
+            record = try await store.update(record)
+            let changed = try await keeper.outline()
+            try await store.delete(record)
+            #expect(Set([created, changed, try await keeper.outline()]).count == 3, "\(Object.kind.name)")
+        }
+        var token = AccessToken()
+        token.spec.user = "bob"
+        token.spec.digest = String(repeating: "0", count: 64)
+        var binding = RoleBinding()
+        binding.spec.role = "admin"
+        try await follow(token) { $0.spec.revoked = true }
+        try await follow(Role()) { $0.metadata.labels = ["a": "b"] }
+        try await follow(binding) { $0.spec.role = "viewer" }
+        try await follow(Secret()) { $0.data = ["password": "bmV3"] }
+        await store.close()
+    }
+
     @Test("A silent controller is replaced; when it returns, it stops and never starts again")
     func replaced() async throws {
         let former = try await backUp()
