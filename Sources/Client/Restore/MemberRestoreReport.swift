@@ -137,7 +137,10 @@ extension StatePlan {
 
     /// The options of `lodestone restore member` that name exactly this state.
     func arguments(bump: Int64) -> [String] {
-        (location.isEmpty ? [] : ["--from-backup", backup.name, "--at-revision", "\(revision)"])
-            + ["--revision-bump", "\(bump)"]
+        // Users and roles can change while the revision stays.
+        let point: [String] =
+            rights?.isOfBackup == true
+            ? [] : rights?.time.map { ["--at-time", "\($0)"] } ?? ["--at-revision", "\(revision)"]
+        return (location.isEmpty ? [] : ["--from-backup", backup.name] + point) + ["--revision-bump", "\(bump)"]
     }
 }

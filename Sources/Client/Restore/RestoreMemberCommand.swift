@@ -101,7 +101,7 @@ struct RestoreMemberCommand: Command {
             "owner", \.owner, "Owner of the new files; that of the former data or of the directory if not given"),
         CommandOption(
             "force", \.isForced,
-            "Restore although a majority serves, or although a member has newer data than the newest state"),
+            "Restore although a majority serves, a member has newer data, or the last users are unknown"),
         CommandOption("dry-run", \.isDryRun, "Show the backup and the revision, but write nothing"),
     ]
     static let options: [CommandOption<RestoreMemberCommand>] =
@@ -227,6 +227,10 @@ struct RestoreMemberCommand: Command {
         guard !isDryRun else { return try await preview(feed, listed, record, as: member, session) }
         let directory = try DataDirectory(target, owner: owner, server: server(in: session))
         let state: StateFile = try await fetch(feed, to: "\(directory.draft)/snap/db", session)
+        if let obstacle = state.rightsObstacle, !isForced, source.past.point == nil {
+            throw CommandFailure(
+                "\(obstacle); nothing was restored\nto restore the data with former rights, add --force")
+        }
         let (plan, backup) = (state.plan, BackupMembers(of: state))
         let (members, name) = try await BlockingTask.run {
             try choose(among: backup, listed: listed, record, in: directory.path, for: plan)

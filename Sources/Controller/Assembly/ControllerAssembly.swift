@@ -48,6 +48,7 @@ public struct ControllerAssembly: Sendable {
     let presence: JobBoard<Never, BackupPresence.Found>
     let chores: JobBoard<Never, RetentionListing>
     let logs: JobBoard<ChangeLogPlan.Progress, Int64>
+    let rights: JobBoard<RightsPlan.Progress, Bool>
     let copies: JobBoard<Never, CopyResult>
     let storageChecks: JobBoard<Never, StorageCheck>
     let merges: JobBoard<Never, Void>
@@ -132,6 +133,7 @@ public struct ControllerAssembly: Sendable {
         changes = JobBoard("changes of members", limit: 1000, wakeups: wakeups, logger: logger)
         presence = JobBoard("checks of backups", limit: 8, wakeups: wakeups, logger: logger)
         chores = JobBoard("removals of backups", limit: 8, wakeups: wakeups, logger: logger)
+        rights = JobBoard("records of rights", limit: 100_000, wakeups: wakeups, logger: logger)
         logs = JobBoard("change logs", limit: 10_000, wakeups: wakeups, logger: logger)
         copies = JobBoard("copies of backups", limit: 100_000, wakeups: wakeups, logger: logger)
         sealing = SealingKeeper(
@@ -281,12 +283,13 @@ public struct ControllerAssembly: Sendable {
     func deletionWatch(logger: Logger) -> DeletionWatch {
         DeletionWatch(
             store: store, planner: local.planner, observing: observing, secretUsers: secretUsers, finder: members,
-            endWork: { [logs, copies, drillTurns, sealing, storageChecks, merges] uid in
+            endWork: { [logs, rights, copies, drillTurns, sealing, storageChecks, merges] uid in
                 await merges.forget(recordWith: uid)
                 await storageChecks.forget(recordWith: uid)
                 await sealing.jobs.forget(recordWith: uid)
                 await copies.forget(recordWith: uid)
                 await logs.forget(recordWith: uid)
+                await rights.forget(recordWith: uid)
                 drillTurns.release(uid)
             }, logger: logger)
     }
@@ -363,7 +366,8 @@ public struct ControllerAssembly: Sendable {
     var backupScheduler: BackupScheduler {
         BackupScheduler(
             store: store, access: access, renewals: renewals, archives: archives, origins: origins,
-            chores: chores, logs: logs, liveLogs: probes.logs, idleTimes: idleTimes, events: events, wakeups: wakeups)
+            chores: chores, logs: logs, rights: rights, liveLogs: probes.logs, idleTimes: idleTimes, events: events,
+            wakeups: wakeups)
     }
 
     /// The adviser of clients that delete backups.

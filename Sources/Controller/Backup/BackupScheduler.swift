@@ -14,6 +14,7 @@ struct BackupScheduler: Sendable {
     let origins: BackupOrigins
     let chores: JobBoard<Never, RetentionListing>
     let logs: JobBoard<ChangeLogPlan.Progress, Int64>
+    let rights: JobBoard<RightsPlan.Progress, Bool>
     let liveLogs: LiveLogs
     let idleTimes: IdleTimes
     let events: EventRecorder
@@ -36,6 +37,7 @@ struct BackupScheduler: Sendable {
             progress.hasUnstored = liveLogs[cluster.metadata.uid]?.unstored.isEmpty == false
             facts.recording = .running(progress)
         }
+        facts.rights = await rights.peek(RightsRecording.name, for: cluster)
         return facts
     }
 
@@ -67,6 +69,12 @@ struct BackupScheduler: Sendable {
             await logs.start(recording, for: cluster)
         case .stopRecording: await logs.cancel(ChangeLogRecording.name, for: cluster)
         case .endLog: _ = await logs.forget(cluster)
+        case .recordRights:
+            let recording: RightsRecording = RightsRecording(
+                cluster: cluster, store: store, access: access, renewals: renewals, archives: archives,
+                origins: origins, wakeups: wakeups)
+            await rights.start(recording, for: cluster)
+        case .endRights: _ = await rights.forget(cluster)
         case .pruneLog(let place, let incarnation, let revision, let delay):
             let pruning = ChangeLogPruning(
                 cluster: cluster, store: store,

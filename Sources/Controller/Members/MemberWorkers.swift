@@ -40,7 +40,9 @@ extension ShutdownEffect: SharedEffect {
             _ = await parts.looks.forget(cluster)
             _ = await parts.bootstrap.jobs.forget(cluster)
             if await parts.restores.forget(cluster) { _ = await parts.changes.forget(cluster) }
-        case .endChangeLog: _ = await parts.logs.forget(cluster)
+        case .endChangeLog:
+            _ = await parts.logs.forget(cluster)
+            _ = await parts.backups.rights.forget(cluster)
         case .keepUsers:
             try await parts.users.keepUnfinishedChange(of: cluster)
             parts.users.watch.forget(cluster)

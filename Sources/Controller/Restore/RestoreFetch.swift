@@ -70,8 +70,37 @@ struct RestoreFetch {
         guard staged.manifest?.file == look.choice.backup.file else {
             throw ArchiveError(.contradiction, id.description, "its manifest has changed during the restore")
         }
-        try requireLogin(staged.users, of: id.name)
         return staged
+    }
+
+    /// The rights that the restored data gets; nil if nothing is known beyond its backup.
+    ///
+    /// - Throws: `RestoreFailure` if the latest state could have a right that was taken away.
+    private func rights(of look: RestoreLook, _ staged: StagedSnapshot) async throws -> StateRights.Outcome? {
+        let dropped: Set<String> = try await droppedUsers(of: look.choice.backup.id.cluster)
+        guard look.rights != nil || !dropped.isEmpty else { return nil }
+        guard let stored = staged.rights else {
+            throw RestoreFailure(
+                "AgentTooOld",
+                "the agent of a machine cannot restore the present users and roles; upgrade Lodestone there", .again)
+        }
+        let outcome: StateRights.Outcome = (look.rights ?? StateRights()).outcome(for: stored, dropped: dropped)
+        // A recovery must not fail for this, and applies the users of its spec before it opens.
+        guard let obstacle = outcome.obstacle, cluster.recoveredChoice == nil, cluster.spec.restore?.latest == true
+        else { return outcome }
+        throw RestoreFailure(
+            "RightsUnknown",
+            "\(obstacle); to restore the data with former rights, name its revision \(look.choice.revision) in place of "
+                + "the latest state",
+            .over)
+    }
+
+    /// The users that the spec of a Local source has dropped; only its own namespace sees its record.
+    private func droppedUsers(of owner: ClusterIncarnation) async throws -> Set<String> {
+        guard !cluster.isDrill, owner.namespace == cluster.metadata.namespace,
+            let source = try await sources.store.find(EtcdCluster.self, named: owner.name, in: owner.namespace)
+        else { return [] }
+        return try await UserBook.read(of: source, sources.store)?.formerUsers ?? []
     }
 
     /// Replays the segments of a plan on its fetched backup, and raises the revision.
@@ -87,15 +116,21 @@ struct RestoreFetch {
         changes.segments = look.choice.route.sizes
         changes.backup = look.choice.backup
         changes.kept = look.found.reader.kept
+        let rights: StateRights.Outcome? = try await rights(of: look, staged)
+        if rights?.state != staged.rights { changes.rights = rights?.state }
+        try requireLogin(
+            changes.rights.map { $0.version.isEnabled ? $0.logins.sorted { $0.name < $1.name } : [] } ?? staged.users,
+            of: manifest.id.name)
         var replayed: SnapshotFigures?
         let isUnchanged: Bool = wish.latest && revision == manifest.content.revision && changes.revisionBump == 0
-        if wish.isRewritten, !isUnchanged {
+        if wish.isRewritten && !isUnchanged || changes.rights != nil {
             replayed = try await local.staging.replay(changes, for: cluster) { part in
                 report(share + (1 - share) * part, "replaying the change log")
             }
         }
         var chosen: ClusterRestoreStatus = look.chosen
         if let doubt = replayed?.doubt { chosen.warnings.append(doubt) }
+        chosen.warnings += rights?.warnings ?? []
         // The changes are replayed first: they can bring the first keys of Kubernetes, and a raise would compact the
         // versions by which changes of another history are recognized.
         let isKubernetes: Bool? = replayed.map(\.isKubernetes) ?? staged.isKubernetes
@@ -104,6 +139,7 @@ struct RestoreFetch {
             report(0.9, "raising the revision by \(bump)")
             changes.revisionBump = bump
             changes.segments = [:]
+            changes.rights = nil
             replayed = try await local.staging.replay(changes, for: cluster) { _ in }
         }
         return RestoreResult(backup: chosen, replayed: DataFigures(replayed), revisionBump: bump)

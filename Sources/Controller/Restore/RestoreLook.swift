@@ -40,6 +40,8 @@ struct RestoreLook: Sendable {
     /// When the storage was listed.
     let listed: ContinuousClock.Instant = .now
     private(set) var found: StateReader.Found
+    /// What is known about users and roles beyond the backup; nil for a trial restore, which tests the backup itself.
+    private(set) var rights: StateRights?
     private let wish: StateWish
 
     var choice: StateChoice { found.choice }
@@ -83,6 +85,7 @@ struct RestoreLook: Sendable {
         self.source = source
         self.order = order
         self.wish = wish
+        try await readRights()
     }
 
     /// The plan as the status shows it.
@@ -120,6 +123,11 @@ struct RestoreLook: Sendable {
         } catch let error as ArchiveError {
             throw RestoreFailure(ofPlan: error, canGetKey: true)
         }
+        try await readRights()
+    }
+
+    private mutating func readRights() async throws {
+        rights = wish.insists ? nil : try await found.rights(asLatest: order.approved != nil)
     }
 }
 

@@ -30,6 +30,8 @@ struct SuccessionReader: Sendable {
             isNear ? try await store.find(EtcdCluster.self, named: owner.name, in: owner.namespace) : nil
         var source: CopySource = CopySource(
             manifest, record: record?.metadata.uid == cluster.metadata.uid ? nil : record)
+        // The spec in the manifest would create the users again that were dropped after the backup.
+        if source.record == nil, let auth = look.rights?.today?.auth { source.settings.spec.auth = auth }
         source.sharesSecrets = isNear
         source.storage = look.source.storage
         facts.source = source

@@ -7,6 +7,9 @@ package enum ScheduleStage: ClusterStage {
     > {
         var schedule: ScheduleStep = ScheduleStep.step(cluster, facts, now: pass.now)
         if facts.recording.hasEnded { schedule.step.effects.insert(.collect(.recording), at: 0) }
+        if let effect = RightsPlan.effect(for: cluster, facts.plan, facts.rights) {
+            schedule.step.effects.append(effect)
+        }
         let verdict: MemberVerdict = MemberVerdict(of: pass.observed.inspections)
         schedule.step.effects += GroupBackups.due(of: cluster, by: verdict, besides: facts.backups, at: pass.now).map(
             ScheduleEffect.create)

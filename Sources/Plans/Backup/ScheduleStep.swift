@@ -17,6 +17,8 @@ package struct ScheduleFacts: Sendable {
     /// What the report says about them.
     package var lackingMessage: String = ""
     package var recording: JobState<ChangeLogPlan.Progress, Int64> = .absent
+    /// The job that stores users and roles.
+    package var rights: JobState<RightsPlan.Progress, Bool> = .absent
 
     package init(
         _ backups: [EtcdBackup], of cluster: EtcdCluster, defaultDirectory: String, folder: FolderFact? = nil,
@@ -46,6 +48,10 @@ package indirect enum ScheduleEffect: Sendable, Equatable {
     case stopRecording
     /// Cancels and forgets all jobs of the change log.
     case endLog
+    /// Stores the users and roles in a job, whenever they change.
+    case recordRights
+    /// Cancels and forgets that job.
+    case endRights
     /// Removes the beginning of the change log in a job, which first waits for `delay`.
     case pruneLog(BackupStorageSpec, incarnation: String, through: Int64, delay: Duration)
     /// Applies retention. The first action that fails ends it with a warning, and the pass continues.
@@ -110,6 +116,7 @@ package struct ScheduleStep {
         if ready.status == .true, !facts.lacking.isEmpty {
             ready = Condition(.backupReady, .unknown, reason: "StorageNotShared", message: facts.lackingMessage)
         }
+        if ready.status == .true { ready = RightsPlan.condition(facts.rights) ?? ready }
         step.record.status.conditions.set(ready, at: now, generation: cluster.metadata.generation)
         let isFormed = !cluster.status.clusterID.isEmpty && cluster.metadata.deletionTimestamp == nil
         // After a gap the change log needs a new backup; failures still delay it.

@@ -106,6 +106,44 @@ struct ProtectedCopyTests {
         }
     }
 
+    @Test("A user that the spec has dropped is in no restored cluster, with or without the record of the source")
+    func droppedUser() async throws {
+        try await ControllerFixture.run { fixture, _ in
+            func apply(users: String) async throws {
+                let more = """
+                      auth: {enabled: true, secretRef: {name: root}, users: [\(users)]}
+                      args: {bcrypt-cost: "4"}
+                      backup: {interval: 24h}
+                    """
+                try await fixture.apply(ControllerFixture.manifest("orders", size: 1, more: more))
+            }
+            func users(of name: String) async throws -> String {
+                let endpoint = try await fixture.waitForCluster(name).status.members[0].endpoint
+                return try await Etcdctl.attempt(endpoint, ["--user=root:made-up", "user", "list"]).output
+            }
+            try await fixture.apply(
+                "{apiVersion: v1, kind: Secret, metadata: {name: root}, stringData: {password: made-up}}")
+            try await apply(users: "{name: bob, secretRef: {name: root}}")
+            try await eventually("the source has bob") { try await users(of: "orders") == "bob\nroot\n" }
+            try await fixture.succeed("backup", "orders", "--name", "first")
+            try await apply(users: "")
+            try await eventually("the source lacks bob") { try await users(of: "orders") == "root\n" }
+
+            try await fixture.succeed("restore", "copy", "--from-backup", "first", "--size", "1")
+            #expect(try await users(of: "copy") == "root\n")
+
+            try await eventually("the latest state lacks bob", timeout: .seconds(90)) {
+                let file = fixture.file("\(uniqueName()).db")
+                try await fixture.succeed("snapshot", "export", "ec/orders", file)
+                return try await fixture.succeed("snapshot", "inspect", file).contains("on, 1 user,")
+            }
+            try await fixture.succeed("delete", "ec", "orders", "--unprotect")
+            try await fixture.succeed("restore", "orphan", "--from-backup", "first", "--size", "1")
+            #expect(try await users(of: "orphan") == "root\n")
+            #expect(try await fixture.waitForCluster("orphan").spec.auth?.users == [])
+        }
+    }
+
     @Test("A migration makes no destination while its source names certificates that do not exist")
     func missingCertificates() async throws {
         try await ControllerFixture.run { fixture, _ in

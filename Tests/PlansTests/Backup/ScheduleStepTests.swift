@@ -18,6 +18,29 @@ struct ScheduleStepTests {
         return (cluster, ScheduleFacts([backup], of: cluster, defaultDirectory: "/new", at: now))
     }
 
+    @Test("Rights are stored while a cluster has backups, and BackupReady is false when that fails for long")
+    func rights() {
+        var (cluster, facts) = Self.cluster()
+        func effect(_ job: JobState<RightsPlan.Progress, Bool>) -> ScheduleEffect? {
+            RightsPlan.effect(for: cluster, facts.plan, job)
+        }
+        #expect(effect(.absent) == .recordRights && effect(.running(nil)) == nil && effect(.cancelled) == .endRights)
+        var progress = RightsPlan.Progress()
+        for (second, problem, reason) in [
+            (0, "full", "BackupSucceeded"), (30, "full", "BackupSucceeded"), (45, "full", "RightsNotStored"),
+            (60, nil, "BackupSucceeded"), (75, "full", "BackupSucceeded"),
+        ] as [(Int, String?, String)] {
+            progress = progress.next(problem: problem, at: Self.now + .seconds(second))
+            facts.rights = .running(progress)
+            let status = ScheduleStep.step(cluster, facts, now: Self.now).step.record.status
+            #expect(status.conditions[.backupReady]?.reason == reason, "\(second)")
+        }
+        cluster.spec.backup?.suspend = true
+        #expect(effect(.absent) == nil && effect(.running(nil)) == .endRights)
+        cluster.spec.backup = nil
+        #expect(effect(.absent) == nil && effect(.running(nil)) == .endRights)
+    }
+
     @Test(
         "Backups in a directory that another controller lacks are not ready",
         arguments: [([], "True BackupSucceeded"), (["two"], "Unknown StorageNotShared")])

@@ -15,6 +15,8 @@ final class BackupModel {
     private(set) lazy var storageChecks = StorageCheckModel(controller)
     private(set) lazy var merges = LogMergeModel(controller)
     private(set) lazy var copies = BackupCopyModel(controller)
+    /// The uids of the clusters whose rights a job stores; only the tests with real etcd cover its work.
+    var recordedRights: Set<String> = []
 
     private unowned let controller: ControllerModel
     private lazy var transfers: Board<TransferProgress, StoredBackup> = controller.addBoard(waking: loop)

@@ -6,6 +6,7 @@ extension ScheduleStage: ModelledStage {
     static func facts(of cluster: EtcdCluster, in pass: ClusterPass, _ controller: ControllerModel) -> ScheduleFacts {
         var facts = ScheduleFacts(of: cluster, in: controller.store, at: pass.now)
         if cluster.spec.backup?.log != nil { facts.recording = controller.backups.logs.recording(of: cluster) }
+        if controller.backups.recordedRights.contains(cluster.metadata.uid) { facts.rights = .running(nil) }
         return facts
     }
 
@@ -15,7 +16,7 @@ extension ScheduleStage: ModelledStage {
         try effect.perform(for: cluster, controller)
     }
 
-    static func isRoutine(_ effect: ScheduleEffect) -> Bool { effect == .endLog }
+    static func isRoutine(_ effect: ScheduleEffect) -> Bool { [.endLog, .recordRights, .endRights].contains(effect) }
 }
 
 extension RetentionStage: ModelledStage {
@@ -51,6 +52,8 @@ extension ScheduleEffect {
         case .record(let storage, let known): backups.logs.record(cluster, in: storage, after: known)
         case .stopRecording: backups.logs.stopRecording(of: cluster)
         case .endLog: backups.logs.end(of: cluster)
+        case .recordRights: backups.recordedRights.insert(cluster.metadata.uid)
+        case .endRights: backups.recordedRights.remove(cluster.metadata.uid)
         case .pruneLog(let storage, let incarnation, let revision, let delay):
             backups.promises.checkPruning(
                 of: incarnation, in: storage, through: revision, keeping: cluster.spec.backup?.log?.retention)

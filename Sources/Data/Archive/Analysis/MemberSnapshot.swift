@@ -45,15 +45,17 @@ public struct MemberSnapshot: Sendable {
 
     /// Reads the snapshot of a member and checks its SHA-256, but keeps only its outline in the scratch directory.
     ///
+    /// `willBegin` is called when the snapshot has got its turn.
+    ///
     /// - Throws: `ArchiveError`, `EtcdError`, `DatabaseError`.
-    package static func outline(of member: EtcdClient, named name: String, scratch: String) async throws
-        -> DatabaseOutline
-    {
+    package static func outline(
+        of member: EtcdClient, named name: String, scratch: String, willBegin: @escaping @Sendable () async -> Void = {}
+    ) async throws -> DatabaseOutline {
         try await BlockingTask.run {
             let (file, subject): (OutlineFile, String) = (try OutlineFile(in: scratch), "the snapshot of \(name)")
-            try await SnapshotDigest.receive(
-                DeferredSnapshot(of: member).admitted(), from: subject, patience: .seconds(30)
-            ) {
+            let pieces: DeferredSnapshot = try await DeferredSnapshot(of: member).admitted()
+            await willBegin()
+            try await SnapshotDigest.receive(pieces, from: subject, patience: .seconds(30)) {
                 bytes, _, expected in try file.append(bytes, of: expected)
             }
             return try file.finish(named: subject)

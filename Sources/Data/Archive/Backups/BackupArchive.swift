@@ -324,6 +324,7 @@ public struct BackupArchive: Sendable {
                 if !left.contains(where: { BackupID.isManifest($0.key) }) {
                     try await ChangeLog(of: id.cluster, in: storage).remove(through: .max)
                     _ = try await UndoArchive.remove(among: left, in: storage)
+                    try await RightsArchive.remove(among: left.map(\.key), in: storage)
                 }
             }
             if !keepsClaim { try await BackupClaim.release(id.cluster, in: storage) }

@@ -1,4 +1,4 @@
-import Etcd
+public import Etcd
 import Glibc
 import Model
 import System
@@ -15,13 +15,15 @@ extension ChangeLog {
     ///   - etcdVersion: the version of the member that sent the backup. It determines how HashKV is computed.
     ///   - bump: how much higher the revision of the new database is. All earlier revisions are compacted.
     ///   - backup: the manifest of that backup, whose writer the segments must have.
+    ///   - rights: the users and roles that replace those of the backup.
     ///   - progress: receives the replayed part of the log, from 0 to 1.
     /// - Returns: the figures of the new file.
     /// - Throws: `ArchiveError`, with the code `incomplete` if the log does not reach the revision or does not continue
     ///   the backup, and `contradiction` if a segment is damaged.
     public func replay(
         through end: Int64, onto path: String, etcdVersion: String, bumpedBy bump: Int64 = 0,
-        after backup: BackupManifest? = nil, progress: @escaping @Sendable (Double) -> Void = { _ in }
+        after backup: BackupManifest? = nil, rights: AuthState? = nil,
+        progress: @escaping @Sendable (Double) -> Void = { _ in }
     ) async throws -> SnapshotFigures {
         try await BlockingTask.run {
             let new: String = path + ".replayed"
@@ -32,8 +34,9 @@ extension ChangeLog {
                 let snapshot: DatabaseFile = try DatabaseFile(path: path)
                 let base: DatabaseSummary = try snapshot.summary()
                 let route: LogRoute = try await self.route(from: base.revision, to: end)
-                var replay: StateReplay = StateReplay(
-                    try DatabaseReplay(of: snapshot, at: end, to: new, bumpedBy: bump), on: base, of: cluster, backup)
+                var database: DatabaseReplay = try DatabaseReplay(of: snapshot, at: end, to: new, bumpedBy: bump)
+                if let rights { try database.replaceRights(with: rights) }
+                var replay: StateReplay = StateReplay(database, on: base, of: cluster, backup)
                 try await route.read(from: self) { name, bytes in
                     try replay.add(name, bytes)
                     progress(Double(min(name.through, end) - base.revision) / Double(end - base.revision))

@@ -1,7 +1,7 @@
 package import Model
 import Threads
 
-/// The objects with data of one cluster in one storage: databases, node files, segments of the log and undo records.
+/// The objects with data of one cluster in one storage: databases, node files, segments, rights and undo records.
 package struct ClusterObjects: Sendable {
     package let storage: any BackupStorage
     private let namespace: String
@@ -62,7 +62,7 @@ package struct ClusterObjects: Sendable {
     /// Whether an object has data of the cluster, unlike a manifest or a claim.
     static func hasData(_ key: ObjectKey) -> Bool {
         guard let name = key.components.last else { return false }
-        if key.components.count == 4 { return UndoArchive.id(of: key) != nil }
+        if key.components.count == 4 { return UndoArchive.id(of: key) != nil || RightsArchive.Entry(key) != nil }
         // A damaged segment lies in a directory beside the log.
         return key.components.count == 5
             && (LogSegmentName(objectName: name) != nil || VersionChoice.manifest(of: name) != nil)

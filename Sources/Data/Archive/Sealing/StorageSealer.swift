@@ -138,6 +138,13 @@ package struct StorageSealer: Sendable {
                 try result.keep([key], because: error)
             }
         }
+        for entry in RightsArchive.Entry.all(among: all) {
+            do {
+                try RightsArchive.requireExpected(entry, among: all, in: storage, trust)
+            } catch {
+                try result.keep([entry.key], because: error)
+            }
+        }
         return result
     }
 

@@ -14,6 +14,8 @@ package struct StateFile: Sendable {
     package let summary: DatabaseSummary
     /// The last member list that the cluster reported up to this state; nil if neither the backup nor the log has one.
     package private(set) var reportedMembers: [EtcdMember]?
+    /// Why this latest state may have rights that were taken away; nil if it has today's, and for an earlier state.
+    package private(set) var rightsObstacle: String?
 
     /// Describes a verified file that has the data of a backup, up to its own revision.
     package init(of backup: BackupManifest, _ summary: DatabaseSummary) {
@@ -85,6 +87,7 @@ package struct StateFile: Sendable {
         try await feed(false) { part in
             if case .failure(let error) = part { throw error }
             if case .plan(let plan) = part { found = plan }
+            if case .rights(let rights) = part { found?.rights = rights }
             if case .nodeFiles(let sets) = part { files = sets }
         }
         guard let found else { throw StatePart.unknown }
@@ -104,6 +107,7 @@ package struct StateFile: Sendable {
         /// Whether the backup is verified, and has got its path.
         private var isPlaced: Bool = false
         private var replay: StateReplay?
+        private var rights: StateRights.Outcome?
         private var hasEnded: Bool = false
 
         init(path: String, progress: @escaping (Int, Int) -> Void) throws {
@@ -126,6 +130,7 @@ package struct StateFile: Sendable {
             switch part {
             case .failure(let error): throw error
             case .nodeFiles: break
+            case .rights(let rights): plan.rights = rights
             case .end: hasEnded = true
             case .plan(let plan):
                 self.plan = plan
@@ -140,13 +145,7 @@ package struct StateFile: Sendable {
                 guard let receiver, !isPlaced else { throw StatePart.unknown }
                 try receiver.write(bytes)
             case .segment(let name, let bytes):
-                if replay == nil {
-                    let base: DatabaseSummary = try await verifyBackup()
-                    replay = StateReplay(
-                        try DatabaseReplay(
-                            appendingTo: try DatabaseFile(path: path), path: path, through: plan.revision),
-                        on: base, of: plan.backup.id.cluster, plan.backup)
-                }
+                if replay == nil { try beginReplay(on: try await verifyBackup(), hasChanges: true) }
                 try replay?.add(name, bytes)
             }
         }
@@ -157,16 +156,29 @@ package struct StateFile: Sendable {
                 throw ArchiveError(
                     .incomplete, "the data from the controller", "it ends too early", remedy: "run the command again")
             }
+            let base: DatabaseSummary? = replay == nil ? try await verifyBackup() : nil
+            if let base { try beginReplay(on: base, hasChanges: false) }
             let summary: DatabaseSummary? = try replay?.finish(
                 at: path, isSnapshot: isSnapshot, etcdVersion: plan.backup.etcdVersion)
-            let found: DatabaseSummary = if let summary { summary } else { try await verifyBackup() }
+            guard let found = summary ?? base else { throw StatePart.unknown }
             var file: StateFile = StateFile(of: plan.backup, found)
             file.plan = plan
             file.reportedMembers = replay?.members ?? file.reportedMembers
-            if let doubt = replay?.writers?.doubt {
-                file.plan.note = StateWarnings.text(of: [plan.note, doubt].compactMap(\.self))
-            }
+            let added: [String] = [replay?.writers?.doubt].compactMap(\.self) + (rights?.warnings ?? [])
+            if !added.isEmpty { file.plan.note = StateWarnings.text(of: [plan.note].compactMap(\.self) + added) }
+            file.rightsObstacle = rights?.obstacle
             return file
+        }
+
+        /// Opens the verified backup for changes, unless neither keys nor rights change.
+        private func beginReplay(on base: DatabaseSummary, hasChanges: Bool) throws {
+            let file: DatabaseFile = try DatabaseFile(path: path)
+            let stored: AuthState? = plan.rights == nil ? nil : try AuthState(of: file)
+            rights = stored.flatMap { plan.rights?.outcome(for: $0) }
+            guard hasChanges || rights?.state != stored else { return }
+            var database: DatabaseReplay = try DatabaseReplay(appendingTo: file, path: path, through: plan.revision)
+            if let state = rights?.state, state != stored { try database.replaceRights(with: state) }
+            replay = StateReplay(database, on: base, of: plan.backup.id.cluster, plan.backup)
         }
 
         func discard() {

@@ -6,6 +6,8 @@ package enum StatePart: Sendable, Equatable {
     case plan(StatePlan)
     /// The files of the control-plane nodes; only for a receiver that asks for them.
     case nodeFiles([NodeFileSet])
+    /// What is known about users and roles beyond the backup; with a plan alone, only their version.
+    case rights(StateRights)
     /// Bytes of the backup, decrypted but still compressed.
     case content([UInt8])
     /// A plain segment of the change log.
@@ -29,6 +31,7 @@ package enum StatePart: Sendable, Equatable {
             switch self {
             case .plan(let plan): ("P", plan.encoded.jsonBytes)
             case .nodeFiles(let sets): ("N", sets.encoded.jsonBytes)
+            case .rights(let rights): ("R", rights.encoded.jsonBytes)
             case .content(let bytes): ("C", bytes)
             case .segment(let name, let bytes): ("S", Array("\(name)\n".utf8) + bytes)
             case .failure(let error):
@@ -64,6 +67,12 @@ package enum StatePart: Sendable, Equatable {
                 throw unknown
             }
             return .plan(plan)
+        case "R":
+            var decoding: Decoding = Decoding.ignoringUnknownFields
+            guard let document = try? Value(json: content), let rights = StateRights.decode(document, &decoding) else {
+                throw unknown
+            }
+            return .rights(rights)
         case "S":
             let line = content.prefix { $0 != UInt8(ascii: "\n") }
             guard let name = LogSegmentName(objectName: String(decoding: line, as: UTF8.self)) else { throw unknown }

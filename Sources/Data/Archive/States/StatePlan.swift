@@ -11,6 +11,8 @@ package struct StatePlan: Structure {
     package var time: Timestamp?
     /// What the state leaves out and what limits its proof, as `StateWarnings` joins it; nil if there is nothing.
     package var note: String?
+    /// What the storage knows about users and roles beyond the backup; it follows the plan as a part of its own.
+    package var rights: StateRights?
 
     package init() {}
 

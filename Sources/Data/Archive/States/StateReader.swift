@@ -8,6 +8,7 @@ package struct StateReader: Sendable {
     package struct Found: Sendable {
         package var reader: StateReader
         package let choice: StateChoice
+        let wish: StateWish
     }
 
     package let storage: any BackupStorage
@@ -90,7 +91,7 @@ package struct StateReader: Sendable {
             if let key = choice.backup.stored.encryption?.keyID {
                 _ = try BackupKeyring.key(key, in: catalog.trust.keys, of: choice.backup.id.description)
             }
-            return Found(reader: reader, choice: choice)
+            return Found(reader: reader, choice: choice, wish: wish)
         }
     }
 

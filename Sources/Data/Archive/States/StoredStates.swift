@@ -55,6 +55,7 @@ package struct StoredStates: Sendable {
         if sendsNodeFiles {
             try await take(.nodeFiles(try await NodeFileObject(of: backup, in: storage).sets(keys: keys)))
         }
+        if let rights = try await found.rights() { try await take(.rights(isPlanOnly ? rights.outline : rights)) }
         if !isPlanOnly {
             try await StoredContent(manifest: backup, storage: storage, keys: keys).send {
                 try await take(.content($0))

@@ -39,6 +39,7 @@ extension LocalHost {
                 storage: try place.open(staging: directory, engine: engine), scratch: directory, keys: keys)
             let fetched: StateFile = try await archive.fetch(id, to: path, progress: progress)
             staged.manifest = fetched.plan.backup
+            staged.rights = try AuthState(of: try DatabaseFile(path: path))
             summary = fetched.summary
             staged.isKubernetes = summary?.isKubernetes
         case .member(let endpoint, let credentials, let version, let subject):
@@ -74,7 +75,7 @@ extension LocalHost {
         if let segments = changes.segments { try log.follow(segments) }
         let figures: SnapshotFigures = try await log.replay(
             through: changes.revision, onto: snapshot(of: cluster), etcdVersion: changes.etcdVersion,
-            bumpedBy: changes.revisionBump, after: changes.backup, progress: progress)
+            bumpedBy: changes.revisionBump, after: changes.backup, rights: changes.rights, progress: progress)
         verified.note(snapshot(of: cluster), isBackup: true)
         return figures
     }

@@ -44,6 +44,8 @@ public struct StagedSnapshot: Sendable {
     public var clusterVersion: String?
     /// The users, if requests to the source need one.
     public var users: [StoredUser] = []
+    /// The users and roles of a backup; nil if it is none, and from an agent of an earlier release.
+    public var rights: AuthState?
     /// Whether a backup has keys of Kubernetes; nil if that was not checked.
     public var isKubernetes: Bool?
 }
@@ -80,6 +82,8 @@ public struct SnapshotChanges: Sendable {
     public var segments: [String: Int]?
     /// The staged backup, whose writer the segments must have; an agent of an earlier release does not check that.
     public var backup: BackupManifest?
+    /// The users and roles that replace those of the backup; nil keeps them.
+    public var rights: AuthState?
     /// The segments that the plan has read; only the host of the controller gets them.
     package var kept: KeptSegments?
 

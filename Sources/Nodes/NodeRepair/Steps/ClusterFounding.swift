@@ -30,6 +30,7 @@ struct ClusterFounding {
             fromDisk ? (try await readDisk(), "this disk") : try await readStorage()
         let source: ClusterID? =
             fromDisk ? facts.disk.identity?.cluster ?? facts.stored?.cluster : facts.stored?.cluster
+        try await addRights(of: source)
         let noted: Int64? = storage?.notes.map(\.revision).max()
         let seen: [Int64?] = facts.sightings.map(\.revision) + [facts.disk.reach, storage?.plan.highestRevision, noted]
         let bump: Int64 = MemberChoice.bump(
@@ -39,6 +40,22 @@ struct ClusterFounding {
         ).write(into: draft, bump: bump)
         return Result(
             cluster: outcome.cluster.id, revisions: (summary.revision, summary.revision + bump), origin: origin)
+    }
+
+    /// Gives the draft the stored users and roles if they are newer; they can change while the revision stays.
+    private func addRights(of source: ClusterID?) async throws {
+        guard let storage, source?.text == storage.plan.backup.cluster.id, storage.plan.backup.replaced == nil else {
+            return
+        }
+        let own: AuthState = try await BlockingTask.run { [database] in try AuthState(of: DatabaseFile(path: database))
+        }
+        guard let noted = storage.plan.rights?.today?.state.version, noted > own.version else { return }
+        let stored: String = try await storage.fetch().path
+        try await BlockingTask.run { [database] in
+            var content: SystemContent = try SystemContent(of: try DatabaseFile(path: database))
+            content.replaceRights(with: try AuthState(of: try DatabaseFile(path: stored)))
+            try content.write(into: database)
+        }
     }
 
     private func readDisk() async throws -> DatabaseSummary {

@@ -41,6 +41,7 @@ extension SnapshotChanges: WireRecord {
         .init("cluster", \.cluster), .init("place", \.place), .init("keys", \.keys), .init("point", \.sentPoint),
         .init("etcdVersion", \.etcdVersion), .init("revisionBump", \.revisionBump),
         .init("defersRaise", \.defersRaise), .init("segments", \.segments), .init("backup", \.backup),
+        .init("rights", \.rights),
     ]
 
     private var sentPoint: WirePoint {
@@ -93,6 +94,15 @@ extension StoredUser: WireRecord {
     static let fields: [WireField<Self>] = [.init("name", \.name), .init("hasPassword", \.hasPassword)]
 }
 
+extension AuthState: WireValue {
+    static func read(_ value: Value?) throws(WireError) -> AuthState {
+        guard let state = AuthState(text: try String.read(value)) else { throw WireError("the rights are not valid") }
+        return state
+    }
+
+    var written: Value { .string(text) }
+}
+
 extension StagedPiece: WireRecord {
     static let blank = StagedPiece(bytes: [], size: 0)
     static let fields: [WireField<Self>] = [.init("bytes", \.bytes.sent), .init("size", \.size)]
@@ -103,6 +113,7 @@ extension StagedSnapshot: WireRecord {
     static let fields: [WireField<Self>] = [
         .init("manifest", \.manifest), .init("figures", \.figures), .init("bumped", \.bumped),
         .init("clusterVersion", \.clusterVersion), .init("users", \.users), .init("isKubernetes", \.isKubernetes),
+        .init("rights", \.rights),
     ]
 }
 

@@ -16,7 +16,7 @@ public struct RevisionChange: Sendable, Hashable {
 ///
 /// No etcd process is needed. The result is a snapshot with a SHA-256 trailer. Its revision, keys, versions and HashKV
 /// are exactly those of the source at that revision, if nothing was compacted since the snapshot. Users, roles, alarms
-/// and members are not in the log, so they stay as in the snapshot. The memory use is a few pages plus the keys with a
+/// and members are not in the log, so they stay as in the snapshot unless they are replaced. The memory use is a few pages plus the keys with a
 /// lease.
 ///
 /// The functions must be called in this order: `init`, `add` for each change, `finish`. All of them block their thread.
@@ -74,6 +74,14 @@ public struct DatabaseReplay {
         }
         try copyRecords(isWritten: true)
         keys = try BucketWriter(output, continuing: root, of: base.makeReader())
+    }
+
+    /// Replaces the users and roles of the snapshot; it must come before the first change.
+    ///
+    /// - Throws: `DatabaseError`.
+    package mutating func replaceRights(with state: AuthState) throws(DatabaseError) {
+        let content: SystemContent = SystemContent(buckets: state.buckets)
+        roots.merge(try content.roots(in: output)) { $1 }
     }
 
     /// Adds the changes of the next revision.

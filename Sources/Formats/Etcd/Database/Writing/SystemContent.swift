@@ -91,7 +91,7 @@ package struct SystemContent: Sendable, Equatable {
         (buckets[name] ?? [:]).sorted { $0.key.lexicographicallyPrecedes($1.key) }
     }
 
-    private func roots(in output: PageOutput) throws(DatabaseError) -> [String: BucketRoot] {
+    func roots(in output: PageOutput) throws(DatabaseError) -> [String: BucketRoot] {
         var roots: [String: BucketRoot] = [:]
         for name in buckets.keys.sorted() {
             var bucket = BucketWriter(output)
