@@ -99,19 +99,17 @@ struct InspectionObserver: Sendable {
             case .consistency:
                 await observer.compareMembers(
                     target, named: key, timeout: timeout, for: record,
-                    Self.order(for: inspection, of: cluster))
+                    Self.order(for: inspection))
             }
         return hasEnded ? nil : .running
     }
 
-    private static func order(for inspection: EtcdInspection, of cluster: EtcdCluster) -> ComparisonOrder {
+    private static func order(for inspection: EtcdInspection) -> ComparisonOrder {
         let pace: InspectionPace = InspectionPace(inspection: inspection, doubt: nil)
         var order: ComparisonOrder = ComparisonOrder(
             isRequested: inspection.metadata.annotations[EtcdInspection.requestKey] != nil, interval: pace.interval)
         order.isEarly = pace.isAtSlot
         order.recorded = inspection.status.evidence
-        let last: Timestamp? = cluster.status.backup?.lastSuccessTime
-        order.hasBackups = last.map { Timestamp.now - $0 < .seconds(7200) } ?? false
         return order
     }
 

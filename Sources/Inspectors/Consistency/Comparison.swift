@@ -19,6 +19,9 @@ struct Comparison {
     /// The number of members whose hash was compared, or 1 for a voter without peers.
     var compared: Int { isSingle ? 1 : comparableHashes(in: lastRound).count }
 
+    /// When the values were compared, if an earlier run has done that.
+    var earlierTime: Timestamp? { observation.isCarried && !isSingle ? observation.comparedAt?.wholeSeconds : nil }
+
     /// The kind of the evidence; nil if no values were compared.
     var evidence: String? { lastRound?.source.words }
 

@@ -18,8 +18,6 @@ public struct ComparisonOrder: Sendable {
     public var isDoubted: Bool = false
     /// The earliest time for costly calls that are only overdue (`HoldRule.turn`); nil if there is none.
     public var turn: Timestamp?
-    /// Whether backups are frequent enough to read every member in turn.
-    public var hasBackups: Bool = false
     public var backups: BackupEvidence = BackupEvidence()
     /// Whether the register of open snapshots has room for those of a scheduled comparison.
     public var hasRoom: Bool = true

@@ -2,8 +2,8 @@ import Model
 
 /// Decides whether the values of all members are compared now, and by which evidence.
 ///
-/// Members hash their data only if `HoldRule` allows it. Otherwise Lodestone hashes their snapshots, which is rarer:
-/// kept hashes and backups renew the evidence in between.
+/// Members hash their data only if `HoldRule` allows it. Otherwise Lodestone hashes their snapshots, which is rarer
+/// from 128 MiB on. Only there can kept hashes and backups stand in for a comparison.
 struct ComparisonPlan: Equatable {
     enum Step: Equatable {
         /// The evidence is recent enough.
@@ -36,9 +36,9 @@ struct ComparisonPlan: Equatable {
             HoldRule(limit: limit).allows(.hash(bytesInUse: size)) && seen.voters.count > 1 && !seen.isHalted
         // A snapshot has the free pages too.
         let sent: Int64 = seen.voters.compactMap { seen.status(of: $0)?.dbSize }.reduce(size, max)
-        let intervals: Int64 = order.hasBackups ? .max : max(1, sent / Self.sizeOfOneInterval)
+        let intervals: Int64 = isSmall ? 1 : max(1, sent / Self.sizeOfOneInterval)
         let longest: Duration = max(order.interval, .seconds(86400))
-        let period: Duration = min(order.interval * Int(isSmall ? 1 : min(intervals, Self.mostIntervals)), longest)
+        let period: Duration = min(order.interval * Int(min(intervals, Self.mostIntervals)), longest)
         lifetime = max(ConsistencyObservation.comparisonLifetime, period * 2)
 
         let isUrgent: Bool = seen.lacksComparison || seen.hint != nil || seen.isHalted
@@ -47,21 +47,23 @@ struct ComparisonPlan: Equatable {
             order.isDoubted
             && (seen.brackets.count > 1 || seen.voters.contains { seen.members[$0].gauges?.start == nil })
         let isNeeded: Bool = order.isRequested || isUrgent || isDoubted || !seen.isConclusive
-        let isOld: Bool = seen.comparedAt.map { now - $0 >= period - order.lead || $0 > now } ?? true
+        let last: Timestamp? = intervals > 1 ? seen.comparedAt : seen.contentComparedAt
+        let isOld: Bool = last.map { now - $0 >= period - order.lead || $0 > now } ?? true
         guard isNeeded || isOld else { return }
         isRoutine = !isNeeded
         if let objection = rule.objection(to: isSmall ? .hash(bytesInUse: size) : .snapshot) {
             step = .wait(objection)
         } else if !isNeeded, let turn = order.turn, now < turn {
             (step, resumeAt) = (.wait("the controller has just started"), turn)
-        } else if order.isRequested || budget.isDue(at: now, isUrgent: isUrgent) {
+        } else if order.isRequested || isRoutine && !isSmall || budget.isDue(at: now, isUrgent: isUrgent) {
+            // Routine snapshots hold no member, and their period has their size already.
             // Only a requested comparison waits for room; the others keep their cheap evidence current.
             isSettled = isSmall || order.isRequested || order.hasRoom
             step =
                 isSettled
                 ? .compare(isSmall ? .hashes : .snapshots) : .wait("snapshots of other clusters are being read")
             return
-        } else if isNeeded {
+        } else {
             step = .wait(
                 budget.undecided > 1
                     ? "the last \(budget.undecided) comparisons gave no result"

@@ -198,6 +198,7 @@ package struct ComparisonRun: Sendable {
         if counts.count == 1, round.differs { return begin(work) }
         if case .description = work {
             (observation.rounds, observation.comparedAt, observation.isSettled) = (counts, began, true)
+            observation.isCarried = false
             return nil
         }
         observation.counts = counts

@@ -84,7 +84,10 @@ public struct ConsistencyInspector: Inspector {
     private func message(_ verdict: Verdict, _ comparison: Comparison, _ findings: [Finding]) -> String {
         if verdict == .consistent {
             let members = comparison.compared == 1 ? "1 member" : "\(comparison.compared) members agree"
-            return "\(members) at revision \(comparison.revision.map { String($0) } ?? "?")"
+            let earlier: String? = comparison.earlierTime.map {
+                "the values of \(comparison.compared.counted("member")) were last compared at \($0), and were equal"
+            }
+            return "\(earlier ?? members) at revision \(comparison.revision.map { String($0) } ?? "?")"
                 + [comparison.evidence.map { "evidence: \($0)" }, comparison.waiting].compactMap {
                     $0.map { "; \($0)" }
                 }.joined()
@@ -189,9 +192,10 @@ public struct ConsistencyInspector: Inspector {
             } else {
                 .unknown
             }
+        let agreement: String = observation.isCarried ? "agreed at the last comparison" : "agrees"
         var evidence: MemberEvidence = MemberEvidence(
             member: member.name, id: member.id, endpoint: member.endpoint, verdict: verdict, figures: figures,
-            message: own.first?.message ?? (verdict == .consistent ? "agrees" : "not compared"))
+            message: own.first?.message ?? (verdict == .consistent ? agreement : "not compared"))
         evidence.group = majority.groups.firstIndex { $0.contains(index) }.map { $0 + 1 }
         if majority.outvoted.contains(index) { evidence.outvote() }
         return evidence

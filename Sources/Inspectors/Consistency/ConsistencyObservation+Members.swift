@@ -41,6 +41,11 @@ extension ConsistencyObservation {
             && (!round.differs || rounds.count > 1)
     }
 
+    /// When all values were last read; kept hashes and backups lack the newest writes.
+    var contentComparedAt: Timestamp? {
+        [.keptHashes, .backups].contains(rounds.last?.source) ? renewedFrom : comparedAt
+    }
+
     /// Whether two rounds have shown that the members differ.
     var isDifferenceConfirmed: Bool { rounds.count > 1 && rounds.allSatisfy(\.differs) }
 

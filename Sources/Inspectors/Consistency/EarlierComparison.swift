@@ -15,6 +15,8 @@ enum EarlierComparison {
             })
         else { return }
         (observation.rounds, observation.comparedAt) = (earlier.rounds, earlier.comparedAt)
+        observation.isCarried = true
+        observation.renewedFrom = earlier.renewedFrom
         (observation.counts, observation.countedAt) = (earlier.counts, earlier.countedAt)
         (observation.hint, observation.didCountsDiffer) = (earlier.hint, earlier.didCountsDiffer)
         for name in started {
@@ -112,6 +114,8 @@ extension ConsistencyObservation {
         } else if voters.allSatisfy({ failure(of: $0) == nil }) {
             return
         }
+        renewedFrom = contentComparedAt
+        isCarried = true
         (rounds, comparedAt) = ([round], time)
     }
 }

@@ -60,6 +60,7 @@ package struct ValueRounds: Sendable {
         budget.spend(cost, fastest: fastest, endingAt: now)
         guard !rounds.isEmpty else { return }
         (observation.rounds, observation.comparedAt) = (rounds, began)
+        observation.isCarried = false
         if observation.isConclusive { (observation.hint, budget.undecided) = (nil, 0) } else { budget.undecided += 1 }
         // A snapshot does not show the index in memory, from which a member counts.
         if source == .hashes || !observation.counts.contains(where: \.differs) { observation.counts = [] }

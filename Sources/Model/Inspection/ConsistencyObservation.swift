@@ -22,6 +22,10 @@ public struct ConsistencyObservation: Sendable, Equatable {
     public var rounds: [ComparisonRound]
     /// When the members' data was read for the last round; earlier runs may have made it.
     public var comparedAt: Timestamp?
+    /// Whether the last round is older than this observation.
+    public var isCarried: Bool = false
+    /// When all values were last read, before kept hashes or backups renewed the evidence; nil if that is unknown.
+    public var renewedFrom: Timestamp?
     /// The newest revision when the last round was made, if its hashes are those of a compaction and so end earlier.
     public var pendingRevision: Int64?
     /// The comparisons of users, roles and leases; further ones confirm a difference.

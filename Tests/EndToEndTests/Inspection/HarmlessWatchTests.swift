@@ -49,18 +49,22 @@ struct HarmlessWatchTests {
                     }
                     return backup
                 }
-                try await fixture.apply(
-                    """
-                    apiVersion: lodestone.dev/v1alpha1
-                    kind: EtcdCluster
-                    metadata: {name: orders}
-                    spec:
-                      provider: Imported
-                      endpoints: ["\(etcd.endpoints[0])"]
-                      holdLimit: 1ms
-                      backup: {interval: 24h}
-                      inspections: {consistency: {interval: 10s}, checkup: {enabled: false}}
-                    """)
+                /// Each new interval causes a run.
+                func inspect(every interval: String) async throws {
+                    try await fixture.apply(
+                        """
+                        apiVersion: lodestone.dev/v1alpha1
+                        kind: EtcdCluster
+                        metadata: {name: orders}
+                        spec:
+                          provider: Imported
+                          endpoints: ["\(etcd.endpoints[0])"]
+                          holdLimit: 1ms
+                          backup: {interval: 24h}
+                          inspections: {consistency: {interval: \(interval)}, checkup: {enabled: false}}
+                        """)
+                }
+                try await inspect(every: "10m")
                 _ = try await status("snapshots agree") { $0.message.contains("evidence: snapshots") }
                 try await eventually("the first backup exists", timeout: .seconds(60)) {
                     try await fixture.record(EtcdCluster.self, "orders")?.status.backup?.lastSuccessTime != nil
@@ -68,9 +72,11 @@ struct HarmlessWatchTests {
                 var members: Set<String> = []
                 for _ in 0..<3 { members.insert(try await backUp().status.member) }
                 #expect(members.count == 3)
+                try await inspect(every: "9m")
                 let agreed = try await status("backups agree") {
                     $0.message.contains("evidence: backups of all members")
                 }
+                #expect(agreed.message.hasPrefix("the values of 3 members were last compared at"))
                 #expect(try await Self.work(etcd) == (0, 3 + 4))
                 #expect(try await fixture.succeed("describe", "ec", "orders").contains("ago; limit 1ms"))
                 let api = try fixture.client(engine)
@@ -83,17 +89,26 @@ struct HarmlessWatchTests {
 
                 try await fixture.killAndStart(&controller)
                 let restart = Timestamp.now
+                try await eventually { Timestamp.now.wholeSeconds > restart }
+                try await inspect(every: "8m")
                 let after = try await status("a new run") { $0.lastRunTime ?? restart > restart }
                 #expect(after.verdict == .consistent, "\(after.message)")
                 #expect(
                     after.evidence.map { $0.figures["comparedAt"] } == agreed.evidence.map { $0.figures["comparedAt"] })
                 #expect(try await Self.work(etcd) == (0, 3 + 4))
 
+                try await inspect(every: "5s")
+                _ = try await status("the values are compared again, although backups exist") {
+                    $0.message.hasPrefix("3 members agree") && $0.message.contains("evidence: snapshots")
+                }
+                try await inspect(every: "10m")
+
                 let first = try await backUp().status.member
                 let victim = try #require(etcd.members.first { $0.name > first } ?? etcd.members.first)
                 #expect(try damage(victim.dataDirectory + "/member/snap/db", at: "needle-in") > 0)
                 let json = try await fixture.succeed("backup", "orders", "--wait", "-o", "json")
                 #expect(try EtcdBackup(document: Value(json: json)).isInDoubt)
+                try await inspect(every: "9m")
                 let found = try await status("the key is named") { $0.evidence.contains { $0.difference != nil } }
                 let accused = found.evidence.filter { $0.verdict == .diverged }
                 #expect(accused.map(\.member) == [victim.name] && accused.first?.difference?.keys.map(\.key) == ["key"])

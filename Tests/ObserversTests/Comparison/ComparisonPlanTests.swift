@@ -44,16 +44,35 @@ struct ComparisonPlanTests {
     }
 
     @Test(
-        "Small members hash at each interval; snapshots are rarer with the size, and wait for backups",
+        "Small members hash at each interval; snapshots are rarer with the size",
         arguments: [
-            (5, 60, false, nil), (5, 600, true, .hashes), (60, 600, false, .snapshots), (60, 600, true, nil),
-            (640, 5400, false, nil), (640, 6000, false, .snapshots), (8192, 21000, false, nil),
-            (8192, 21600, false, .snapshots), (60, 21600, true, .snapshots),
-        ] as [(Int64, Int, Bool, ComparisonSource?)])
-    func pace(size: Int64, age: Int, hasBackups: Bool, source: ComparisonSource?) {
-        #expect(
-            step(Self.seen(mebibytes: size, age: age)) { $0.hasBackups = hasBackups } == source.map { .compare($0) }
-                ?? .keep)
+            (5, 60, nil), (5, 600, .hashes), (16, 600, .snapshots), (127, 600, .snapshots), (128, 600, nil),
+            (640, 5400, nil), (640, 6000, .snapshots), (8192, 21000, nil), (8192, 21600, .snapshots),
+        ] as [(Int64, Int, ComparisonSource?)])
+    func pace(size: Int64, age: Int, source: ComparisonSource?) {
+        #expect(step(Self.seen(mebibytes: size, age: age)) == source.map { .compare($0) } ?? .keep)
+    }
+
+    @Test(
+        "Backups and kept hashes stand in for a comparison only where the size stretches it",
+        arguments: [ComparisonSource.backups, .keptHashes], [16, 640] as [Int64])
+    func renewed(source: ComparisonSource, size: Int64) {
+        var seen = Self.seen(mebibytes: size, age: 6000)
+        var round = seen.rounds[0]
+        round.source = source
+        for age in [120, 60] { seen.renew(by: round, of: Self.now - .seconds(age)) }
+        #expect(seen.comparedAt == Self.now - .seconds(60))
+        #expect(step(seen) == (size == 16 ? .compare(.snapshots) : .keep))
+    }
+
+    @Test("The cost of the last comparison delays no routine snapshots, and hashes say that they wait")
+    func budget() {
+        var budget = ComparisonBudget()
+        budget.spend(.seconds(10), fastest: .seconds(10), endingAt: Self.now - .seconds(600))
+        let steps = [16, 5].map {
+            ComparisonPlan(Self.seen(mebibytes: $0), .init(isRequested: false), limit: .milliseconds(100), budget).step
+        }
+        #expect(steps == [.compare(.snapshots), .wait("the last comparison was too recent for its cost")])
     }
 
     @Test(
