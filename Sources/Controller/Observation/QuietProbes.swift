@@ -146,8 +146,9 @@ final class QuietProbes: Component {
     }
 
     private func show(_ health: QuietHealth, in cluster: RecordID, at revision: Int64) -> Bool {
-        observer.store.refresh(cluster, at: revision, limit: ages.cluster) { [logs] (old: EtcdCluster) in
+        observer.store.refresh(cluster, at: revision, limit: ages.cluster) { [logs, observer] (old: EtcdCluster) in
             let shown: EtcdCluster = health.shown(in: old)
+            if DrillLapses.isPending(in: shown) { observer.wakeups.wake(cluster) }
             return logs[old.metadata.uid]?.quiet?.shown(in: shown, at: .now) ?? shown
         }
     }

@@ -22,27 +22,27 @@ public struct ClusterDrillStatus: Structure {
         Field("subject", \.subject, "The present history, storages and key; a success with others does not count."),
     ]
 
-    /// The last trial restore that failed, or that passed with the present history, storages and key.
+    /// The last trial restore that failed, or that passed with the present data, history, storages and key.
     public var proof: DrillResult? {
         guard let last = history.first(where: { $0.verdict != .unknown }) else { return nil }
         return last.verdict == .failed ? last : history.first { $0.verdict != .unknown && counts($0) }
     }
 
-    /// The last trial restore that passed with the present history, storages and key.
+    /// The last trial restore that passed with the present data, history, storages and key.
     public var lastSuccess: DrillResult? { history.first { $0.verdict == .passed && counts($0) } }
 
     /// Why the last success does not count; nil if it counts, or if there is none.
     package var outdatedSuccess: String? {
-        guard proof == nil, let subject, let tested = history.first(where: { $0.verdict == .passed })?.subject else {
-            return nil
-        }
+        guard proof == nil, let last = history.first(where: { $0.verdict == .passed }) else { return nil }
+        if let lapse = last.lapse { return "the last successful trial restore tested \(lapse.words)" }
+        guard let subject, let tested = last.subject else { return nil }
         let part: String =
             tested.incarnation != subject.incarnation ? "history" : tested.key != subject.key ? "key" : "storage"
         return "the last successful trial restore tested another \(part) than the backups have now"
     }
 
     private func counts(_ result: DrillResult) -> Bool {
-        result.subject.flatMap { subject?.includes($0) } ?? true
+        result.lapse == nil && result.subject.flatMap { subject?.includes($0) } ?? true
     }
 
     /// Inserts a result at the front and removes the oldest ones, but keeps `proof` and `lastSuccess`.

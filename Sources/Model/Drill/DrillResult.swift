@@ -8,6 +8,19 @@ public enum DrillVerdict: String, Choice {
     case unknown = "Unknown"
 }
 
+/// Why a trial restore that has passed says nothing about the present data.
+public enum DrillLapse: String, Choice {
+    /// It restored no keys, or began with a backup without keys, and there is more to restore now.
+    case empty = "Empty"
+    /// Its backup was withdrawn, because a member held wrong data.
+    case withdrawn = "Withdrawn"
+
+    /// What the trial restore has tested, as the end of a sentence.
+    package var words: String {
+        self == .empty ? "a backup of the empty cluster" : "a backup that was withdrawn since"
+    }
+}
+
 /// The result of a trial restore.
 public struct DrillResult: Structure {
     public var backup = ""
@@ -30,6 +43,7 @@ public struct DrillResult: Structure {
     /// The newest request that this trial restore answers; empty if it was scheduled.
     public var request = ""
     public var subject: DrillSubject?
+    public var lapse: DrillLapse?
 
     public init() {}
 
@@ -55,6 +69,7 @@ public struct DrillResult: Structure {
         Field("size", \.size, "The size of the restored database."),
         Field("version", \.version, "The etcd version that the backup was restored with."),
         Field("subject", \.subject, "The history, the storage and the key that were tested."),
+        Field("lapse", \.lapse, "Why a success no longer counts: Empty or Withdrawn; missing while it counts."),
         Field("request", \.request, "The newest request that this trial restore answers; empty if it was scheduled."),
     ]
 }

@@ -6,6 +6,8 @@ package struct DrillPlan {
     static let retries: Backoff = Backoff(first: .seconds(300), cap: .seconds(3600))
     /// The delay after a failed trial restore, before a newer backup is tried.
     static let afterFailure = Duration.seconds(60)
+    /// The delays after trial restores that found no keys again, as in a cluster that only holds locks.
+    static let repetitions: Backoff = Backoff(first: .seconds(10), cap: .seconds(3600))
     /// How long a result remains valid if no trial restores are scheduled.
     static let trust = Duration.seconds(30 * 86400)
 
@@ -28,6 +30,9 @@ package struct DrillPlan {
             return now
         }
         switch last.verdict {
+        case .passed where last.lapse != nil:
+            let empty: Int = status.history.prefix { $0.lapse != nil && $0.keys == 0 }.count
+            return empty > 1 ? min(end + Self.repetitions.delay(afterFailures: empty - 1), next(after: end, by: policy)) : now
         case .passed: return status.proof == nil ? now : next(after: end, by: policy)
         case .failed:
             // A newer backup may be good; it is tried at once, without waiting for the schedule.

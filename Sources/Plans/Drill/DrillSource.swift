@@ -31,6 +31,8 @@ struct DrillSource: Equatable {
         }.filter { cluster.status.drill?.subject?.includes($0.subject) ?? true }
         guard let status = cluster.status.drill, let last = status.history.first else { return first }
         if let proof = status.proof, proof.verdict == .failed { return copies.first { $0.copy == proof.copy } ?? first }
+        // A copy may not have the present data yet.
+        if last.lapse != nil { return first }
         return copies.first { $0.copy > last.copy } ?? first
     }
 
@@ -44,7 +46,7 @@ struct DrillSource: Equatable {
         // A copy has a retention of its own, so only these of its backups are known.
         let held: Set<String> = Set(map.spans.map(\.backup) + [backup.storedName])
         let bases: [EtcdBackup] = good.filter { base in
-            map.fault(of: base.storedName) == nil && !base.isInDoubt
+            map.fault(of: base.storedName) == nil && !base.isInDoubt && base.status.keys != 0
                 && (copy.isEmpty
                     ? base.status.storage?.isSamePlace(as: map.storage) ?? false : held.contains(base.storedName))
         }

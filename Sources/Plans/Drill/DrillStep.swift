@@ -76,7 +76,10 @@ package struct DrillStep {
         var draft = DrillStep(step: Step(cluster), facts: facts, now: now)
         let due: Timestamp?
         do {
+            try draft.noteLapses()
             due = try draft.advance()
+            // A trial restore can be outdated when it ends.
+            try draft.noteLapses()
         } catch {
             return (error.step(cluster), nil)
         }
@@ -88,6 +91,12 @@ package struct DrillStep {
             draft.cluster.status.conditions.removeAll { $0.type == .drilled }
         }
         return (draft.step, due)
+    }
+
+    private mutating func noteLapses() throws(Awaited<DrillEffect>) {
+        guard cluster.status.drill?.lastSuccess != nil else { return }
+        try facts.after(.readBackups)
+        DrillLapses.mark(&step.record, among: facts.backups, at: now)
     }
 
     private mutating func advance() throws(Awaited<DrillEffect>) -> Timestamp? {
@@ -111,6 +120,11 @@ package struct DrillStep {
         let good = Array(all.drop { !(subject?.includes(DrillSubject(of: $0)) ?? true) })
         // While the cluster is paused, only requested trial restores start.
         let due = cluster.spec.paused ? nil : DrillPlan(policy, cluster.status.drill).due(newest: good.first, at: now)
+        if request == nil, due != nil, let newest = good.first, awaitsKeys(behind: newest) {
+            cluster.status.drill?.nextTime = nil
+            // A new backup causes a pass, and the progress of the change log does not.
+            return cluster.status.conditions[.logged]?.status == .true ? now + Self.turnRetryDelay : nil
+        }
         var status = cluster.status.drill ?? ClusterDrillStatus()
         // While it waits for its turn, the due time stays the same.
         if let known = status.nextTime, known <= now, let due, due <= now {
@@ -122,10 +136,18 @@ package struct DrillStep {
         guard request != nil || due.map({ $0 <= now }) ?? false else { return due }
         let latest: DrillSource? = DrillSource.next(of: cluster, among: good)
         // The latest state of each storage matters most, and comes first.
-        guard request == nil, status.proof?.verdict == .passed,
-            status.history.contains(where: { $0.verdict == .passed && $0.subject == latest?.subject })
+        guard request == nil, status.proof?.verdict == .passed, status.history.first?.lapse == nil,
+            status.history.contains(where: { $0.verdict == .passed && $0.lapse == nil && $0.subject == latest?.subject })
         else { return try begin(latest, request) }
         return try begin(latest?.drawn(of: cluster, among: all, seed: "\(cluster.metadata.uid) \(now)"), request)
+    }
+
+    /// Whether the storage has nothing yet but the empty state that the last trial restore has tested.
+    private func awaitsKeys(behind newest: EtcdBackup) -> Bool {
+        guard let last = cluster.status.drill?.history.first, last.lapse == .empty, newest.status.keys == 0,
+            last.subject?.incarnation ?? newest.status.incarnation == newest.status.incarnation
+        else { return false }
+        return cluster.loggedRevision(behind: newest) ?? newest.heldRevision <= last.revision ?? 0
     }
 
     /// Chooses the backup and the etcd version, and stores the choice.

@@ -76,10 +76,9 @@ extension ReportBuilder {
             (report.verdict, report.message, report.isStale) = (.unknown, outdated, true)
             // A scheduled one follows the next backup.
             let severity: Severity = report.isScheduled ? .info : .warning
-            return (
-                report,
-                [Finding(.drillOverdue, severity, outdated, remedy: "Run \(drill) to make a trial restore now.")]
-            )
+            let backup: ShellCommand = cluster.metadata.command("backup \(cluster.metadata.name)")
+            let remedy: Remedy = "To test the present data now, run \(backup), then \(drill)."
+            return (report, [Finding(.drillOverdue, severity, outdated, remedy: remedy)])
         }
         report.verdict = result?.verdict
         report.message = result?.message ?? ""

@@ -29,7 +29,7 @@ export function workOn(record, backups, inspections) {
   const last = drill?.history?.[0], wish = annotations["lodestone.dev/drill"] ?? "";
   if (drill?.running) all.push({ title: "Trial restore", text: drill.running.message, progress: drill.running.progress, start: drill.running.startTime });
   else if (wish > (drill?.request ?? "")) all.push({ title: "Trial restore", text: "Requested" });
-  if (last) all.push({ title: "Trial restore", text: last.message, start: last.startTime, end: last.completionTime, state: { Passed: "OK", Failed: "Critical" }[last.verdict] ?? "Unknown" });
+  if (last) all.push({ title: "Trial restore", text: last.message, start: last.startTime, end: last.completionTime, state: { Passed: last.lapse ? "Unknown" : "OK", Failed: "Critical" }[last.verdict] ?? "Unknown" });
   for (const { metadata: { name, labels, creationTimestamp }, status: backup = {} } of backups) {
     const isOver = ["Succeeded", "Failed"].includes(backup.phase);
     if (isOver && labels?.["lodestone.dev/scheduled"] === "true") continue;
