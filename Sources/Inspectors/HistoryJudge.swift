@@ -4,6 +4,7 @@ public import Model
 ///
 /// Members that start without data, or with an old snapshot, have the same cluster ID as before. Only the revision shows
 /// the loss, and only until new writes have passed it. A loss therefore stays in the record until a user accepts it.
+/// Afterwards only the change log can find it (`ClusterHistoryStatus.forkedRevision`).
 public struct HistoryJudge {
     private let cluster: EtcdCluster
     private let observation: HealthObservation
@@ -23,6 +24,7 @@ public struct HistoryJudge {
         if history.wentBack || isGivenUp {
             guard isAccepted(history) else { return history }
             (history.lowerRevision, history.acceptedTime) = (nil, now)
+            history.forkedRevision = nil
         } else if revision < history.highestRevision {
             // An observation from before the highest revision proves nothing. A backup can find that revision while
             // the observation waits for a member.
@@ -38,17 +40,19 @@ public struct HistoryJudge {
 
     /// The finding on a loss that no user has accepted.
     var findings: [Finding] {
-        guard let history, let lower = history.lowerRevision, !isAccepted(history) else { return [] }
+        guard let history, history.wentBack, !isAccepted(history) else { return [] }
         let (metadata, name) = (cluster.metadata, cluster.metadata.name)
         let seen = history.seenTime.map { ", seen at \($0)" } ?? ""
+        let loss: String =
+            history.lowerRevision.map { "its revision went back to \($0) from at least \(history.highestRevision)\(seen)" }
+            ?? "it does not continue its stored history, and lacks the change of revision \(history.forkedRevision ?? 0)"
         let accept = metadata.command("accept \(name) --lost-revision \(history.highestRevision)")
         let restore = metadata.command("restore \(name)-restored --source-cluster \(name) --latest")
         let hasBackup = cluster.status.backup?.kept ?? 0 > 0
         return [
             Finding(
                 .revisionWentBack, .critical,
-                "the cluster lost data: its revision went back to \(lower) from at least \(history.highestRevision)"
-                    + "\(seen); watchers miss changes until they are restarted",
+                "the cluster lost data: \(loss); watchers miss changes until they are restarted",
                 remedy: hasBackup
                     ? "Run \(restore) to get the former data in a new cluster. To keep the present data, run \(accept)."
                     : "Restore the former data if you have a copy. To keep the present data, run \(accept).")

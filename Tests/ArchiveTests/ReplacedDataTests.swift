@@ -77,6 +77,39 @@ struct ReplacedDataTests {
         }
     }
 
+    enum Fork: CaseIterable {
+        case sameRevision, lostDeletion, largeValue, onlyBackup
+    }
+
+    @Test("The recorder finds another history, and neither stores nor promises any of it", arguments: Fork.allCases)
+    func forks(fork: Fork) async throws {
+        try await withLogSource { source in
+            let value = String(repeating: "x", count: fork == .largeValue ? 100_000 : 1)
+            try await source.client.put("a", value)
+            if fork == .lostDeletion { try await source.client.delete(.key("a")) }
+            let end = try await source.client.latestRevision()
+            if fork == .onlyBackup {
+                _ = try await backUp(source, "b")
+            } else {
+                try await source.record(after: source.base, through: end)
+            }
+            try await replaceData(of: source)
+            if fork == .lostDeletion { try await source.client.put("a", value) }
+            for _ in 0..<(fork == .sameRevision ? 1 : 3) { try await source.client.put("b", value) }
+            var options = ChangeLogRecorder.Options()
+            options.interval = .milliseconds(20)
+            options.isResumed = true
+            let recorder = ChangeLogRecorder(
+                source.log, of: EtcdEndpoints(source.client, []), clusterID: source.clusterID, options: options)
+            let segments = try await source.log.segments()
+            let error = await #expect(throws: ArchiveError.self) {
+                try await recorder.run(after: end) { #expect($0.problem != nil) }
+            }
+            #expect(error?.lostRevision == end)
+            #expect(try await source.log.segments() == segments)
+        }
+    }
+
     /// Makes a backup as the controller does.
     private func backUp(_ source: LogSource, _ name: String, doubt: String = "") async throws -> BackupManifest {
         var origin = BackupPipeline.Origin(

@@ -10,7 +10,7 @@ struct AcceptCommand: Command {
     var connection: ConnectionOptions = ConnectionOptions()
 
     static let name: String = "accept"
-    static let summary: String = "Accept that a cluster lost data and serves a lower revision"
+    static let summary: String = "Accept that a cluster lost data and serves an older or another history"
     static let discussion: String = """
         A cluster whose members started without data, or with an old snapshot, has the finding RevisionWentBack. Its
         earlier backups are kept and stay the latest ones. This command ends the finding: a new backup of the present

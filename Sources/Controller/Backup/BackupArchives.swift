@@ -131,7 +131,9 @@ public struct BackupArchives: Sendable {
             case .incomplete: .incomplete
             default: .other
             }
-        return BackupFailure(kind, "\(error)", isRetryable: error.isRetryable)
+        var failure: BackupFailure = BackupFailure(kind, "\(error)", isRetryable: error.isRetryable)
+        failure.lostRevision = error.lostRevision
+        return failure
     }
 
     /// The state of a job, with its error as steps know it.

@@ -73,6 +73,7 @@ struct BackupTransfer: Job {
         let origin = try await origins.find(
             for: to.cluster, incarnation: to.cluster.status.incarnation, forSnapshot: true, wanted: member)
         try origins.requireHistory(of: id.cluster.incarnation, at: origin, to.cluster)
+        try await requireContinuation(of: stored.segments, in: archive, at: origin)
         var description = origin.description
         description.stored = stored.revisions
         description.marks = stored.marks
@@ -91,6 +92,28 @@ struct BackupTransfer: Job {
             progress: {
                 handle.report(TransferProgress(phase: $0.phase.rawValue, received: $0.received, expected: $0.expected))
             })
+    }
+
+    /// Rejects a backup of another history, which would become the latest one before the change log has noticed it.
+    private func requireContinuation(of segments: SegmentIndex, in archive: BackupArchive, at origin: BackupOrigin)
+        async throws
+    {
+        guard let log = to.cluster.status.backup?.log, let known = log.revision, log.gapTime == nil,
+            log.incarnation == id.cluster.incarnation, log.storage?.place == to.place,
+            to.cluster.status.doubtedMembers.isEmpty
+        else { return }
+        let end: Int64 = max(known, segments.end ?? known)
+        var tail: StoredTail? = await StoredTail.ofLog(
+            ChangeLog(of: id.cluster, in: archive.storage, keys: archive.trust.keys), at: end, among: segments)
+        if tail == nil, origin.history?.highestRevision ?? 0 > end {
+            tail = await StoredTail.ofBackup(upTo: end, of: id.cluster, in: archive)
+        }
+        // Most backups need only their own member; a single one with a wrong value is no other history.
+        guard let tail, (try? await tail.require(at: EtcdEndpoints(origin.client, []), of: id.cluster)) == nil
+        else { return }
+        try await tail.require(
+            at: try await origins.members(of: to.cluster, incarnation: to.cluster.status.incarnation).endpoints,
+            of: id.cluster)
     }
 }
 

@@ -165,7 +165,8 @@ struct ChangeLogRecording: Job {
         guard end <= present else {
             // The first attempt reports the gap at once.
             if known == nil { try await handle.clock.sleep(for: Self.conflictDelay) }
-            throw Self.conflict(of: id, end)
+            throw ArchiveError.otherHistory(
+                of: id, lacking: end, "it reaches revision \(end), which the cluster does not have")
         }
         var after: Int64 = course.origin.withLock { origin in
             defer { origin = origin ?? present }
@@ -233,6 +234,9 @@ struct ChangeLogRecording: Job {
         (options.interval, options.care) = (cluster.spec.backup?.log?.interval ?? options.interval, care)
         // After a gap, the next backup waits for the first progress.
         if known == nil { options.interval = min(options.interval, .seconds(5)) }
+        if known != nil, let status = cluster.status.backup {
+            options.isResumed = status.log?.time != nil || Timestamp.now - (status.lastSuccessTime ?? .now) > .seconds(60)
+        }
         // Changes that are caught up happened after the time in the status, unless the log has lost some since.
         if let status = cluster.status.backup?.log, status.revision ?? .max <= revision {
             options.knownAt = status.time
@@ -294,16 +298,5 @@ struct ChangeLogRecording: Job {
         log.stamp = try await folder.require(.record, in: storage)
         log.marks = try await MarkPrints(beside: log)
         return log
-    }
-
-    /// The log has later revisions than the cluster, whose data was replaced by an older state.
-    ///
-    /// The new changes would have the revisions of the former ones. After those the log continues as after a gap.
-    private static func conflict(of cluster: ClusterIncarnation, _ logged: Int64) -> ArchiveError {
-        ArchiveError(
-            .incomplete, "the change log of \(cluster)",
-            "it reaches revision \(logged), which the cluster does not have: its data was replaced by an older state, "
-                + "whose changes cannot be added to this log yet",
-            remedy: "make backups more often until the cluster has passed revision \(logged); then the log continues")
     }
 }

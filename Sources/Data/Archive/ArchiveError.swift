@@ -60,6 +60,8 @@ public struct ArchiveError: RetryAdvice, Sendable, Equatable, CustomStringConver
     public internal(set) var retryAfter: Duration?
     /// The segment of the change log that could not be read; nil if the error has another cause.
     package internal(set) var segment: LogSegmentName?
+    /// A stored revision that the cluster lacks, because it has another history; nil if the error has another cause.
+    package internal(set) var lostRevision: Int64?
     /// Whether a person must choose the incarnation.
     package internal(set) var needsIncarnation: Bool = false
     /// Whether a server has answered that it will not serve this request, so that it is not just down or busy.

@@ -7,10 +7,11 @@ public struct ClusterHistoryStatus: Structure {
     public var seenTime: Timestamp?
     /// The lower revision that the cluster served afterwards; nil if there was none, or if a user accepted it.
     public var lowerRevision: Int64?
+    public var forkedRevision: Int64?
     public var acceptedTime: Timestamp?
 
-    /// Whether the revision went back, and no user has accepted that yet.
-    public var wentBack: Bool { lowerRevision != nil }
+    /// Whether the revision went back or the history forked, and no user has accepted that yet.
+    public var wentBack: Bool { lowerRevision != nil || forkedRevision != nil }
 
     public init() {}
 
@@ -21,6 +22,9 @@ public struct ClusterHistoryStatus: Structure {
         Field(
             "lowerRevision", \.lowerRevision,
             "The lower revision that the cluster served afterwards, until a user accepts it."),
+        Field(
+            "forkedRevision", \.forkedRevision,
+            "A stored revision whose change the cluster lacks, until a user accepts its other history."),
         Field("acceptedTime", \.acceptedTime, "When a user last accepted a lower revision."),
     ]
 }

@@ -65,7 +65,7 @@ public struct FindingCode: OpenName {
     public static let differentClusters: FindingCode = "DifferentClusters"
     /// All members belong to another cluster than before.
     public static let clusterReplaced: FindingCode = "ClusterReplaced"
-    /// The cluster lost data: it serves a lower revision than before.
+    /// The cluster lost data: it serves a lower revision than before, or does not continue its stored history.
     public static let revisionWentBack: FindingCode = "RevisionWentBack"
     /// A database reached its quota, and the cluster rejects writes.
     public static let alarmNoSpace: FindingCode = "AlarmNoSpace"

@@ -122,6 +122,8 @@ package struct BackupFailure: Error, CustomStringConvertible {
     /// Whether another attempt may succeed without any action by a person.
     let isRetryable: Bool
     package let description: String
+    /// A stored revision that the cluster lacks, because it has another history.
+    package var lostRevision: Int64?
 
     package init(_ kind: Kind, _ description: String, isRetryable: Bool = false) {
         (self.kind, self.description, self.isRetryable) = (kind, description, isRetryable)

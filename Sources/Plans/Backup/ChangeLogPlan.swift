@@ -73,7 +73,7 @@ package enum ChangeLogPlan {
         }
         guard step.record.backupIncarnation == incarnation, conflict == nil else {
             step.effects.append(.endLog)
-            let message = conflict ?? "no changes are recorded until a user accepts that the revision went back"
+            let message = conflict ?? "no changes are recorded until a user accepts that the cluster lost data"
             step.record.status.conditions.set(
                 Condition(.logged, .false, reason: "LogBehind", message: message), at: now, generation: generation)
             return .settled

@@ -84,6 +84,9 @@ package struct ScheduleStep {
         let plan = facts.plan
         let copies: [BackupCopyStatus] = cluster.status.backup?.copies ?? []
         step.record.status.history = facts.history
+        if case .failed(let error) = facts.recording, let lost = (error as? BackupFailure)?.lostRevision {
+            ClusterIdentity.noteFork(&step.record, lacking: lost)
+        }
         guard let policy = cluster.spec.backup else {
             // The stage of the copies still has to end their jobs.
             step.record.status.backup = facts.backups.isEmpty && copies.isEmpty ? nil : plan.status(nextTime: nil)

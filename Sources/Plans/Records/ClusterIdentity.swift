@@ -70,6 +70,18 @@ package struct ClusterIdentity {
         cluster.status.history?.seenTime = backup.status.completionTime
     }
 
+    /// Stores that the cluster lacks a change that its change log has; that counts like a revision that went back.
+    ///
+    /// While members are doubted, the stored change may be the wrong one, and its withdrawal decides.
+    static func noteFork(_ cluster: inout EtcdCluster, lacking revision: Int64) {
+        guard var history = cluster.history, !history.wentBack, cluster.status.doubtedMembers.isEmpty,
+            cluster.status.backup?.log?.incarnation == cluster.acceptedIncarnation
+        else { return }
+        history.forkedRevision = revision
+        history.highestRevision = max(history.highestRevision, revision)
+        cluster.status.history = history
+    }
+
     /// Takes an accepted loss from the backups if the record does not know it, for example because it was created again.
     ///
     /// Otherwise the present changes would be added to the log of the lost history.

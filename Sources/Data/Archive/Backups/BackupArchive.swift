@@ -9,7 +9,7 @@ import Threads
 /// slow disk or network mount does not delay other work.
 public struct BackupArchive: Sendable {
     package let storage: any BackupStorage
-    private let scratch: String
+    let scratch: String
     private var keys: BackupKeyring? { trust.keys }
 
     /// What the objects must prove.
@@ -112,17 +112,18 @@ public struct BackupArchive: Sendable {
     ///
     /// - Throws: `ArchiveError` if the storage cannot be listed.
     package func precedents(of cluster: ClusterIncarnation, hint: Int64 = 0) async throws -> (
-        revisions: BackupManifest.Replaced, marks: [String], folder: FolderContents
+        revisions: BackupManifest.Replaced, marks: [String], folder: FolderContents, segments: SegmentIndex
     ) {
         try await BlockingTask.run {
             var newest = BackupManifest.Replaced()
             // One listing has the backups and the log, which can be long.
             let listing: BackupListing = try await list(
                 below: try cluster.key(), ListingScope(starts: hint..<Int64.max))
-            newest.log = listing.log(of: cluster).segments.end
-            if newest.log == nil, hint > 0 { newest.log = try await segments(of: cluster).end }
+            var last: SegmentIndex = listing.log(of: cluster).segments
+            if last.end == nil, hint > 0 { last = try await segments(of: cluster) }
+            newest.log = last.end
             newest.backups = listing.manifests.map(\.reached).max()
-            return (newest, listing.proof.marks[cluster] ?? [], FolderContents(of: cluster, in: listing))
+            return (newest, listing.proof.marks[cluster] ?? [], FolderContents(of: cluster, in: listing), last)
         }
     }
 

@@ -1,6 +1,5 @@
 public import Etcd
 public import Model
-import Synchronization
 import Threads
 import Transport
 
@@ -26,6 +25,8 @@ public struct ChangeLogRecorder: Sendable {
         public var care: MemberCare = MemberCare()
         /// A time at which no change after the first revision of `run` had happened; nil if none is known.
         public var knownAt: Timestamp?
+        /// Whether the members may have restarted between the last backup and the start of the recorder.
+        public var isResumed: Bool = false
 
         public init() {}
     }
@@ -98,9 +99,8 @@ public struct ChangeLogRecorder: Sendable {
         feed.poll.use(RevisionPoll.Settings(clusterID: clusterID, interval: options.interval))
         // A segment that cannot be read shows nothing about the members.
         let end: LogEnd? = try? await BlockingTask.run { try await LogEnd(of: log, at: revision) }
-        let (last, knownAt): (KeyValue?, Timestamp?) = (
-            end?.lastWrite, [end?.time, options.knownAt].compactMap(\.self).max()
-        )
+        let tail: StoredTail = end?.tail ?? StoredTail()
+        let knownAt: Timestamp? = [end?.time, options.knownAt].compactMap(\.self).max()
         let pending = PendingSegment(
             of: log.cluster, clusterID: clusterID, after: revision, knownAt: knownAt, limit: options.segmentSize,
             stamp: log.stamp, marks: log.marks)
@@ -117,7 +117,7 @@ public struct ChangeLogRecorder: Sendable {
                     try await pending.waitForRoom()
                 }
             }
-            group.addTask { try await store(pending, of: feed, behind: last, report) }
+            group.addTask { try await store(pending, of: feed, behind: tail, report) }
             defer { group.cancelAll() }
             try await group.next()
         }
@@ -137,7 +137,7 @@ public struct ChangeLogRecorder: Sendable {
                 remedy: "the log continues after the next backup")
         }
         // A segment that cannot be read shows nothing about the members.
-        if let last = try? await LogEnd(of: log, at: after).lastWrite { try await confirm(last) }
+        try await (try? await LogEnd(of: log, at: after))?.tail.require(at: members, of: log.cluster)
         let caughtUp: LogSegmentWriter.CatchUp = LogSegmentWriter.CatchUp(notBefore: notBefore)
         var writer: LogSegmentWriter = LogSegmentWriter(
             of: log.cluster, clusterID: clusterID, after: after, stamp: log.stamp, marks: log.marks)
@@ -165,13 +165,13 @@ public struct ChangeLogRecorder: Sendable {
     }
 
     private func store(
-        _ pending: PendingSegment, of feed: ChangeFeed, behind last: KeyValue?, _ report: @Sendable (Progress) -> Void
+        _ pending: PendingSegment, of feed: ChangeFeed, behind tail: StoredTail, _ report: @Sendable (Progress) -> Void
     ) async throws {
         var leases = LeaseNotes(care: options.care)
         var memberNotes: MemberNotes = MemberNotes()
         var leasesDue: ContinuousClock.Instant = .now
         var log = log
-        var last = last
+        var tail: StoredTail = tail
         var doubt: HistoryDoubt = HistoryDoubt()
         let start: Timestamp = .now
         var rest: Duration = options.interval
@@ -201,6 +201,13 @@ public struct ChangeLogRecorder: Sendable {
             guard let segment = ready else {
                 let through: Int64 = pending.through
                 if through == reached {
+                    // Another history can have reached the same revision.
+                    if doubt.isOpen,
+                        try await tail.confirm(at: members, preferring: answer?.member, of: log.cluster) != .unanswered,
+                        !tail.isEmpty
+                    {
+                        doubt.noteSettled()
+                    }
                     var idle: Progress = Progress(revision: through, time: time)
                     idle.isIdle = true
                     report(idle)
@@ -219,15 +226,22 @@ public struct ChangeLogRecorder: Sendable {
             }
             unstored.note(taken: segment)
             // If no member answers, these may be the last changes of the cluster, and they are stored at once.
-            if let answer, doubt.isOpen, let last, try await confirm(last, at: answer.member), segment.lastWrite != nil
-            {
-                doubt.noteConfirmed()
+            if let answer, doubt.isOpen {
+                if tail.isEmpty, options.isResumed || doubt.wasInterrupted {
+                    // The cluster has been idle since its backup, so only that shows its history.
+                    tail = await StoredTail.ofBackup(
+                        upTo: segment.name.after, of: log.cluster,
+                        in: BackupArchive(storage: log.storage, scratch: options.care.scratch, keys: log.keys))
+                }
+                let found: StoredTail.Answer = try await tail.confirm(
+                    at: members, preferring: answer.member, of: log.cluster)
+                if found == .confirmed, !tail.isEmpty, segment.tail.hasWrite { doubt.noteConfirmed() }
             }
             try await store(segment, in: &log) { problem in
                 report(Progress(revision: segment.name.after, time: segment.first ?? start, problem: problem))
             }
             unstored.note(stored: segment)
-            last = segment.lastWrite ?? last
+            tail = tail.followed(by: segment.tail)
             var progress: Progress = Progress(revision: segment.name.through, time: segment.covered ?? start)
             progress.lacksTimes = segment.lacksTimes
             if !segment.isComplete, Timestamp.now - progress.time > Self.longestSilentLag {
@@ -260,35 +274,6 @@ public struct ChangeLogRecorder: Sendable {
             }
             try await Task.sleep(for: pause)
         }
-    }
-
-    /// Checks that the members still have a write of the log at its revision.
-    ///
-    /// A cluster whose data was replaced by an older state keeps its ID, and its new revisions soon follow those in the
-    /// log.
-    ///
-    /// - Returns: false if no member could show that revision.
-    /// - Throws: `ArchiveError` with the code `incomplete` if they have another history.
-    @discardableResult
-    private func confirm(_ write: KeyValue, at preferred: EtcdClient? = nil) async throws(ArchiveError) -> Bool {
-        let isReplaced: Mutex<Bool> = Mutex(false)
-        let witness: EtcdClient? = await TimelyAnswer.first(of: members, preferring: preferred) { client in
-            do throws(EtcdError) {
-                let found: KeyValue? = try await client.get(
-                    write.key, revision: write.modRevision, isSerializable: true, timeout: RecorderPace.call)
-                guard found != write else { return client }
-                isReplaced.withLock { $0 = true }
-                return nil
-            } catch {
-                // A compacted revision, or a member that does not answer, shows nothing.
-                return nil
-            }
-        }
-        guard witness == nil, isReplaced.withLock({ $0 }) else { return witness != nil }
-        throw ArchiveError(
-            .incomplete, "the change log of \(log.cluster)",
-            "the cluster has another revision \(write.modRevision) now: its data was replaced by an older state",
-            remedy: "the log continues after the next backup")
     }
 
     private func foreign(_ id: ClusterID) -> ArchiveError {

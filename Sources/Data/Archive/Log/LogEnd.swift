@@ -3,8 +3,7 @@ import Model
 
 /// What a recorder needs to know about the part of a log that it continues.
 struct LogEnd {
-    /// The last write; nil if the last segments contain none.
-    private(set) var lastWrite: KeyValue?
+    private(set) var tail: StoredTail = StoredTail()
     /// A time at which no later change had happened; nil if the log shows none.
     private(set) var time: Timestamp?
 
@@ -12,11 +11,14 @@ struct LogEnd {
     ///
     /// - Throws: `ArchiveError` if a segment cannot be read.
     init(of log: ChangeLog, at revision: Int64) async throws {
-        let index: SegmentIndex = try await log.index(.segments(upTo: revision))
+        try await self.init(of: log, at: revision, among: try await log.index(.segments(upTo: revision)))
+    }
+
+    init(of log: ChangeLog, at revision: Int64, among index: SegmentIndex) async throws {
         let names: [LogSegmentName] = index.names
         var end: Int64 = revision
         // While a cluster is idle, leases may end, and some segments contain only deletions.
-        for _ in 0..<10 where lastWrite == nil {
+        for _ in 0..<10 where !tail.hasWrite {
             guard let name = names.last(where: { $0.through == end }), let object = index.object(of: name) else {
                 return
             }
@@ -25,10 +27,11 @@ struct LogEnd {
                 // More changes of the same catch-up may have happened before its time.
                 time = last.isCaughtUp && segment.time <= last.time ? last.notBefore : segment.time
             }
-            lastWrite =
-                segment.entries.reversed().lazy.compactMap { entry in
-                    entry.change.events.last { $0.kind == .put }?.keyValue
-                }.first
+            var earlier: StoredTail = StoredTail()
+            for event in segment.entries.lazy.flatMap(\.change.events) {
+                earlier.add(event.keyValue, isDeletion: event.kind != .put)
+            }
+            tail = earlier.followed(by: tail)
             end = name.after
         }
     }

@@ -15,19 +15,16 @@ final class PendingSegment: Sendable {
         var covered: Timestamp?
         /// Whether it has all changes that a member had when it was taken.
         var isComplete: Bool
-        /// A write near its end, as the members have it at that revision; nil if there is none.
-        var lastWrite: KeyValue?
+        var tail: StoredTail
         /// Whether it has changes that were caught up too late to know their times.
         var lacksTimes: Bool
     }
 
-    /// The largest value of a write that is kept.
-    private static let largestValue = 64 << 10
 
     private struct State {
         var writer: LogSegmentWriter
         var times: (first: Timestamp?, last: Timestamp)?
-        var lastWrite: KeyValue?
+        var tail: StoredTail = StoredTail()
         /// Whether a key with a lease was written since `takeLeaseUse`.
         var usesLease: Bool = false
         var endsCaughtUp: Bool = false
@@ -97,8 +94,8 @@ final class PendingSegment: Sendable {
                 if event.keyValue.lease != 0 { state.usesLease = true }
                 count += 1
                 // No later change of the batch can concern the same key.
-                let isLast = count == batch.eventCount && event.keyValue.value.count <= Self.largestValue
-                if isLast, event.kind == .put { state.lastWrite = KeyValue(event.keyValue) }
+                guard count == batch.eventCount else { return }
+                state.tail.add(KeyValue(event.keyValue), isDeletion: event.kind != .put)
             }
             state.writer.endRevision()
             state.times?.last = time
@@ -165,6 +162,6 @@ final class PendingSegment: Sendable {
         let (name, bytes) = ended.writer.finished(at: isComplete ? complete : times.last)
         return Ready(
             name: name, bytes: bytes, first: times.first, covered: ended.knownAt, isComplete: isComplete,
-            lastWrite: ended.lastWrite, lacksTimes: ended.lacksTimes)
+            tail: ended.tail, lacksTimes: ended.lacksTimes)
     }
 }
