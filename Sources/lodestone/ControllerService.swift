@@ -49,6 +49,8 @@ struct ControllerService {
 
         var selfBackup: SelfBackupKeeper? { fixedSelfBackup ?? placedSelfBackup?.keeper }
 
+        var known: KnownDirectories { KnownDirectories(in: data) }
+
         /// The directory of the changes that migrations record.
         var spoolDirectory: String { data + "/members/.migration" }
     }
@@ -141,7 +143,7 @@ struct ControllerService {
         metrics.addCollector { [basis] in basis.selfBackup?.metrics ?? [] }
         if election == nil { await basis.selfBackup?.successors.checkFirst() }
         try await BackupPipeline.clearScratch(data + "/scratch")
-        await prepareBackupDirectory(try backupDirectory(in: data))
+        await prepareBackupDirectory(try backupDirectory(in: data), basis.known)
         let services = try services(basis, store)
         let current = CurrentServices(services, keptFor: command.quarantineAge)
         if election == nil { try await prepare(services, store) }
@@ -197,11 +199,13 @@ struct ControllerService {
     }
 
     func archives(_ basis: Basis) throws -> BackupArchives {
-        BackupArchives(
+        var archives: BackupArchives = BackupArchives(
             defaultDirectory: try backupDirectory(in: basis.data), scratchDirectory: basis.data + "/scratch",
             writer: "lodestone \(Version.current)", engine: basis.engine,
             grants: command.storages.grants(environment: session.environment, engine: basis.engine),
             directories: basis.directories)
+        archives.known = basis.known
+        return archives
     }
 
     func services(_ basis: Basis, _ store: RecordStore) throws -> ControllerAssembly {
@@ -229,10 +233,10 @@ struct ControllerService {
     }
 
     /// Creates the default directory for backups; the members must start also if its disk is read-only, away or hangs.
-    private func prepareBackupDirectory(_ path: String) async {
+    private func prepareBackupDirectory(_ path: String, _ known: KnownDirectories) async {
         await Patience.wait(atMost: .seconds(5)) { [logger] in
             do {
-                _ = try await BlockingTask.run { try Self.directory(path) }
+                try await BlockingTask.run { if !known.hasVanished(path) { _ = try Self.directory(path) } }
             } catch {
                 logger.warning("Backups into the default directory will fail", ["error": .text("\(error)")])
             }

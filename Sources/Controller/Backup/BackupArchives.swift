@@ -1,4 +1,4 @@
-import Archive
+public import Archive
 import Etcd
 import Model
 import Plans
@@ -20,6 +20,8 @@ public struct BackupArchives: Sendable {
     let grants: StorageGrants
     /// Which directories the other controllers have too.
     let directories: SharedDirectories
+    /// The directories that must not vanish; nil if none is remembered.
+    public var known: KnownDirectories?
     /// The turns of change logs that are merged.
     let mergeTurns: Limiter = Limiter(limit: 4)
     /// Whose the folders of Imported clusters are, and the turns in which `FolderGuard` finds that out.
@@ -78,7 +80,7 @@ public struct BackupArchives: Sendable {
             bucket.recall = recall
             place = .s3(bucket)
         }
-        return try place.open(staging: scratchDirectory + "/s3", engine: engine)
+        return try place.open(staging: scratchDirectory + "/s3", engine: engine).guarded(by: known)
     }
 
     /// The backups in the storage that the settings name; `secrets` are those of the record with the settings.

@@ -1,3 +1,4 @@
+public import Archive
 import ControllerRuntime
 public import Model
 import Hosts
@@ -55,8 +56,8 @@ public final class SharedDirectories: Sendable {
         for cluster in changed { wakeups?.wake(cluster) }
     }
 
-    /// Reads the marks of all directories in use; the leader creates missing ones.
-    public func read() async {
+    /// Reads the marks of all directories in use; the leader creates missing ones, but not below a missing mount.
+    public func read(known: KnownDirectories? = nil) async {
         let (paths, leads) = state.withLock { state in
             state.wanted = state.wanted.filter { .now - $0.value < Self.memory }
             return (Array(state.wanted.keys), state.term != nil)
@@ -66,7 +67,7 @@ public final class SharedDirectories: Sendable {
         let marks = try? await BlockingTask.run {
             paths.reduce(into: [String: String]()) { marks, path in
                 let mark = DirectoryMark(in: path)
-                if leads { mark.create() }
+                if leads, known?.hasVanished(path) != true { mark.create() }
                 marks[path] = mark.text
             }
         }

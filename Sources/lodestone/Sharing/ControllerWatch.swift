@@ -53,7 +53,7 @@ final class ControllerWatch: Sendable {
         await withDiscardingTaskGroup { group in
             // Each check can wait for seconds, and must not delay the others.
             group.addTask { await self.follow(stepDown) }
-            group.addTask { await Self.repeating { _ in await self.basis.directories.read() } }
+            group.addTask { await Self.repeating { _ in await self.basis.directories.read(known: self.basis.known) } }
             group.addTask {
                 let reach = HostReach(store: self.basis.store, engine: self.basis.engine)
                 await Self.repeating { round in

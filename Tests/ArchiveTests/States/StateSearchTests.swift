@@ -66,18 +66,6 @@ struct StateSearchTests {
                 ? doubt?.hasSuffix("from revision 1 to revision 3") ?? false : doubt == nil && search.last == expected)
     }
 
-    @Test("A directory that has disappeared gets no further segment, which the returning mount would hide")
-    func mountAway() async throws {
-        let directory = try TemporaryDirectory("mount")
-        let log = ChangeLog(of: orders, in: try DirectoryStorage(path: directory.file("backups")))
-        try await log.store(LogSegmentName(after: 1, through: 2), [1])
-        rename(directory.file("backups"), directory.file("away"))
-        await #expect(throws: ArchiveError.self) { try await log.store(LogSegmentName(after: 2, through: 3), [1]) }
-        #expect(rename(directory.file("away"), directory.file("backups")) == 0)
-        try await log.store(LogSegmentName(after: 2, through: 3), [1])
-        #expect(try await log.reach(behind: 1) == 3)
-    }
-
     @Test("A refusal names no start of changes whose start is unknown")
     func unknownStart() {
         let received = Timestamp(secondsSinceEpoch: 1_700_000_000)

@@ -10,7 +10,7 @@ protocol ReplacingStorage: BackupStorage {
 
 extension DirectoryStorage: ReplacingStorage {
     func replace(_ key: ObjectKey, with bytes: [UInt8]) async throws {
-        let file: StagingFile = try StagingFile.create(for: key, below: path, owner: owner)
+        let file: StagingFile = try draft(of: key)
         defer { file.discard() }
         try file.append(bytes)
         try file.synchronize()

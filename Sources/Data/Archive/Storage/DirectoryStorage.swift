@@ -10,7 +10,7 @@ public struct DirectoryStorage: BackupStorage {
     /// The absolute path of the directory, without a slash at its end.
     public let path: String
     let owner: String
-    private let hasLog: SharedFlag = SharedFlag()
+    var known: KnownDirectories?
 
     /// The age after which an unchanged staging file of another writer is a leftover.
     static let foreignLeftoverAge: Duration = .seconds(3600)
@@ -41,9 +41,16 @@ public struct DirectoryStorage: BackupStorage {
     /// - Throws: `ArchiveError`.
     public func stage(_ key: ObjectKey) async throws -> StagingFile {
         guard access(file(of: key), F_OK) != 0 else { throw alreadyThere(key) }
-        try requirePlace(of: key)
+        return try draft(of: key)
+    }
+
+    func draft(of key: ObjectKey) throws(ArchiveError) -> StagingFile {
+        try known?.require(path)
         return try StagingFile.create(for: key, below: path, owner: owner)
     }
+
+    /// Notes that the directory has objects of this controller, which an earlier release may have stored.
+    package func remember() { known?.remember(path) }
 
     /// Gives a staging file its final name, unless the name is already in use.
     ///
@@ -70,20 +77,9 @@ public struct DirectoryStorage: BackupStorage {
             LinkGuard.unlink(target)
             throw error
         }
-        if key.directory.last == ChangeLog.place { hasLog.set() }
+        // A trial leaves nothing that could vanish.
+        if key.directory.last != StorageTrial.place { remember() }
         return StoredObject(key: key, byteCount: file.byteCount, modified: .now)
-    }
-
-    /// Refuses a further segment of a change log if the directory with its backups has disappeared.
-    ///
-    /// A mount may be away. A segment in a new directory below the mount point would be hidden when the mount returns.
-    private func requirePlace(of key: ObjectKey) throws(ArchiveError) {
-        guard hasLog.isSet, key.directory.last == ChangeLog.place else { return }
-        let place: String = ([path] + key.directory.dropLast()).joined(separator: "/")
-        guard access(place, F_OK) != 0, errno == ENOENT else { return }
-        throw ArchiveError(
-            .storageUnavailable, place, "the directory has disappeared",
-            remedy: "mount it again; if it was deleted, the next backup creates it")
     }
 
     /// The bytes of a file.
@@ -101,7 +97,9 @@ public struct DirectoryStorage: BackupStorage {
         var objects: [StoredObject] = []
         for file in try FileTree.files(below: root) {
             // Files with names that are not valid keys belong to other programs and are ignored.
-            guard let key = try? ObjectKey(prefix.components + file.components) else { continue }
+            guard let key = try? ObjectKey(prefix.components + file.components),
+                key.components.last != KnownDirectories.mark
+            else { continue }
             objects.append(
                 StoredObject(
                     key: key, byteCount: file.byteCount,

@@ -4,12 +4,14 @@ import Threads
 
 /// Proves that a storage takes backups: it stores a few random bytes, lists them and reads them back.
 package enum StorageTrial {
+    static let place: String = "_trial"
+
     /// Uses the folder of a cluster, because the credentials may be limited to it.
     ///
     /// - Throws: `ArchiveError`.
     package static func run(in storage: any BackupStorage, below folder: [String], mayDelete: Bool) async throws {
         let text: String = Hex.encode(RandomBytes.make(count: 8))
-        let prefix: ObjectKey = try ObjectKey(folder + ["_trial"])
+        let prefix: ObjectKey = try ObjectKey(folder + [place])
         let key: ObjectKey = try prefix.appending(text)
         try await BlockingTask.run {
             try await FormWriter.store(Array(text.utf8), as: key, in: storage, form: StoredForm())

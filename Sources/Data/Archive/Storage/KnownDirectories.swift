@@ -1,0 +1,61 @@
+import Crypto
+import Glibc
+import Model
+import System
+
+/// Remembers the directories in which a controller has stored objects, so that it notices when one has vanished.
+///
+/// A missing mount leaves an empty directory, or none. Objects that are written there fill the controller's own disk,
+/// and the next mount hides them. So each directory gets a mark, and the controller keeps a note that it has one. The
+/// notes are files of one machine, because each machine has its own mounts. All functions can block.
+public struct KnownDirectories: Sendable {
+    /// The name of the mark; it is not hidden, so that it moves and vanishes with the objects.
+    static let mark: String = "lodestone-storage.txt"
+    private static let text: String = "Lodestone writes here only while this file exists. It shows a missing mount.\n"
+
+    private let notes: String
+
+    /// Uses the notes in the data directory of a controller.
+    public init(in data: String) { notes = data + "/known-directories" }
+
+    /// Whether a directory has had its mark, and lacks it now.
+    public func hasVanished(_ directory: String) -> Bool {
+        access(note(of: directory), F_OK) == 0 && access("\(directory)/\(Self.mark)", F_OK) != 0 && errno == ENOENT
+    }
+
+    /// - Throws: `ArchiveError` if the directory has vanished.
+    func require(_ directory: String) throws(ArchiveError) {
+        guard hasVanished(directory) else { return }
+        let mark: String = "\(directory)/\(Self.mark)"
+        let create: ShellCommand = "install -d -o \(geteuid()) -m 700 \(directory)"
+        let touch: ShellCommand = "touch \(mark)"
+        throw ArchiveError(
+            .misconfigured, "directory \(directory)",
+            "its former content has vanished, as under a missing mount, so nothing is written there",
+            remedy: "mount it again. If you have emptied or replaced it, run \(create) and \(touch) on the "
+                + "controller's machine")
+    }
+
+    /// Marks a directory that has objects; after a failure, the next object repeats that.
+    func remember(_ directory: String) {
+        guard access(note(of: directory), F_OK) != 0 else { return }
+        let mark: String = "\(directory)/\(Self.mark)"
+        if access(mark, F_OK) != 0 { try? File.replace(mark, with: Array(Self.text.utf8)) }
+        guard access(mark, F_OK) == 0 else { return }
+        try? FileTree.makeDirectories(notes)
+        try? File.replace(note(of: directory), with: Array("\(directory)\n".utf8))
+    }
+
+    private func note(of directory: String) -> String {
+        "\(notes)/\(Hex.encode(SHA256.hash(directory.split(separator: "/").joined(separator: "/")).prefix(16)))"
+    }
+}
+
+extension BackupStorage {
+    /// The same storage; if it is a directory, it takes no objects once it has vanished.
+    public func guarded(by known: KnownDirectories?) -> any BackupStorage {
+        guard var directory = self as? DirectoryStorage else { return self }
+        directory.known = known
+        return directory
+    }
+}
