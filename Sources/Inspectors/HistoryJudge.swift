@@ -44,7 +44,9 @@ public struct HistoryJudge {
         let (metadata, name) = (cluster.metadata, cluster.metadata.name)
         let seen = history.seenTime.map { ", seen at \($0)" } ?? ""
         let loss: String =
-            history.lowerRevision.map { "its revision went back to \($0) from at least \(history.highestRevision)\(seen)" }
+            history.lowerRevision.map {
+                "its revision went back to \($0) from at least \(history.highestRevision)\(seen)"
+            }
             ?? "it does not continue its stored history, and lacks the change of revision \(history.forkedRevision ?? 0)"
         let accept = metadata.command("accept \(name) --lost-revision \(history.highestRevision)")
         let restore = metadata.command("restore \(name)-restored --source-cluster \(name) --latest")

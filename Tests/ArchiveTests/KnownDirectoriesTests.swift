@@ -19,7 +19,8 @@ struct KnownDirectoriesTests {
         try await FormWriter.store([1], as: try ObjectKey(["default", name]), in: try storage(), form: StoredForm())
     }
 
-    @Test("Nothing is written below a missing mount, and all continues when it returns", arguments: ["mnt", "mnt/vault"])
+    @Test(
+        "Nothing is written below a missing mount, and all continues when it returns", arguments: ["mnt", "mnt/vault"])
     func missingMount(point: String) async throws {
         try await store("first")
         try File.move(directory.file(point), to: directory.file("away"))

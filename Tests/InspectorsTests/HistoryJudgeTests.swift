@@ -56,6 +56,20 @@ struct HistoryJudgeTests {
         #expect(Self.findings(Self.cluster(), seen).map(\.severity) == (lower == nil ? [] : [.critical]))
     }
 
+    @Test("A fork is critical at any revision, and holds the former backups until a user accepts it")
+    func fork() {
+        var cluster = Self.cluster()
+        cluster.status.history?.forkedRevision = 98
+        let seen = Self.observation([120])
+        cluster.status.history = HistoryJudge(seen, of: cluster).history
+        let findings = Self.findings(cluster, seen)
+        #expect(findings.map(\.severity) == [.critical] && findings[0].message.contains("change of revision 98"))
+        #expect(cluster.backupIncarnation == "7-unaccepted")
+        cluster.metadata.annotations[EtcdCluster.acceptedLoss] = "100"
+        cluster.status.history = HistoryJudge(seen, of: cluster).history
+        #expect(Self.findings(cluster, seen).isEmpty && cluster.backupIncarnation == "7-accepted-1010")
+    }
+
     @Test("A history that a person gives up ends its incarnation once, also without a lower revision")
     func givenUp() {
         var cluster = Self.cluster()

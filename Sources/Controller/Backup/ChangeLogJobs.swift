@@ -165,7 +165,7 @@ struct ChangeLogRecording: Job {
         guard end <= present else {
             // The first attempt reports the gap at once.
             if known == nil { try await handle.clock.sleep(for: Self.conflictDelay) }
-            throw ArchiveError.otherHistory(
+            throw StoredTail.otherHistory(
                 of: id, lacking: end, "it reaches revision \(end), which the cluster does not have")
         }
         var after: Int64 = course.origin.withLock { origin in
@@ -235,7 +235,8 @@ struct ChangeLogRecording: Job {
         // After a gap, the next backup waits for the first progress.
         if known == nil { options.interval = min(options.interval, .seconds(5)) }
         if known != nil, let status = cluster.status.backup {
-            options.isResumed = status.log?.time != nil || Timestamp.now - (status.lastSuccessTime ?? .now) > .seconds(60)
+            options.isResumed =
+                status.log?.time != nil || Timestamp.now - (status.lastSuccessTime ?? .now) > .seconds(60)
         }
         // Changes that are caught up happened after the time in the status, unless the log has lost some since.
         if let status = cluster.status.backup?.log, status.revision ?? .max <= revision {

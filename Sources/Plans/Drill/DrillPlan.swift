@@ -32,7 +32,8 @@ package struct DrillPlan {
         switch last.verdict {
         case .passed where last.lapse != nil:
             let empty: Int = status.history.prefix { $0.lapse != nil && $0.keys == 0 }.count
-            return empty > 1 ? min(end + Self.repetitions.delay(afterFailures: empty - 1), next(after: end, by: policy)) : now
+            return empty > 1
+                ? min(end + Self.repetitions.delay(afterFailures: empty - 1), next(after: end, by: policy)) : now
         case .passed: return status.proof == nil ? now : next(after: end, by: policy)
         case .failed:
             // A newer backup may be good; it is tried at once, without waiting for the schedule.

@@ -137,7 +137,8 @@ package struct DrillStep {
         let latest: DrillSource? = DrillSource.next(of: cluster, among: good)
         // The latest state of each storage matters most, and comes first.
         guard request == nil, status.proof?.verdict == .passed, status.history.first?.lapse == nil,
-            status.history.contains(where: { $0.verdict == .passed && $0.lapse == nil && $0.subject == latest?.subject })
+            status.history.contains(where: { $0.verdict == .passed && $0.lapse == nil && $0.subject == latest?.subject }
+            )
         else { return try begin(latest, request) }
         return try begin(latest?.drawn(of: cluster, among: all, seed: "\(cluster.metadata.uid) \(now)"), request)
     }

@@ -52,7 +52,8 @@ struct SelfBackupOptions: Sendable {
             granted.rcloneConfiguration = grants.rcloneConfiguration
             granted.encryptions = grants.encryptions
             return try granted.storage(
-                at: location, scratch: basis.data + "/scratch/self-staging", basis.engine, in: service.session).guarded(by: basis.known)
+                at: location, scratch: basis.data + "/scratch/self-staging", basis.engine, in: service.session
+            ).guarded(by: basis.known)
         }
         let successors: SuccessorWatch = SuccessorWatch(
             storage: storage, interval: checkInterval, data: basis.data, term: term, logger: service.logger,

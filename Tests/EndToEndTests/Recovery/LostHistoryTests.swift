@@ -14,6 +14,47 @@ struct LostHistoryTests {
         }
     }
 
+    @Test("Another history with a higher revision is critical too, and no backup of it becomes the latest")
+    func fork() async throws {
+        try await withRealEtcd { etcd in
+            try await ControllerFixture.run { fixture, controller in
+                try await SteadyWriter.fill(etcd.endpoints[0], ["former/1", "former/2"])
+                try await fixture.apply(
+                    """
+                    apiVersion: lodestone.dev/v1alpha1
+                    kind: EtcdCluster
+                    metadata: {name: cp}
+                    spec:
+                      provider: Imported
+                      endpoints: ["\(etcd.endpoints[0])"]
+                      backup: {interval: 1h, retention: {keepLast: 1}, log: {interval: 1s}}
+                    """)
+                try await fixture.wait(for: EtcdCluster.self, "cp", until: "has a log") {
+                    $0.status.backup?.log?.revision == 3
+                }
+                controller.signal(SIGKILL)
+                try await controller.waitForExit()
+                try await etcd.kill(0)
+                try #require(rename(etcd.members[0].dataDirectory, "\(etcd.scratchDirectory)/gone") == 0)
+                try await etcd.restart(0)
+                try await SteadyWriter.fill(etcd.endpoints[0], (0..<5).map { "new/\($0)" })
+                controller = try await fixture.start()
+                try await fixture.waitUntilReady()
+                // It fails or is stored apart, depending on whether the log has noticed the fork.
+                _ = try await fixture.lodestone("backup", "cp", "--name", "other")
+                try await eventually("the report is critical", timeout: .seconds(60)) {
+                    try await fixture.succeed("report", "-o", "json").contains("does not continue its stored history")
+                }
+                try await fixture.succeed("restore", "back", "--source-cluster", "cp", "--latest", "--size", "1")
+                #expect(try await fixture.record(EtcdCluster.self, "back")?.status.restore?.keys == 2)
+                try await fixture.succeed("accept", "cp")
+                try await fixture.wait(for: EtcdCluster.self, "cp", until: "records the present data") {
+                    $0.status.backup?.log?.revision == 6 && $0.status.phase == .running
+                }
+            }
+        }
+    }
+
     private static func loseData(of etcd: RealEtcd, _ fixture: ControllerFixture) async throws {
         @discardableResult
         func wait(_ what: String, _ isMet: (EtcdCluster) async throws -> Bool) async throws -> EtcdCluster {

@@ -111,7 +111,8 @@ struct EarlierComparisonTests {
         EarlierComparison.carry(try #require(EarlierComparison.recorded(judge(earlier).evidence, of: now)), into: &now)
         #expect(judge(now).verdict == .consistent && judge(earlier).message.hasPrefix("3 members agree at"))
         let time = try #require(earlier.comparedAt)
-        #expect(judge(now).message.hasPrefix("the values of 3 members were last compared at \(time), and were equal at"))
+        #expect(
+            judge(now).message.hasPrefix("the values of 3 members were last compared at \(time), and were equal at"))
         #expect(judge(now).message.contains("evidence: \(source.rawValue)"))
         #expect(judge(now).evidence.allSatisfy { $0.figures["comparedAt"] == earlier.comparedAt?.description })
     }

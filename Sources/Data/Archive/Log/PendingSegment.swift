@@ -20,7 +20,6 @@ final class PendingSegment: Sendable {
         var lacksTimes: Bool
     }
 
-
     private struct State {
         var writer: LogSegmentWriter
         var times: (first: Timestamp?, last: Timestamp)?

@@ -112,7 +112,7 @@ package struct StoredTail: Sendable {
                 }
             }
             if first != .confirmed, isReplaced.withLock({ $0 }) {
-                throw ArchiveError.otherHistory(
+                throw Self.otherHistory(
                     of: cluster, lacking: change.modRevision,
                     "the cluster has another revision \(change.modRevision) now")
             }
@@ -126,9 +126,7 @@ package struct StoredTail: Sendable {
         if pair.value.count > largestValue { pair.value = [] }
         return pair
     }
-}
 
-extension ArchiveError {
     /// The error for a cluster that lacks a stored change; `evidence` is a clause.
     package static func otherHistory(of cluster: ClusterIncarnation, lacking revision: Int64, _ evidence: String)
         -> ArchiveError
