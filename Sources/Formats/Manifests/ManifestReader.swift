@@ -162,7 +162,7 @@ public struct ManifestReader {
         }
         let normalised: Value
         do throws(InvalidRecord) {
-            normalised = try kind.normalised(document)
+            normalised = try kind.normalised(kind.resolved(document, replacing: .none).document)
         } catch {
             let record = Manifest.displayName(kind: kind.kind.name, source: root)
             problems += error.problems.map {

@@ -13,15 +13,16 @@ public struct BackupCopy: Structure {
         Field(
             "retention", \.retention,
             "How many backups the copy keeps; as many as the first storage if not given. A backup made on demand is "
-                + "kept as long as its EtcdBackup exists, and then counts like a scheduled one."),
+                + "kept as long as its EtcdBackup exists, and then counts like a scheduled one.",
+            .protects(example: "daily: 0")),
     ]
 
     /// Checks the copies of a policy, of which each needs a name and a place of its own.
     static func problems(of policy: BackupPolicy, at path: FieldPath) -> [FieldProblem] {
         var problems: [FieldProblem] = []
-        for (index, copy) in policy.copies.enumerated() {
+        for case (let index, let copy?) in policy.listedCopies.map(\.wrappedValue).enumerated() {
             let field: FieldPath = path.appending(index)
-            let earlier: ArraySlice<BackupCopy> = policy.copies[..<index]
+            let earlier: [BackupCopy] = policy.listedCopies[..<index].compactMap(\.wrappedValue)
             func reject(_ name: String, _ message: String) {
                 problems.append(FieldProblem(field.appending(name), .invalid, message))
             }
@@ -46,8 +47,10 @@ extension BackupPolicy {
     /// The first storage and those of the copies, with their fields in a cluster.
     package var storages: [(field: FieldPath, storage: BackupStorageSpec)] {
         [("spec.backup.storage", storage)]
-            + copies.enumerated().map {
-                (FieldPath("spec.backup.copies").appending($0).appending("storage"), $1.storage)
+            + listedCopies.enumerated().compactMap { index, copy in
+                copy.wrappedValue.map {
+                    (FieldPath("spec.backup.copies").appending(index).appending("storage"), $0.storage)
+                }
             }
     }
 }

@@ -8,6 +8,6 @@ public struct BackupEncryption: Structure {
         Field(
             "secretRef", \.secretRef,
             "A Secret with keys of 32 bytes each; its entry \"current\" names the key for new backups.",
-            required: true)
+            required: true, .protects())
     ]
 }

@@ -13,6 +13,9 @@ public struct BackupRetention: Structure {
 
     public init() {}
 
+    /// What a new cluster keeps: a day of hourly backups, and a week of daily ones.
+    package static let safeCounts: (keepLast: Int, daily: Int) = (keepLast: 24, daily: 7)
+
     /// About how long it keeps the oldest backup that a policy makes.
     package func longestStay(under policy: BackupPolicy, at now: Timestamp) -> Duration {
         let line: CronLine? = policy.schedule.flatMap { try? CronLine($0) }
@@ -26,13 +29,24 @@ public struct BackupRetention: Structure {
     }
 
     public static let fields: [Field<BackupRetention>] = [
-        Field("keepLast", \.keepLast, "How many of the newest good backups to keep.", .range(1...100_000)),
-        Field("hourly", \.hourly, "For how many hours to keep the last backup of each, in UTC.", .range(0...100_000)),
-        Field("daily", \.daily, "For how many days to keep the last backup of each, in UTC.", .range(0...100_000)),
         Field(
-            "weekly", \.weekly, "For how many weeks, from Monday, to keep the last backup of each.", .range(0...100_000)
+            "keepLast", \.keepLast, "How many of the newest good backups to keep; at first 24.", .range(1...100_000),
+            .protects(safe: safeCounts.keepLast.encoded, lowering: 1)),
+        Field(
+            "hourly", \.hourly, "For how many hours to keep the last backup of each, in UTC.", .range(0...100_000),
+            .protects(lowering: 0)),
+        Field(
+            "daily", \.daily, "For how many days to keep the last backup of each, in UTC; at first 7.",
+            .range(0...100_000), .protects(safe: safeCounts.daily.encoded, lowering: 0)),
+        Field(
+            "weekly", \.weekly, "For how many weeks, from Monday, to keep the last backup of each.",
+            .range(0...100_000), .protects(lowering: 0)
         ),
-        Field("monthly", \.monthly, "For how many months to keep the last backup of each.", .range(0...100_000)),
-        Field("yearly", \.yearly, "For how many years to keep the last backup of each.", .range(0...100_000)),
+        Field(
+            "monthly", \.monthly, "For how many months to keep the last backup of each.", .range(0...100_000),
+            .protects(lowering: 0)),
+        Field(
+            "yearly", \.yearly, "For how many years to keep the last backup of each.", .range(0...100_000),
+            .protects(lowering: 0)),
     ]
 }

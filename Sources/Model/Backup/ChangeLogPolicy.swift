@@ -25,8 +25,8 @@ public struct ChangeLogPolicy: Structure {
     public static let fields: [Field<ChangeLogPolicy>] = [
         Field(
             "interval", \.interval,
-            "How often changes are stored. Changes of the last interval are lost if all members are lost.",
-            .between(.seconds(1), .seconds(3600))),
+            "How often changes are stored. Changes of the last interval are lost if all members are lost. It is 5s at first.",
+            .between(.seconds(1), .seconds(3600)), .protects()),
         Field(
             "retention", \.retention,
             "How far back any time can be restored. Without it, all changes since the oldest backup are kept.",

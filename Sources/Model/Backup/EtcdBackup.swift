@@ -75,7 +75,7 @@ public struct EtcdBackupSpec: Structure {
     /// The compression of the stored data; that of the cluster's backups if not given.
     public var compression: BackupCompression?
     /// The encryption of the stored data; that of the cluster's backups if not given.
-    public var encryption: BackupEncryption?
+    @Declinable public var encryption: BackupEncryption?
     public var deletionPolicy = DeletionPolicy.retain
 
     public init() {}
@@ -87,7 +87,9 @@ public struct EtcdBackupSpec: Structure {
             "compression", \.compression,
             "The compression of the stored data: zstd or none; that of the cluster's backups if not given."),
         Field(
-            "encryption", \.encryption, "The encryption of the stored data; that of the cluster's backups if not given."
+            "encryption", \._encryption,
+            "The encryption of the stored data; that of the cluster's backups if not given. If the cluster has no key, "
+                + "a further storage outside the controller's own directory needs one here, or enabled: false."
         ),
         Field(
             "deletionPolicy", \.deletionPolicy,
@@ -243,57 +245,77 @@ public struct BackupPolicy: Structure {
     public var storage = BackupStorageSpec()
     public var compression = BackupCompression.zstd
     /// The encryption of the stored data; if nil, everyone with access to the storage can read it.
-    public var encryption: BackupEncryption?
+    @Declinable public var encryption: BackupEncryption?
+    /// The name of the key of which the owner has a copy on another machine.
+    public var copiedKey: String?
     public var retention = BackupRetention()
-    public var copies: [BackupCopy] = []
+    /// The copies as the document lists them, with those that are declined.
+    var listedCopies: [Declinable<BackupCopy>] = []
     /// The change log; if given, every change between backups is stored.
-    public var log: ChangeLogPolicy?
-    public var drill: DrillPolicy?
-    public var nodeFiles: NodeFilePolicy?
+    @Declinable public var log: ChangeLogPolicy?
+    @Declinable public var drill: DrillPolicy?
+    @Declinable public var nodeFiles: NodeFilePolicy?
     public var suspend = false
 
     public init() {}
 
+    public var copies: [BackupCopy] {
+        get { listedCopies.compactMap(\.wrappedValue) }
+        set { listedCopies = newValue.map { Declinable($0) } }
+    }
+
+    /// The interval between the backups of a new cluster.
+    package static let safeInterval: Duration = .seconds(3600)
+
     public static let fields: [Field<BackupPolicy>] = [
         Field(
-            "interval", \.interval, "The interval between backups, counted from the newest good backup.",
-            .between(.seconds(10), .seconds(366 * 86400))),
-        Field("schedule", \.schedule, "The times of backups, as a cron line of five fields in UTC."),
+            "interval", \.interval, "The interval between backups, counted from the newest good backup; at first 1h.",
+            .between(.seconds(10), .seconds(366 * 86400)), .protects(safe: safeInterval.encoded, unless: "schedule")),
+        Field(
+            "schedule", \.schedule, "The times of backups, as a cron line of five fields in UTC.",
+            .protects(unless: "interval")),
         Field(
             "jitter", \.jitter,
             "The longest delay of a scheduled backup. Each cluster always has the same delay, so that backups of many "
                 + "clusters do not start at the same time.",
             .between(.zero, .seconds(86400))),
-        Field("storage", \.storage, "Where backups are stored."),
+        Field("storage", \.storage, "Where backups are stored.", .protects(lowering: BackupStorageSpec().encoded)),
         Field("compression", \.compression, "The compression of the stored data: zstd or none."),
         Field(
-            "encryption", \.encryption,
-            "The encryption of the stored data. If not given, everyone with access to the storage can read it."),
+            "encryption", \._encryption,
+            "The encryption of the stored data. A storage or a copy outside the controller's own directory needs a "
+                + "key, or enabled: false; then everyone with access to the storage can read the data.", .protects()),
+        Field(
+            "copiedKey", \.copiedKey,
+            "The name of the current key, with which you confirm that you have a copy of it on another machine. Until "
+                + "then, the report warns (BackupKeyNotCopied).", .protects()),
         Field(
             "retention", \.retention,
             "How many backups are kept. The newest good backup, the one with the highest revision and those made "
                 + "on demand are always kept. Backups in a former storage count too. Segments of the change log that "
-                + "no backup needs are removed."),
+                + "no backup needs are removed.", .protects(safe: [:], example: "daily: 0")),
         Field(
-            "copies", \.copies,
+            "copies", \.listedCopies,
             "Further storages. Each gets the backups and the change log from the first storage, with the same bytes. "
-                + "Restores and reads of the past fall back to them, and trial restores take turns among them.",
-            .atMost(8)),
+                + "Restores and reads of the past fall back to them, and trial restores take turns among them. "
+                + "To end a copy, list it with its name and enabled: false; an empty list ends all.",
+            .atMost(8), .protects(lowering: [], eachBy: "name")),
         Field(
-            "log", \.log,
-            "The change log. If given, every change between backups is stored, so that any point in time can be "
-                + "restored."
+            "log", \._log,
+            "The change log, which stores every change between backups, so that any point in time can be restored. "
+                + "If it is not given, a new policy gets one that reaches as far back as its daily backups.",
+            .protects(safe: [:])
         ),
         Field(
-            "drill", \.drill,
+            "drill", \._drill,
             "When trial restores are made. The first one restores the latest state as soon as a good backup exists; "
                 + "later ones draw a point from all that can be restored. One runs at a time in the whole fleet. "
                 + "A passed one is valid for two intervals, or 30 "
-                + "days without a schedule; then the report warns (DrillOverdue)."),
+                + "days without a schedule; then the report warns (DrillOverdue).", .protects(safe: [:])),
         Field(
-            "nodeFiles", \.nodeFiles,
+            "nodeFiles", \._nodeFiles,
             "The certificate authorities, keys, encryption configuration and token of Kubernetes' control-plane nodes. "
-                + "If given, each backup contains them. This needs encryption."),
+                + "If given, each backup contains them. This needs encryption.", .protects()),
         Field("suspend", \.suspend, "Whether scheduled backups are suspended."),
     ]
 

@@ -8,6 +8,6 @@ public struct NodeFilePolicy: Structure {
         Field(
             "secretRef", \.secretRef,
             "The Secret that \"lodestone import --keep-node-files\" writes, with one entry for each node.",
-            required: true)
+            required: true, .protects())
     ]
 }

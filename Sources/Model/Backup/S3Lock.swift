@@ -16,9 +16,9 @@ public struct S3Lock: Structure {
         Field(
             "mode", \.mode,
             "Governance, which users with the permission s3:BypassGovernanceRetention can remove, or Compliance, "
-                + "which no user can remove."),
+                + "which no user can remove. A new lock has Governance.", .protects(lowering: Mode.governance.encoded)),
         Field(
             "duration", \.duration, "How long each object is locked after it is written, such as \"168h\".",
-            required: true, .between(.seconds(10), .seconds(3660 * 86_400))),
+            required: true, .between(.seconds(10), .seconds(3660 * 86_400)), .protects()),
     ]
 }

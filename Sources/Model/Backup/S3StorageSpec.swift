@@ -16,7 +16,7 @@ public struct S3StorageSpec: Structure {
     public var proxy: String?
     public var caSecretRef: LocalReference?
     public var allowInsecure = false
-    public var lock: S3Lock?
+    @Declinable public var lock: S3Lock?
     /// Optional, so that records without it are stored as earlier releases read them.
     public var appendOnly: Bool?
 
@@ -55,13 +55,14 @@ public struct S3StorageSpec: Structure {
                 + "network."
         ),
         Field(
-            "lock", \.lock,
+            "lock", \._lock,
             "The object lock for new backups and segments of the change log; the bucket must have object lock "
-                + "enabled. If not given, the default retention of the bucket applies."),
+                + "enabled. If not given, the default retention of the bucket applies.", .protects()),
         Field(
             "appendOnly", \.appendOnly,
             "Whether the controller never deletes objects, as for credentials that cannot delete. Retention then "
-                + "removes only the records, and a lifecycle rule of the bucket must remove the objects."),
+                + "removes only the records, and a lifecycle rule of the bucket must remove the objects.",
+            .protects(lowering: false)),
     ]
 
     /// The style of requests; each record has the default `pathStyle: true` written out, so that is no choice of a user.

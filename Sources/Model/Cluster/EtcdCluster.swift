@@ -123,8 +123,8 @@ public struct EtcdClusterSpec: Structure {
     public var endpointMap: [EndpointMapping] = []
     /// URLs at which the members serve `/metrics`, if their client ports do not; Imported only.
     public var metricsURLs: [String] = []
-    public var tls: ClusterTLS?
-    public var auth: ClusterAuth?
+    @Declinable public var tls: ClusterTLS?
+    @Declinable public var auth: ClusterAuth?
     /// How much data the members keep, and where; Local only.
     public var storage = ClusterStorage()
     /// The processor time and the memory of each member; Local only.
@@ -137,7 +137,7 @@ public struct EtcdClusterSpec: Structure {
     public var learners: ClusterLearners?
     /// Additional etcd flags by name, without the leading dashes; Local only.
     public var args: [String: String] = [:]
-    public var backup: BackupPolicy?
+    @Declinable public var backup: BackupPolicy?
     /// The backup that a new cluster is restored from; Local only, cannot be added later.
     @Indirect public var restore: ClusterRestore?
     /// What a new cluster does with stored backups of its name; nil waits beside those of another controller.
@@ -185,9 +185,13 @@ public struct EtcdClusterSpec: Structure {
             "metricsURLs", \.metricsURLs,
             "URLs at which the members serve /metrics (--listen-metrics-urls), if their client ports do not, as with "
                 + "k3s and RKE2. One for each member, in any order. Imported only.", .atMost(64)),
-        Field("tls", \.tls, "How connections to the members are encrypted."),
         Field(
-            "auth", \.auth, "The etcd user for requests, and the users and roles of a Local cluster."),
+            "tls", \._tls,
+            "How connections to the members are encrypted. A new Local cluster gets automatic certificates. Members "
+                + "that other machines reach have TLS also with enabled: false.",
+            .protects(safe: ["automatic": true], ifLocal: true)),
+        Field(
+            "auth", \._auth, "The etcd user for requests, and the users and roles of a Local cluster.", .protects()),
         Field("storage", \.storage, "How much data the members keep, and where. Local only."),
         Field(
             "resources", \.resources,
@@ -219,8 +223,12 @@ public struct EtcdClusterSpec: Structure {
                 + "no effect with spec.restore, or once the cluster has members."),
         Field(
             "restore", indirect: \._restore,
-            "The backup that a new cluster is restored from. Local only; cannot be added later."),
-        Field("backup", \.backup, "When backups are made, where they are stored and how many are kept."),
+            "The backup that a new cluster is restored from. Local only; cannot be added later.", .protects()),
+        Field(
+            "backup", \._backup,
+            "When backups are made, where they are stored and how many are kept. A new Local cluster gets hourly "
+                + "backups in the controller's own directory, the change log and a daily trial restore.",
+            .protects(safe: [:], ifLocal: true)),
         Field("inspections", \.inspections, "The inspections of the cluster, with their intervals and thresholds."),
         Field(
             "holdLimit", \.holdLimit,
@@ -260,7 +268,8 @@ public struct EtcdClusterSpec: Structure {
             "What happens to the members' data when the record is deleted: Retain (quarantine) or Delete."),
         Field(
             "deletionProtection", \.deletionProtection,
-            "Whether requests to delete the record are rejected. By default, only for a Local cluster with data."),
+            "Whether requests to delete the record are rejected. By default, only for a Local cluster with data.",
+            .protects(lowering: false)),
     ]
 
     func validate(at path: FieldPath) -> [FieldProblem] {
@@ -294,7 +303,7 @@ public struct EtcdClusterSpec: Structure {
             refuse(tls?.serverName != nil, "tls.serverName")
             refuse(tls?.insecureSkipVerify ?? false, "tls.insecureSkipVerify")
             if let tls, tls.automatic == (tls.secretRef != nil) {
-                problem("tls", .required, "must have either automatic: true or a secretRef")
+                problem("tls", .required, "must have either automatic: true or a secretRef, or enabled: false")
             }
         case .imported:
             if endpoints.isEmpty {

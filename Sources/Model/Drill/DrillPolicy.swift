@@ -7,11 +7,17 @@ public struct DrillPolicy: Structure {
 
     public init() {}
 
+    /// The interval between the trial restores of a new cluster.
+    package static let safeInterval: Duration = .seconds(86_400)
+
     public static let fields: [Field<DrillPolicy>] = [
         Field(
-            "interval", \.interval, "The interval between trial restores, counted from the end of the last one.",
-            .between(.seconds(10), .seconds(366 * 86400))),
-        Field("schedule", \.schedule, "The times of trial restores, as a cron line of five fields in UTC."),
+            "interval", \.interval,
+            "The interval between trial restores, counted from the end of the last one; at first 24h.",
+            .between(.seconds(10), .seconds(366 * 86400)), .protects(safe: safeInterval.encoded, unless: "schedule")),
+        Field(
+            "schedule", \.schedule, "The times of trial restores, as a cron line of five fields in UTC.",
+            .protects(unless: "interval")),
         Field("suspend", \.suspend, "Whether scheduled trial restores are suspended."),
     ]
 

@@ -52,6 +52,11 @@ public struct Schema: Sendable, Equatable {
     public var choices: [Int64] = []
     /// Whether the value cannot change after the record was created.
     public var isImmutable: Bool = false
+    /// What a write means that omits the field; nil if the field then gets its default.
+    public var protection: Protection?
+    public var declining: Protection.Declining = .never
+    /// Whether the field lists users or rights.
+    public var grantsAccess: Bool = false
 
     public init(_ shape: Shape, example: String? = nil, pattern: String? = nil, numbers: Shape? = nil) {
         self.shape = shape

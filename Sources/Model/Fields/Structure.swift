@@ -19,6 +19,8 @@ extension Structure {
                     if !field.isRequired, case .some(let value) = field.encode(blank), !value.isVacant {
                         schema.defaultValue = value
                     }
+                    // A field that protects has no default: it gets its safe value, or keeps the stored one.
+                    if schema.protection != nil { schema.defaultValue = .none }
                     return Schema.Property(
                         name: field.name, schema: schema, description: field.description, isRequired: field.isRequired)
                 }))
@@ -174,10 +176,12 @@ public final class Field<Root: Sendable>: Sendable {
     /// Creates a field that may have no value, from the storage of its property wrapper.
     @_semantics("optimize.sil.specialize.generic.never")
     convenience init<Content: FieldValue>(
-        _ name: String, indirect keyPath: any WritableKeyPath<Root, Indirect<Content>> & Sendable, _ description: String
+        _ name: String, indirect keyPath: any WritableKeyPath<Root, Indirect<Content>> & Sendable,
+        _ description: String,
+        _ rules: Rule<Content>...
     ) {
         let place: FieldPlace<Root, Indirect<Content>> = FieldPlace(keyPath)
-        self.init(name, description, false, [Rule<Content>](), { place.read(in: $0) { $0.encoded } }) { root, content in
+        self.init(name, description, false, rules, { place.read(in: $0) { $0.encoded } }) { root, content in
             var field: Indirect<Content> = Indirect()
             field.wrappedValue = content
             place.write(field, in: &root)

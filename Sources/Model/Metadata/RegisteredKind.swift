@@ -7,6 +7,7 @@ public struct RegisteredKind: Sendable {
     /// The columns of its table, after the name.
     public let columns: [Heading]
     private let normalise: @Sendable (Value) throws(InvalidRecord) -> Value
+    private let resolve: @Sendable (Value, Value?) -> ResolvedRecord
     private let makeCells: @Sendable (any RecordSource, Timestamp) -> [TableCell]?
 
     /// A column without its cells.
@@ -36,6 +37,7 @@ public struct RegisteredKind: Sendable {
             _ = try Record(document: normal)
             return normal
         }
+        resolve = { Record.resolved($0, replacing: $1) }
         makeCells = { source, now in
             guard let record = try? source.decoded(as: Record.self) else { return nil }
             return Record.columns.map { column in
@@ -54,6 +56,9 @@ public struct RegisteredKind: Sendable {
     public func normalised(_ document: Value) throws(InvalidRecord) -> Value {
         try normalise(document)
     }
+
+    /// Gives a written document the values of the protecting fields that it omits; `stored` is nil for a new record.
+    public func resolved(_ document: Value, replacing stored: Value?) -> ResolvedRecord { resolve(document, stored) }
 
     /// The cells of a record's row after its name; nil if the source is not a valid record of this kind.
     public func cells(of source: any RecordSource, at now: Timestamp) -> [TableCell]? {

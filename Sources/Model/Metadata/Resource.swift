@@ -13,12 +13,17 @@ public protocol Resource: Structure {
     /// Sets defaults that depend on other fields, so that the stored record shows them.
     mutating func applyDefaults()
 
+    /// Gives a written document the values of the protecting fields that it omits; `stored` is nil for a new record.
+    static func resolved(_ document: Value, replacing stored: Value?) -> ResolvedRecord
+
     /// Checks rules that involve several fields; the rules of single fields are checked before.
     func validate() -> [FieldProblem]
 }
 
 extension Resource {
     public mutating func applyDefaults() {}
+
+    public static func resolved(_ document: Value, replacing _: Value?) -> ResolvedRecord { ResolvedRecord(document) }
 
     public func validate() -> [FieldProblem] { [] }
 

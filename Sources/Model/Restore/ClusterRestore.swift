@@ -62,15 +62,16 @@ public struct ClusterRestore: Structure {
         Field(
             "inherit", \.inherit,
             "Whether the controller fills the fields that the spec leaves open with the settings of the source, "
-                + "from its record or from the backup. Commands and the dashboard set it. It covers tls, auth, "
+                + "from its record or from the backup. True if not given. Later manifests that omit such a field keep it. It covers tls, auth, "
                 + "storage.quota, resources, tuning, args, placement, backup, inspections, repair, maintenance, "
                 + "deletionProtection and the "
                 + "labels. An Imported source passes on TLS, and the quota and flags that its members show; without a "
-                + "known quota, a database above 1.6 GiB gets twice its size."),
+                + "known quota, a database above 1.6 GiB gets twice its size.", .protects(safe: true)),
         Field(
             "without", \.without,
             "The fields of the spec in which the cluster is meant to have less than its source, such as tls, or "
-                + "args.NAME for one flag. They are not inherited and not reported.", .atMost(128)),
+                + "args.NAME for one flag. They are not inherited and not reported. With tls or backup, the cluster does not get those of a new cluster either.",
+            .atMost(128), .protects()),
         Field(
             "encryption", \.encryption, "The encryption of the backup; that of the EtcdBackup if not given."),
     ]

@@ -13,18 +13,21 @@ public struct ClusterAuth: Structure {
     public init() {}
 
     public static let fields: [Field<ClusterAuth>] = [
-        Field("secretRef", \.secretRef, "A Secret with username and password.", required: true),
+        Field(
+            "secretRef", \.secretRef, "A Secret with username and password. Required unless enabled is false.",
+            required: true, .protects()),
         Field(
             "enabled", \.enabled,
             "Whether Lodestone enables etcd's authentication and manages users and roles. The Secret then contains the "
-                + "user root, and is created if it does not exist. Local only."),
+                + "user root, and is created if it does not exist. Local only. Only false turns it off again.",
+            .protects(lowering: false)),
         Field(
             "users", \.users,
             "The users. Local only. Users and roles that others made in etcd stay. During an upgrade of etcd, "
                 + "changes wait and the former passwords stay valid, because members of 3.4 would store an empty "
                 + "password.",
-            .atMost(1000), .keyed(by: "name")),
-        Field("roles", \.roles, "The roles. Local only.", .atMost(1000), .keyed(by: "name")),
+            .atMost(1000), .keyed(by: "name"), .grantsAccess),
+        Field("roles", \.roles, "The roles. Local only.", .atMost(1000), .keyed(by: "name"), .grantsAccess),
     ]
 
     func validate(at path: FieldPath) -> [FieldProblem] {

@@ -18,11 +18,12 @@ public struct ClusterTLS: Structure {
             "automatic", \.automatic,
             "Whether Lodestone creates and renews an authority and all certificates of the cluster. Local only. "
                 + "Certificates are renewed in the last third of their year. A new authority is trusted for 30 days "
-                + "before it signs anything, so clients that read their Secret again never fail."),
+                + "before it signs anything, so clients that read their Secret again never fail.",
+            .protects(safe: true, ifLocal: true, unless: "secretRef")),
         Field(
             "secretRef", \.secretRef,
             "A Secret with ca.crt and, for client certificates, tls.crt and tls.key. The members of a Local cluster "
-                + "use this certificate themselves."),
+                + "use this certificate themselves.", .protects(unless: "automatic")),
         Field(
             "serverName", \.serverName,
             "The host name in the members' certificates, if it differs from the host in their URLs. Imported only."),

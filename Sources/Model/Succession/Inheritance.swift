@@ -20,8 +20,8 @@ public enum Inheritance {
         ("endpoints", .own),
         ("endpointMap", .own),
         ("metricsURLs", .own),
-        ("tls", .inherited { $0.tls = $0.tls ?? $1.tls }),
-        ("auth", .inherited { $0.auth = $0.auth ?? $1.auth }),
+        ("tls", .inherited { if $0.$tls.isAbsent { $0.tls = $1.tls } }),
+        ("auth", .inherited { if $0.$auth.isAbsent { $0.auth = $1.auth } }),
         // A directory belongs to the machines of the source, and a copy in memory could be lost.
         ("storage", .inherited { $0.storage.quota = $0.storage.quota ?? $1.storage.quota }),
         ("placement", .inherited { $0.placement = $0.placement ?? $1.placement }),
@@ -34,7 +34,7 @@ public enum Inheritance {
         (
             "backup",
             .inherited {
-                guard $0.backup == nil else { return }
+                guard $0.$backup.isAbsent else { return }
                 $0.backup = $1.backup
                 // These files start the members of the source, and only an import can renew them.
                 $0.backup?.nodeFiles = nil
@@ -90,6 +90,31 @@ public enum Inheritance {
         var source = source
         source.args = source.args.filter { !dropped.contains("args.\($0.key)") }
         for case (let field, .inherited(let take)) in table where !dropped.contains(field) { take(&spec, source) }
+    }
+
+    /// Adds the inherited fields that a later write of a copy omits, because its manifest has never had them.
+    ///
+    /// `flags` are those of the source. Returns the fields that were added and differ from their defaults.
+    static func keep(in spec: inout Value, from stored: Value, flags: [String], without dropped: [String])
+        -> [ResolvedRecord.KeptField]
+    {
+        let defaults: Value = EtcdClusterSpec().encoded
+        // The rules of these fields keep them anyway.
+        let wholes: [String] = fields.filter {
+            !["tls", "backup", "deletionProtection", "args", "storage"].contains($0)
+        }
+        let places: [(name: String, field: String, part: String?)] =
+            wholes.map { ($0, $0, nil) } + [("storage", "storage", "quota")] + flags.map { ("args.\($0)", "args", $0) }
+        var kept: [ResolvedRecord.KeptField] = []
+        for (name, field, part) in places where !dropped.contains(name) && !dropped.contains(field) {
+            func value(in spec: Value) -> Value? { part.map { spec[field]?[given: $0] } ?? spec[given: field] }
+            guard value(in: spec) == .none, let own = value(in: stored), own != value(in: defaults) else { continue }
+            spec = spec.merging(patch: [field: part.map { [$0: own] } ?? own])
+            let path: FieldPath = FieldPath(["spec", field, part].compactMap { $0.map { .member($0) } })
+            let lowering: String = field == "auth" ? "spec.auth.enabled: false" : "\(name) in spec.restore.without"
+            if own != Protection.refusal { kept.append(ResolvedRecord.KeptField(path: path, lowering: lowering)) }
+        }
+        return kept
     }
 
     /// The problems of a list of fields that a copy does not inherit.

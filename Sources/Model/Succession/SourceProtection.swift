@@ -61,9 +61,13 @@ public struct SourceProtection: Structure {
         public var description: String { "spec.\(field): \(text)" }
     }
 
-    /// Where a copy has less than the source, except for the fields that `spec.restore.without` names.
+    /// Where a copy has less than the source, except for fields that it declines or names in `spec.restore.without`.
     public func shortfalls(of copy: EtcdCluster) -> [Shortfall] {
-        let (spec, dropped) = (copy.spec, copy.appliedRestore?.without ?? [])
+        let spec: EtcdClusterSpec = copy.spec
+        let declined: [(field: String, isDeclined: Bool)] = [
+            ("tls", spec.$tls.isDeclined), ("auth", spec.$auth.isDeclined), ("backup", spec.$backup.isDeclined),
+        ]
+        let dropped: [String] = (copy.appliedRestore?.without ?? []) + declined.filter(\.isDeclined).map(\.field)
         var found: [Shortfall] = []
         func check(_ field: String, _ isLess: Bool, _ text: String) {
             if isLess, !dropped.contains(field) { found.append(Shortfall(field: field, text: text)) }
@@ -88,7 +92,7 @@ public struct SourceProtection: Structure {
         if let isolation = isolation(of: copy) { check("placement", true, isolation) }
         check("backup", backup && spec.backup == nil, "\(name) has a backup policy, but this cluster has none")
         check(
-            "backup", backupEncryption && spec.backup != nil && spec.backup?.encryption == nil,
+            "backup", backupEncryption && spec.backup?.$encryption.isAbsent == true,
             "the backups of \(name) are encrypted, but those of this cluster are not")
         check(
             "backup", !backupCopies.isEmpty && spec.backup?.copies.isEmpty ?? false,

@@ -294,10 +294,8 @@ package struct DrillStep {
         copy.spec.size = 1
         // The record names no user: the member's file is the proof, and a changed password says nothing about the
         // backup.
-        if cluster.spec.tls != nil {
-            copy.spec.tls = ClusterTLS()
-            copy.spec.tls?.automatic = true
-        }
+        copy.spec.tls = ClusterTLS()
+        copy.spec.tls?.automatic = true
         copy.spec.deletionPolicy = .delete
         copy.spec.inspections.health.enabled = false
         copy.spec.inspections.consistency.enabled = false

@@ -34,6 +34,7 @@ extension EtcdMigration {
         cluster.spec.restore = spec.method.restoresDestination ? restore : nil
         cluster.spec.place(in: wish.pool)
         cluster.succeed(source, without: wish.without)
+        cluster.protectLikeNew(without: wish.without)
         // Otherwise a record would be stored that cannot be read.
         if let problem = cluster.validate().first {
             throw MigrationFailure(

@@ -146,7 +146,14 @@ package enum SuccessionStep {
             {
                 copy.spec.auth = nil
             }
+            // A standby has the backups of a new cluster only until its source has a policy.
+            if isLate, settings.spec.backup != nil, copy.spec.backup == .safe,
+                !(dropped + heritage.untrusted).contains("backup")
+            {
+                copy.spec.backup = nil
+            }
             copy.succeed(settings, without: dropped + heritage.untrusted)
+            if !isLate { copy.protectLikeNew(without: dropped) }
         }
         let isInherited = (copy.spec.restore == nil || copy.spec.restore?.inherit == true) && !dropped.contains("tls")
         if isInherited, !isLate, copy.spec.tls?.automatic ?? false, heritage.isCertificateUsable,

@@ -4,10 +4,31 @@ import Model
 struct SpecChange {
     let patch: Value
 
+    private func resolved(on spec: Value) -> ResolvedRecord {
+        EtcdCluster.resolved(["spec": spec.merging(patch: patch)], replacing: ["spec": spec])
+    }
+
+    /// The same change with explicit values for the protections that it removes from a spec, as a revert needs it.
+    func lowering(_ spec: EtcdClusterSpec) -> SpecChange {
+        SpecChange(patch: Self.adding(resolved(on: spec.encoded).lowering["spec"] ?? [:], to: patch))
+    }
+
+    /// Unlike a merge, this keeps the nulls of the patch.
+    private static func adding(_ values: Value, to patch: Value) -> Value {
+        guard let members = values.members else { return values }
+        var result: Value = patch
+        for (key, value) in members { result[key] = adding(value, to: patch[key] ?? [:]) }
+        return result
+    }
+
     /// The spec after the patch, as the API would store it; nil if it would not be valid.
-    private func applied(to spec: Value) -> EtcdClusterSpec? {
+    ///
+    /// Unless `isResolved`, the patch also removes fields that protect.
+    private func applied(to spec: Value, isResolved: Bool = true) -> EtcdClusterSpec? {
         var (decoding, cluster) = (Decoding(), EtcdCluster())
-        guard let patched = EtcdClusterSpec.decode(spec.merging(patch: patch), &decoding) else { return nil }
+        let resolved: ResolvedRecord = resolved(on: spec)
+        let document: Value = isResolved ? resolved.document["spec"] ?? [:] : spec.merging(patch: patch)
+        guard let patched = EtcdClusterSpec.decode(document, &decoding) else { return nil }
         cluster.spec = patched
         cluster.applyDefaults()
         return cluster.spec
@@ -29,8 +50,10 @@ struct SpecChange {
         let document = spec.encoded
         let fine = Self.values(of: patch, in: document, isFine: true)
         let coarse = Self.values(of: patch, in: document, isFine: false)
-        guard fine != coarse, let changed = applied(to: document) else { return fine }
-        return SpecChange(patch: fine).applied(to: changed.encoded) == spec ? fine : coarse
+        guard let changed = applied(to: document)?.encoded else { return fine }
+        // The API can change more than the patch names, such as the interval that a schedule replaces.
+        return [fine, coarse].first { SpecChange(patch: $0).applied(to: changed, isResolved: false) == spec }
+            ?? .mergePatch(from: changed, to: document)
     }
 
     /// Whether a spec has the change, and nothing else that `former` would remove.

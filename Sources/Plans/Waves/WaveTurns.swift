@@ -74,7 +74,7 @@ struct WaveTurns {
     }
 
     private func hasFormerValues(_ entry: WaveCluster, _ cluster: EtcdCluster) -> Bool {
-        SpecChange(patch: former(of: entry)).isPart(of: cluster.spec)
+        SpecChange(patch: former(of: entry)).lowering(cluster.spec).isPart(of: cluster.spec)
     }
 
     /// Whether the rollout has changed a cluster that does not run with its former values now.
@@ -119,7 +119,7 @@ struct WaveTurns {
     }
 
     private mutating func followReturn(_ entry: inout WaveCluster, _ cluster: EtcdCluster) {
-        let former = former(of: entry)
+        let former: Value = SpecChange(patch: former(of: entry)).lowering(cluster.spec).patch
         guard SpecChange(patch: former).isPart(of: cluster.spec) else {
             guard entry.state == .reverting, wasNeverWritten(entry, cluster) else {
                 return leave(&entry, cluster, as: .edited, .edited)
@@ -172,7 +172,7 @@ struct WaveTurns {
     mutating func beginReturn(_ entry: inout WaveCluster) {
         guard let cluster = facts.subject(of: entry)?.cluster,
             change.isIntact(in: cluster.spec, former: former(of: entry)),
-            let answer = trial(former(of: entry), cluster)
+            let answer = trial(SpecChange(patch: former(of: entry)).lowering(cluster.spec).patch, cluster)
         else { return }
         switch answer {
         case .accepted:

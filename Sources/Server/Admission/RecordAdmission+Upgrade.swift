@@ -23,6 +23,16 @@ extension RecordAdmission {
         return [FieldProblem(field, .invalid, objection.description)]
     }
 
+    /// Authentication stays on if a manifest omits it, but its users do not.
+    private static func removedUsers(from old: EtcdCluster, in new: EtcdCluster) -> [String] {
+        guard let auth = new.spec.auth, auth.enabled else { return [] }
+        let staying: Set<String> = Set(auth.users.map(\.name))
+        let removed: [String] = (old.spec.auth?.users ?? []).map(\.name).filter { !staying.contains($0) }
+        guard let first = removed.first else { return [] }
+        let others: String = removed.count > 1 ? " and \(removed.count - 1) more lose" : " loses"
+        return ["spec.auth.users: \"\(first)\"\(others) access to \(new.metadata.name)"]
+    }
+
     /// What a change means for a running cluster, as warnings; for a dry run, also what would be done.
     public func consequences(
         _ new: Value, replacing old: Value, of kind: Kind, isTrial: Bool
@@ -40,7 +50,7 @@ extension RecordAdmission {
         guard kind == EtcdCluster.kind, let new = try? EtcdCluster(document: new),
             let old = try? EtcdCluster(document: old)
         else { return [] }
-        let removals: [String] = BackupWarnings.removals(from: old, in: new)
+        let removals: [String] = Self.removedUsers(from: old, in: new)
         guard let etcd, let change = UpgradeOutline(new, replacing: old, installed: await etcd.versions(for: old))
         else {
             return removals

@@ -38,6 +38,7 @@ public struct RecordAdmission: Sendable {
             } else {
                 problems += try await missingReferences(of: new, kind)
             }
+            problems += try await ClearStorageRules(store: store).problems(new, replacing: old, of: kind)
             problems += try await PoolRules(store: store).problems(new, replacing: old, of: kind)
             if kind == EtcdCluster.kind, let new = try? EtcdCluster(document: new) {
                 let old = old.flatMap { try? EtcdCluster(document: $0) }

@@ -61,18 +61,6 @@ extension RecordRules {
     /// The problems of changes that the members of a Local cluster cannot follow.
     private static func changes(from old: EtcdCluster, to new: EtcdCluster) -> [FieldProblem] {
         var problems: [FieldProblem] = []
-        // A manifest that is applied again lacks what the controller has added to the spec.
-        let removed = [
-            ("tls", old.spec.tls != nil && new.spec.tls == nil), ("auth", old.spec.auth != nil && new.spec.auth == nil),
-        ]
-        for (field, isRemoved) in removed
-        where isRemoved && new.spec.restore?.inherit == true && new.spec.restore?.without.contains(field) == false {
-            problems.append(
-                FieldProblem(
-                    FieldPath("spec").appending(field), .forbidden,
-                    "cannot be removed while spec.restore.inherit is true; keep it in the manifest, or name \(field) in "
-                        + "spec.restore.without"))
-        }
         let present = EtcdVersion(old.status.version) ?? old.spec.version.flatMap { EtcdVersion($0) }
         if new.spec.version != old.spec.version, let wanted = new.spec.version.flatMap({ EtcdVersion($0) }),
             let present,

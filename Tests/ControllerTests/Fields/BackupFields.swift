@@ -6,6 +6,7 @@ import Transport
 @testable import Archive
 @testable import Controller
 @testable import Plans
+@testable import Report
 
 /// The cases of `spec.backup` that no ``RunningChange`` has, and those of an EtcdBackup.
 enum BackupFields {
@@ -65,6 +66,13 @@ enum BackupFields {
     private static var schedule: [FieldCase] {
         let copy: Value = ["name": "far", "storage": ["path": "/b"], "retention": ["keepLast": 1]]
         let all: [[FieldCase]] = [
+            cluster.with(["backup": ["encryption": ["secretRef": ["name": "keys"]], "storage": ["path": "/b"]]])
+                .decided(["backup.copiedKey": "key-1"]) { record, _ in
+                    var backup = backups[0]
+                    backup.status.encryption = record.spec.backup?.encryption
+                    backup.status.keyID = "key-1"
+                    return ProtectionFindings(cluster: record, backups: [backup]).findings
+                },
             cluster.decided(["backup.jitter": "1h"]) { record, _ in step(record).nextTime },
             cluster.with(["backup": ["interval": nil, "schedule": "0 3 * * *"]])
                 .decided(["backup.schedule": "0 4 * * *"]) { record, _ in step(record).nextTime },

@@ -12,13 +12,15 @@ struct SpecField {
     static func all(of kind: Kind) -> [SpecField] {
         func fields(_ steps: [Schema.Property]) -> [SpecField] {
             guard let last = steps.last else { return [] }
-            guard let inner = last.schema.properties else {
+            // `ResolvedRecordTests` and `OmissionTests` show that a declined part is the same as none.
+            if last.name == "enabled", steps.dropLast().last?.schema.declining == .bySwitch { return [] }
+            guard let inner = last.schema.nested else {
                 let path = steps.drop { $0.name == "spec" }.map(\.name).joined(separator: ".")
                 return [SpecField(path: path, schema: last.schema, steps: steps)]
             }
             return inner.flatMap { fields(steps + [$0]) }
         }
-        let record = RegisteredKind.all.first { $0.kind == kind }?.schema.properties ?? []
+        let record = RegisteredKind.all.first { $0.kind == kind }?.schema.nested ?? []
         return record.filter { !["apiVersion", "kind", "metadata", "status"].contains($0.name) }.flatMap {
             fields([$0])
         }
@@ -31,7 +33,7 @@ struct SpecField {
 
     func value(in record: Value) -> Value? {
         steps.reduce(record as Value?) { value, step in
-            guard step.schema.properties != nil, let inner = value?[step.name] else { return value?[step.name] }
+            guard step.schema.nested != nil, let inner = value?[step.name] else { return value?[step.name] }
             if case .map = step.schema.shape { return inner.members?.values.first }
             return inner.array?.first ?? inner
         }
@@ -43,7 +45,7 @@ struct SpecField {
     private static func set(_ value: Value?, at steps: ArraySlice<Schema.Property>, in object: Value) -> Value {
         guard let step = steps.first else { return object }
         var object = object
-        guard let properties = step.schema.properties else {
+        guard let properties = step.schema.nested else {
             object[step.name] = value ?? object[step.name]
             return object
         }
@@ -63,8 +65,8 @@ struct SpecField {
     /// An object with its required fields.
     private static func least(_ properties: [Schema.Property]) -> Value {
         var object: Value = [:]
-        for field in properties where field.isRequired {
-            object[field.name] = field.schema.properties.map(least) ?? field.schema.samples.first
+        for field in properties where field.isRequired || field.name == "secretRef" && properties.count <= 2 {
+            object[field.name] = field.schema.nested.map(least) ?? field.schema.samples.first
         }
         return object
     }
@@ -72,10 +74,10 @@ struct SpecField {
 
 extension Schema {
     /// The fields of an object, or of the objects in a list or a map.
-    fileprivate var properties: [Property]? {
+    fileprivate var nested: [Property]? {
         switch shape {
         case .object(let fields): fields
-        case .array(let element), .map(let element): element.properties
+        case .array(let element), .map(let element): element.nested
         default: nil
         }
     }

@@ -105,12 +105,12 @@ extension FieldShape {
         return left
     }
 
-    /// Whether an object contains only the server's defaults.
+    /// Whether an object contains only the server's defaults, and values that the server keeps if they are omitted.
     private func holdsDefaults(_ value: Value) -> Bool {
         guard case .object(let properties) = self, let members = value.members else { return false }
         return members.allSatisfy { key, value in
             guard let property = properties[key] else { return false }
-            return property.defaultValue == value || property.shape.holdsDefaults(value)
+            return property.isKept || property.defaultValue == value || property.shape.holdsDefaults(value)
         }
     }
 

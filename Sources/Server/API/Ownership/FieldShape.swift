@@ -17,10 +17,13 @@ package indirect enum FieldShape: Sendable {
         let shape: FieldShape
         /// The server's default.
         let defaultValue: Value?
+        /// Whether the field protects, so that it keeps its value if a write omits it.
+        let isKept: Bool
 
-        package init(_ shape: FieldShape, defaultValue: Value? = nil) {
+        package init(_ shape: FieldShape, defaultValue: Value? = nil, isKept: Bool = false) {
             self.shape = shape
             self.defaultValue = defaultValue
+            self.isKept = isKept
         }
     }
 
@@ -30,7 +33,12 @@ package indirect enum FieldShape: Sendable {
             self = .object(
                 Dictionary(
                     fields.map {
-                        ($0.name, Property(FieldShape($0.schema), defaultValue: $0.schema.defaultValue))
+                        (
+                            $0.name,
+                            Property(
+                                FieldShape($0.schema), defaultValue: $0.schema.defaultValue,
+                                isKept: $0.schema.protection != nil)
+                        )
                     }
                 ) { first, _ in first })
         case (.map(let element), _): self = .map(of: FieldShape(element))

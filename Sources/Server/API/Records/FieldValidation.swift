@@ -14,20 +14,32 @@ enum FieldValidation: String {
 /// A validated record with its defaults.
 struct CheckedDocument {
     let document: Value
-    /// Warnings about dropped fields.
+    /// Warnings about fields that were dropped or kept.
     let warnings: [String]
 }
 
 extension RegisteredKind {
-    /// Validates a document.
+    /// Resolves the protecting fields that a written document omits, and validates it; `stored` is nil for a new record.
     ///
     /// - Throws: `.badRequest` for unknown fields with strict validation; `.invalid` for all other problems.
-    func checked(_ document: Value, _ validation: FieldValidation) throws(APIStatus) -> CheckedDocument {
-        var document = document
+    func checked(_ written: Value, replacing stored: Value?, _ validation: FieldValidation) throws(APIStatus)
+        -> CheckedDocument
+    {
+        var document: Value = written
+        var kept: [String] = []
+        if stored == .none || written["spec"] != stored?["spec"] {
+            let resolved: ResolvedRecord = resolved(written, replacing: stored)
+            guard resolved.problems.isEmpty else {
+                let name: String = written[path: "metadata", "name"]?.string ?? ""
+                throw APIStatus(InvalidRecord(kind: kind.name, name: name, problems: resolved.problems), of: kind)
+            }
+            document = resolved.document
+            kept = resolved.kept.map { $0.notice() }
+        }
         var warnings: [String] = []
         while true {
             do {
-                return CheckedDocument(document: try normalised(document), warnings: warnings)
+                return CheckedDocument(document: try normalised(document), warnings: warnings + kept)
             } catch {
                 let unknown = error.problems.filter { $0.reason == .unknown }
                 guard !unknown.isEmpty else { throw APIStatus(error, of: kind) }

@@ -53,7 +53,7 @@ extension RecordEndpoint {
         let application = ManagedApply(wanted, to: live, by: parameters.manager, rules, owning: virtual)
         var proposed = application.document
         try Self.condition(&proposed, wanted, live, id)
-        let checked = try target.kind.checked(proposed, parameters.validation)
+        let checked = try target.kind.checked(proposed, replacing: live, parameters.validation)
         var document = checked.document
         do throws(FieldConflicts) {
             let own = LastApplied.fields(of: live, for: parameters.manager, target.kind, rules.shape)

@@ -14,7 +14,7 @@ extension RecordEndpoint {
         var attempt = 1
         while true {
             let (document, isGenerated) = GeneratedName.added(to: given)
-            let checked = try target.kind.checked(document, parameters.validation)
+            let checked = try target.kind.checked(document, replacing: .none, parameters.validation)
             let ownership = ownership(of: target)
             try requireRules(in: checked.document, replacing: nil, ownership, target.kind.kind)
             let owned = try await confined(
@@ -119,7 +119,7 @@ extension RecordEndpoint {
             }
             // A change of the status may lack the spec.
             if target.subresource == .status { proposed["spec"] = current["spec"] }
-            let checked = try target.kind.checked(proposed, parameters.validation)
+            let checked = try target.kind.checked(proposed, replacing: current, parameters.validation)
             // A default that the client gives itself is stored.
             let document =
                 proposed["spec"] == current["spec"]

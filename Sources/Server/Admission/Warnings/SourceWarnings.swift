@@ -43,6 +43,7 @@ struct SourceWarnings {
         created.metadata = ObjectMeta(name: migration.spec.destinationRef.name, namespace: migration.metadata.namespace)
         created.spec.place(in: migration.spec.destination?.pool)
         created.succeed(source, without: migration.spec.destination?.without ?? [])
+        created.protectLikeNew(without: migration.spec.destination?.without ?? [])
         // These methods copy no users, so a new destination has only those that the controller manages.
         if created.spec.auth?.enabled == false { created.spec.auth = nil }
         let destination = try await find(created.metadata.name, beside: migration.metadata) ?? created
@@ -54,7 +55,8 @@ struct SourceWarnings {
         }
     }
 
-    private func source(of cluster: EtcdCluster) async throws -> EtcdCluster? {
+    /// The record of the cluster whose data a new one receives, if the writer may know it.
+    func source(of cluster: EtcdCluster) async throws(StoreError) -> EtcdCluster? {
         guard let restore = cluster.spec.restore else { return nil }
         let namespace = cluster.metadata.namespace
         if restore.migrationRef != nil {
@@ -72,7 +74,7 @@ struct SourceWarnings {
         return try await find(restore.cluster?.name, beside: cluster.metadata)
     }
 
-    private func find(_ name: String?, beside metadata: ObjectMeta) async throws -> EtcdCluster? {
+    private func find(_ name: String?, beside metadata: ObjectMeta) async throws(StoreError) -> EtcdCluster? {
         guard let name else { return nil }
         return try await store.expected(EtcdCluster.self, named: name, in: metadata.namespace)
     }

@@ -1,0 +1,105 @@
+/// What the omitted fields of a cluster mean, beyond the rule of each field.
+extension EtcdCluster {
+    private static let specSchema: Schema = EtcdClusterSpec.schema
+
+    /// Gives the fields that protect their safe or their stored values.
+    ///
+    /// A copy gets TLS and backups only when its source is known; see ``protectLikeNew(without:)``. A deleted cluster
+    /// returns as it was, because its clients have not changed.
+    public static func resolved(_ document: Value, replacing stored: Value?) -> ResolvedRecord {
+        guard var spec = document["spec"], spec.members != nil else { return ResolvedRecord(document) }
+        let isUndeleted: Bool = document[path: "metadata", "annotations", undeletionKey] != .none
+        guard stored != .none || !isUndeleted else { return ResolvedRecord(document) }
+        let restore: Value? = spec[given: "restore"] ?? stored?[path: "spec", "restore"]
+        let dropped: [String] = restore?["without"]?.array?.compactMap(\.string) ?? []
+        var inherited: [ResolvedRecord.KeptField] = []
+        if let former = stored?["spec"] {
+            if former[path: "restore", "inherit"] == true {
+                let flags: [Value] = stored?[path: "status", "source", "args"]?.array ?? []
+                inherited = Inheritance.keep(
+                    in: &spec, from: former, flags: flags.compactMap(\.string), without: dropped)
+            }
+        } else {
+            for field in ["tls", "backup"] where dropped.contains(field) && spec[given: field] == .none {
+                spec[field] = Protection.refusal
+            }
+        }
+        let awaitsSource: Bool = restore.map { $0["inherit"] != false && $0[given: "snapshot"] == .none } ?? false
+        let isLocal: Bool = spec["provider"] != Provider.imported.encoded
+        var written: Value = document
+        written["spec"] = spec
+        var result: ResolvedRecord = ResolvedRecord(
+            written, replacing: stored, spec: specSchema, isLocal: isLocal && (stored != .none || !awaitsSource))
+        result.kept += inherited
+        if spec["backup"]?[given: "log"] == .none { limitLog(in: &result.document, replacing: stored) }
+        return result
+    }
+
+    /// Lets a change log that the document omits reach as far back as the backups do.
+    ///
+    /// Without a limit, one backup that is made on demand would keep all later changes until the disk is full.
+    private static func limitLog(in document: inout Value, replacing stored: Value?) {
+        func policy(of record: Value?) -> BackupPolicy? {
+            var decoding: Decoding = Decoding()
+            return record?[path: "spec", "backup"].flatMap { Declinable<BackupPolicy>.decode($0, &decoding) }?
+                .wrappedValue
+        }
+        guard let retention = policy(of: document)?.logRetention(after: policy(of: stored), at: .now) else { return }
+        document = document.merging(patch: ["spec": ["backup": ["log": ["retention": retention.encoded]]]])
+    }
+
+    /// Gives a copy the safe values that its source has not passed on; the dropped fields are declined.
+    package mutating func protectLikeNew(without dropped: [String]) {
+        var restore: ClusterRestore = ClusterRestore()
+        restore.inherit = false
+        restore.without = dropped
+        var own: EtcdClusterSpec = spec
+        own.restore = restore
+        var decoding: Decoding = Decoding()
+        let document: Value = Self.resolved(["spec": own.encoded], replacing: .none).document
+        guard let safe = document["spec"].flatMap({ EtcdClusterSpec.decode($0, &decoding) }) else { return }
+        let hadBackups: Bool = spec.backup != nil
+        spec.$tls = safe.$tls
+        spec.$backup = safe.$backup
+        // The policy of the source can be lost with its Secrets, but its key has just opened the backup.
+        if !hadBackups, let key = spec.restore?.encryption { spec.backup?.encryption = key }
+    }
+}
+
+extension BackupPolicy {
+    /// The policy of a new Local cluster whose manifest has none.
+    package static let safe: BackupPolicy? = {
+        var cluster: EtcdCluster = EtcdCluster()
+        cluster.protectLikeNew(without: [])
+        return cluster.spec.backup
+    }()
+
+    /// The retention of a change log whose owner names none; nil if there is no log, or if it has no limit.
+    ///
+    /// It removes changes, so only a new policy gets one, or a log whose retention has followed the backups so far.
+    package func logRetention(after former: BackupPolicy?, at now: Timestamp) -> Duration? {
+        guard let log else { return nil }
+        let follows: Bool =
+            former.map { $0.log?.retention == ChangeLogPolicy.usualRetention(under: $0, at: now) } ?? true
+        return follows ? ChangeLogPolicy.usualRetention(under: self, at: now) : log.retention
+    }
+
+    /// The storages outside the controller's own directory, with their fields in a cluster.
+    package var outsideStorages: [(field: FieldPath, storage: BackupStorageSpec)] {
+        storages.filter(\.storage.isOutside)
+    }
+}
+
+extension BackupStorageSpec {
+    /// Whether others than the controller's user may be able to read the storage.
+    package var isOutside: Bool { type != .directory || path != nil }
+}
+
+extension EtcdClusterSpec {
+    /// The same spec, with explicit values for the protections that only a stored one has, so that it undoes them.
+    package func replacing(_ stored: EtcdClusterSpec) -> EtcdClusterSpec {
+        let lowering: Value = EtcdCluster.resolved(["spec": encoded], replacing: ["spec": stored.encoded]).lowering
+        var decoding: Decoding = Decoding()
+        return Self.decode(encoded.merging(patch: lowering["spec"] ?? [:]), &decoding) ?? self
+    }
+}
