@@ -53,7 +53,8 @@ extension ReportBuilder {
             findings(cluster, report, backups) + unshared + RefusedDeletions.findings(among: backups)
                 + SharedFolder.findings(of: cluster) + HiddenBackups.findings(among: backups)
                 + PlainBackups.findings(of: cluster)
-                + EndedBackups.findings(of: cluster, report, among: backups) + ofCopies + ofMaps.all
+                + ProtectionFindings(cluster: cluster, backups: backups).findings
+                + EndedBackups.findings(of: cluster, report) + ofCopies + ofMaps.all
         )
     }
 

@@ -98,7 +98,7 @@ public struct ReportBuilder: Sendable {
         let own =
             phaseFindings(cluster, report, inspected.flatMap(\.findings).map(\.finding)) + pauseFindings(cluster)
             + hibernationFindings(cluster) + backup.findings
-            + drill.findings + MissingBackup.findings(of: cluster, backup.report, at: now)
+            + drill.findings + MissingBackup.findings(of: cluster, backup.report)
             + restartFindings(cluster) + FailingChange.findings(of: cluster, at: now)
             + SourceFindings.findings(of: cluster) + SharedNode.findings(of: cluster)
         let stopped: [Finding] = StoppedWork.findings(of: cluster, backups, migrations, at: now)

@@ -18,6 +18,9 @@ enum ReportFixtures {
         cluster.spec.size = 3
         cluster.spec.backup = BackupPolicy()
         cluster.spec.backup?.interval = .seconds(3600)
+        cluster.spec.$tls = .declined
+        cluster.spec.backup?.$log = .declined
+        cluster.spec.backup?.$drill = .declined
         cluster.status.phase = .running
         cluster.status.version = "3.4.23"
         cluster.status.leader = "\(name)-0"

@@ -31,7 +31,7 @@ package struct ProductionChecklist: Sendable {
         if !isImported { all += [machines, access] }
         all.append(findings)
         if cluster.spec.backup?.encryption != nil {
-            all.append(ChecklistItem("KeyFile", .manual, "keep the key file on another machine, away from the storage"))
+            all.append(keyFile)
         }
         all.append(ChecklistItem("Practice", .manual, "try a restore yourself; production.md lists what else to check"))
         return all.compactMap(\.self)
@@ -103,6 +103,15 @@ package struct ProductionChecklist: Sendable {
                 item, cause == nil ? .pending : .manual, cause ?? "the stored backups are not checked yet")
         }
         return ChecklistItem(item, .done, "with the keys of Secret \"\(secret)\"")
+    }
+
+    private var keyFile: ChecklistItem {
+        let item: String = "KeyFile"
+        if let found = problem(item, [.backupKeyNotCopied]) { return found }
+        guard let key = cluster.spec.backup?.copiedKey else {
+            return ChecklistItem(item, .manual, "keep the key file on another machine, away from the storage")
+        }
+        return ChecklistItem(item, .done, "you have confirmed a copy of the key \"\(key.inert)\"")
     }
 
     private func changeLog(_ policy: BackupPolicy) -> ChecklistItem {
