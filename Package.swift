@@ -277,7 +277,7 @@ let package = Package(
             name: "EndToEndTests",
             dependencies: [
                 "lodestone", "TestSupport", "Model", "Crypto", "Etcd", "Transport", "Client", "Hosts", "System",
-                "Diagnosis", "NodeReading",
+                "Diagnosis", "NodeReading", "Manifests",
             ],
             swiftSettings: strict),
         .testTarget(

@@ -6,6 +6,7 @@ struct BackupCommand: Command {
     var cluster = ""
     var backupName: String?
     var path: String?
+    var encrypts: Bool = true
     var waits = true
     var isDryRun = false
     var timeout = Duration.seconds(3600)
@@ -29,6 +30,9 @@ struct BackupCommand: Command {
             CommandOption(
                 "path", \.path, placeholder: "DIRECTORY",
                 "Directory on the controller's machine; the backup storage of the cluster if not given"),
+            CommandOption(
+                "encrypt", \.encrypts,
+                "With --path: require the cluster's key; --encrypt=false also accepts a cluster without one"),
             CommandOption("wait", \.waits, "Wait until the backup is finished; --wait=false returns at once"),
             CommandOption("timeout", \.timeout, "Maximum time to wait"),
             CommandOption("dry-run", \.isDryRun, "Check the record on the controller, but make no backup"),
@@ -42,7 +46,9 @@ struct BackupCommand: Command {
 
     func run(in session: Session) async throws -> ExitCode {
         let connection = try await connection.connect(in: session)
-        let record = try await create(connection, session)
+        let record: Value = try await ClearStorage.naming("give the cluster a key in spec.backup.encryption") {
+            try await create(connection, session)
+        }
         let name = record[path: "metadata", "name"]?.string ?? ""
         guard waits, !isDryRun else {
             if output == .table || output == .wide {
@@ -88,6 +94,7 @@ struct BackupCommand: Command {
             var storage = BackupStorageSpec()
             storage.path = path
             backup.spec.storage = storage
+            if !encrypts { backup.spec.$encryption = .declined }
         }
         let query = RecordQuery(EtcdBackup.kind, namespace: connection.namespace)
         let name = backup.metadata.name

@@ -59,6 +59,7 @@ struct DiffCommand: Command {
         // The records of the dry runs are no result, because they contain the values of Secrets.
         defer { session.result?.add(["differences": .array(differences)]) }
         let manifests = try await ApplyCommand.records(in: sources, self.connection, for: connection, session)
+        let kept: KeptFields = KeptFields()
         var rehearsal = Rehearsal(connection.client)
         for created in try await ApplyCommand.createNamespaces(of: manifests, connection.client, dryRun: true) {
             rehearsal.add(created, .created)
@@ -68,7 +69,8 @@ struct DiffCommand: Command {
                 let query = RecordQuery(manifest.kind.kind, namespace: manifest.namespace, name: manifest.name)
                 let present = manifest.name.isEmpty ? nil : try await connection.client.find(query)
                 let client = await rehearsal.next(for: manifest)
-                let future = try await ManifestApplication(manifest: manifest, client: client).perform(dryRun: true)
+                let future = try await ManifestApplication(manifest: manifest, client: client, kept: kept).perform(
+                    dryRun: true)
                 rehearsal.add(future.record, future.outcome)
                 let (old, new) = DiffText.shown(present, future.record)
                 let lines = LineDifference.unified(old, new)
@@ -86,6 +88,7 @@ struct DiffCommand: Command {
                 problems += manifest.problems(status)
             }
         }
+        try kept.show(in: session)
         guard problems.isEmpty else { throw ManifestError(problems) }
         return differences.isEmpty ? .success : .failure
     }

@@ -9,6 +9,7 @@ struct ServerSideApplication {
     let manager: String
     /// Whether to take over fields that other managers own.
     let isForced: Bool
+    let kept: KeptFields
 
     /// Creates the record, or sets the fields that the manifest names.
     ///
@@ -41,6 +42,7 @@ struct ServerSideApplication {
                 })
         }
         guard let current else { return (.created, record) }
+        kept.add(manifest.kind.resolved(manifest.document, replacing: record).kept, of: manifest)
         return (ManifestApplication.Outcome(from: current, to: record, dryRun: dryRun), record)
     }
 

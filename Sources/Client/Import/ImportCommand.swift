@@ -135,7 +135,11 @@ struct ImportCommand: Command {
         // These requests wait for a storage, or for the check of an archive.
         let patient: APIClient = connection.client.waiting(upTo: self.connection.forBackups.requestTimeout)
         var hasNewEtcd: Bool = false
-        let checked: EtcdCluster = try await writer.check(over: existing, fill)
+        let checked: EtcdCluster = try await ClearStorage.naming(
+            "name the place with --to, which creates a key, or add --encryption-secret"
+        ) {
+            try await writer.check(over: existing, fill)
+        }
         let version: String = Self.version(health, of: members.installed?.name)
         if let policy = checked.spec.backup, !onlyReads {
             try await steps.prepare(policy, with: patient)

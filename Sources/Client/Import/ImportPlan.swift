@@ -66,6 +66,9 @@ struct ImportPlan: Sendable {
             target.endpoints.map { url in cluster.spec.endpointMap.first { $0.advertised == url }?.reachable ?? url }
             .distinct
         cluster.spec.metricsURLs = (cluster.spec.metricsURLs + target.metricsURLs).distinct
+        // The members have just answered without what the target lacks.
+        if cluster.spec.tls != nil { cluster.spec.$tls = .declined }
+        if cluster.spec.auth != nil { cluster.spec.$auth = .declined }
         cluster.spec.tls = target.tls.flatMap { options in
             var tls = ClusterTLS()
             if options.certificateAuthority != nil || options.clientCertificate != nil { tls.secretRef = reference }

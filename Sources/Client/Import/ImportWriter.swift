@@ -64,7 +64,7 @@ struct ImportWriter {
             if let old {
                 _ = try await client.change(query) { (cluster: inout EtcdCluster) in
                     guard cluster.spec == new.spec else { throw CommandFailure("another client has changed \(record)") }
-                    cluster.spec = old
+                    cluster.spec = old.replacing(new.spec)
                 }
             } else {
                 _ = try await client.delete(query, uid: new.metadata.uid)

@@ -10,14 +10,15 @@ struct ProtectionOptions: Sendable {
     var takesEtcd: Bool = false
     var compacts: Bool = false
     var defragments: Bool = false
-    var interval: Duration = .seconds(3600)
-    var keepLast: Int = 24
-    var keepDaily: Int = 7
+    var interval: Duration = BackupPolicy.safeInterval
+    var keepLast: Int = BackupRetention.safeCounts.keepLast
+    var keepDaily: Int = BackupRetention.safeCounts.daily
     var logsChanges: Bool = true
     var logRetention: Duration?
     var drills: Bool = true
-    var drillInterval: Duration = .seconds(86400)
+    var drillInterval: Duration = DrillPolicy.safeInterval
     var encryptionSecret: String?
+    var encrypts: Bool = true
     var storage: RestoreStorageOptions = RestoreStorageOptions()
 
     private static let whole: [CommandOption<ProtectionOptions>] = [
@@ -58,12 +59,18 @@ struct ProtectionOptions: Sendable {
                 "encryption-secret", \.encryptionSecret, placeholder: "NAME", completing: .records(Secret.kind),
                 "Secret from \"lodestone backup key new\" that encrypts backups and change log"),
             CommandOption(
+                "encrypt", \.encrypts,
+                "Require a key outside the controller's own directory; --encrypt=false stores the data there in clear"),
+            CommandOption(
                 "storage-path", \.storage.path, placeholder: "DIRECTORY",
                 "Directory for the backups on the controller's machine; its own backup directory if not given"),
         ] + RestoreStorageOptions.options.filter { $0.name != "storage-path" }.map { $0.within(\.storage) }
 
     /// The problem of a combination; nil if it is valid.
     var complaint: String? {
+        if !encrypts, location != nil || encryptionSecret != nil {
+            return "\"--encrypt=false\" cannot be used with \"--to\" or \"--encryption-secret\""
+        }
         guard let location else { return authorityFile == nil ? storage.complaint : "\"--s3-cacert\" needs \"--to\"" }
         // A mistyped URL must not become a directory on the machine whose loss the backups are for.
         guard location.hasPrefix("/") || LocationOptions.isRemote(location) else {
@@ -105,20 +112,21 @@ struct ProtectionOptions: Sendable {
         if sets("backup-interval") { (policy.interval, policy.schedule) = (interval, nil) }
         if sets("keep-last") { policy.retention.keepLast = keepLast }
         if sets("keep-daily") { policy.retention.daily = keepDaily }
-        if sets("change-log") || location != nil { policy.log = logsChanges ? policy.log ?? ChangeLogPolicy() : nil }
-        // Only a new record, or a retention that has followed the backups so far, gets the default: it removes changes.
-        let follows: Bool =
-            existing.map { $0.log?.retention == ChangeLogPolicy.usualRetention(under: $0, at: .now) } ?? true
-        let retention: Duration? =
-            logRetention ?? (follows ? ChangeLogPolicy.usualRetention(under: policy, at: .now) : policy.log?.retention)
+        if !logsChanges {
+            policy.$log = .declined
+        } else if sets("change-log") || location != nil {
+            policy.log = policy.log ?? ChangeLogPolicy()
+        }
+        let retention: Duration? = logRetention ?? policy.logRetention(after: existing, at: .now)
         policy.log?.retention = retention
         if !drills {
-            policy.drill = nil
+            policy.$drill = .declined
         } else if sets("drill-interval") || (sets("drill") || location != nil) && policy.drill == nil {
             policy.drill = DrillPolicy()
             policy.drill?.interval = drillInterval
         }
         if storage.isGiven, location == nil { policy.storage = storage.spec(in: environment) }
+        if !encrypts { policy.$encryption = .declined }
         if let encryptionSecret {
             policy.encryption = BackupEncryption()
             policy.encryption?.secretRef = LocalReference(name: encryptionSecret)

@@ -15,9 +15,10 @@ struct EndpointsCommand: Command {
     static let summary = "Print the client URLs of a cluster for etcdctl"
     static let discussion = """
         The output is one line for the option --endpoints of etcdctl. With --env it is a list of shell commands that set
-        the environment variables of etcdctl. If the members use TLS, --certificates also writes the files that clients
-        need. If the cluster has a gateway, the output names the gateway; commands that concern single members, such as
-        "etcdctl defrag", need --members.
+        the environment variables of etcdctl. If the members use TLS, --env also writes the certificates for etcdctl
+        into a private directory below ~/.local/state/lodestone; --certificates names another one. If the cluster has a
+        gateway, the output names the gateway; commands that concern single members, such as "etcdctl defrag", need
+        --members.
 
         Nothing renews the written files. The command prints when they expire and notes that in the record, so that the
         report warns 30 days before.
@@ -41,7 +42,7 @@ struct EndpointsCommand: Command {
         CommandExample("eval \"$(lodestone endpoints orders --env)\"", "Set the variables for all later commands."),
         CommandExample(
             "eval \"$(lodestone endpoints orders --env --certificates orders-tls)\"",
-            "Do the same for a cluster with TLS; the certificates are written to orders-tls."),
+            "Do the same, and write the certificates to orders-tls."),
     ]
     static let exitCodes = [ExitCode.unreachable]
 
@@ -71,13 +72,18 @@ struct EndpointsCommand: Command {
             throw CommandFailure(
                 "etcdcluster/\(cluster) has no endpoints yet; run " + connection.command("wait ec/\(cluster)"))
         }
-        let directory = certificates.map(session.path)
+        var directory: String? = certificates.map(session.path)
         var files: [String] = []
         if let directory {
-            let source: ClientFiles = ClientFiles(cluster: record, gateway: gateway)
-            let own: Secret? = try await secret(access.tlsSecret, connection)
-            let kept: Secret? = try await secret(source.keptSecret, connection)
-            files = try write(source.files(from: own, kept: kept), to: directory)
+            files = try write(try await clientFiles(record, gateway, connection), to: directory)
+        } else if isForShell, access.isEncrypted, let home = Self.stateDirectory(in: session),
+            // A user who may not reveal the Secret gets the endpoints, and a note.
+            let found = try? await clientFiles(record, gateway, connection)
+        {
+            let own: String = "\(home)/\(record.metadata.name)-\(record.metadata.uid.prefix(8))"
+            try File.makeDirectory(own)
+            files = try write(found, to: own)
+            directory = own
         }
         if output.isDocument {
             try session.console.write(output.text(of: access.encoded))
@@ -100,6 +106,23 @@ struct EndpointsCommand: Command {
             try session.console.note("gateway \(access.gateway) has TLS; for its files, add --certificates DIRECTORY")
         }
         return .success
+    }
+
+    /// The directory for the files of `--env`, by the XDG Base Directory Specification.
+    private static func stateDirectory(in session: Session) -> String? {
+        let places: [String?] = [
+            session.environment["XDG_STATE_HOME"], session.environment["HOME"].map { "\($0)/.local/state" },
+            getpwuid(geteuid()).map { "\(String(cString: $0.pointee.pw_dir))/.local/state" },
+        ]
+        return places.compactMap(\.self).first { $0.hasPrefix("/") }.map { "\($0)/lodestone" }
+    }
+
+    private func clientFiles(_ cluster: EtcdCluster, _ gateway: EtcdGateway?, _ connection: Connection) async throws
+        -> [ClientFiles.File]
+    {
+        let source: ClientFiles = ClientFiles(cluster: cluster, gateway: gateway)
+        let own: Secret? = try await secret(ClientAccess(cluster, through: gateway).tlsSecret, connection)
+        return try source.files(from: own, kept: try await secret(source.keptSecret, connection))
     }
 
     private func secret(_ name: String?, _ connection: Connection) async throws -> Secret? {
@@ -187,7 +210,7 @@ struct ClientAccess: Structure {
         if !tlsSecret.isEmpty, !hasCertificates {
             notes.append(
                 "etcdctl also needs --cacert, --cert and --key: the files are ca.crt, tls.crt and tls.key in Secret "
-                    + "\"\(tlsSecret)\", and --certificates DIRECTORY writes them")
+                    + "\"\(tlsSecret)\", and --env or --certificates DIRECTORY writes them")
         }
         if !authSecret.isEmpty {
             notes.append("etcdctl also needs --user: name and password are in Secret \"\(authSecret)\"")

@@ -68,7 +68,8 @@ struct MigrateCommand: Command {
                 "Pool in which a new destination runs as Pods; the placement of the source if not given"),
             CommandOption(
                 "without", \.without, placeholder: "FIELD,...",
-                "Fields of the source's spec that a new destination does not inherit, such as tls or args.NAME"),
+                "Fields of the source's spec that a new destination does not inherit, such as args.NAME; with tls or backup, it has none"
+            ),
             CommandOption(
                 "select", \.select, placeholder: "PREFIX[=TO],...",
                 "Move only keys with these prefixes; TO replaces the prefix (methods Copy and V2ToV3)"),

@@ -76,7 +76,7 @@ struct NodeFileImport {
 
     func fill(_ policy: inout BackupPolicy?) {
         guard let wish else { return }
-        policy?.nodeFiles = wish ? NodeFilePolicy() : nil
+        if wish { policy?.nodeFiles = NodeFilePolicy() } else { policy?.$nodeFiles = .declined }
         policy?.nodeFiles?.secretRef = LocalReference(name: secretName)
     }
 

@@ -28,9 +28,10 @@ struct ApplyCommand: Command {
     static let discussion = """
         Manifests are YAML or JSON files with one or more documents. The command checks all of them first: if one has a
         mistake, nothing is changed. An existing record gets the complete spec of its manifest, so a field that was
-        removed from the manifest gets its default again. Labels and annotations that the manifest does not contain are
-        kept. Namespaces and Secrets are applied first. Manifests of Kstone, etcd-operator and etcd-druid are converted
-        as by "lodestone convert", and their namespaces are created.
+        removed from the manifest gets its default again. Fields that protect a cluster, such as tls and backup, keep
+        their values instead; the command names them, and the values that would lower them. Labels and annotations that
+        the manifest does not contain are kept. Namespaces and Secrets are applied first. Manifests of Kstone,
+        etcd-operator and etcd-druid are converted as by "lodestone convert", and their namespaces are created.
 
         With --server-side the controller merges the manifest into the record and records an owner for each field. It
         removes fields that an earlier manifest set and this one does not, and keeps all others. A field with another
@@ -106,13 +107,14 @@ struct ApplyCommand: Command {
         }
         // A dry run, and the printed records, depend on the order.
         let isBulk: Bool = manifests.count > BulkApply.threshold && dryRun == .none && session.result == nil
-        var bulk: BulkApply = BulkApply { [client = connection.client] in try await apply($0, client, isNew: $1) }
+        let kept: KeptFields = KeptFields()
+        var bulk: BulkApply = BulkApply { [client = connection.client] in try await apply($0, client, kept, isNew: $1) }
         for batch in BulkApply.batches(of: Self.ordered(manifests)) {
             let results: [BulkApply.Applied?] = isBulk ? await bulk.perform(batch) : batch.map { _ in nil }
             for case let applied? in results { try show(applied) }
             for (manifest, result) in zip(batch, results) where result == nil {
                 do {
-                    let applied = try await apply(manifest, await rehearsal.next(for: manifest))
+                    let applied = try await apply(manifest, await rehearsal.next(for: manifest), kept)
                     session.result?.track(applied.record)
                     if dryRun == .server { rehearsal.add(applied.record, applied.outcome) }
                     try show(applied)
@@ -123,6 +125,7 @@ struct ApplyCommand: Command {
                 }
             }
         }
+        try kept.show(in: session)
         // A record that was not applied may replace one that pruning would delete.
         guard problems.isEmpty else { throw ManifestError(problems) }
         try await pruning?.perform(
@@ -149,25 +152,28 @@ struct ApplyCommand: Command {
     }
 
     /// Applies a manifest, and waits for up to 10 seconds while the controller limits the requests of the user.
-    private func apply(_ manifest: Manifest, _ client: APIClient, isNew: Bool = false) async throws -> BulkApply.Applied
+    private func apply(_ manifest: Manifest, _ client: APIClient, _ kept: KeptFields, isNew: Bool = false) async throws
+        -> BulkApply.Applied
     {
         for _ in 0..<20 {
             do {
-                return try await applyOnce(manifest, client, isNew: isNew)
+                return try await applyOnce(manifest, client, kept, isNew: isNew)
             } catch APIError.refused(let status) where status.code == 429 {
                 try await Task.sleep(for: .milliseconds(500))
             }
         }
-        return try await applyOnce(manifest, client, isNew: isNew)
+        return try await applyOnce(manifest, client, kept, isNew: isNew)
     }
 
-    private func applyOnce(_ manifest: Manifest, _ client: APIClient, isNew: Bool) async throws -> BulkApply.Applied {
+    private func applyOnce(_ manifest: Manifest, _ client: APIClient, _ kept: KeptFields, isNew: Bool) async throws
+        -> BulkApply.Applied
+    {
         guard isServerSide else {
-            return try await ManifestApplication(manifest: manifest, client: client).perform(
+            return try await ManifestApplication(manifest: manifest, client: client, kept: kept).perform(
                 dryRun: dryRun == .server, isNew: isNew)
         }
         return try await ServerSideApplication(
-            manifest: manifest, client: client, manager: manager, isForced: isForced
+            manifest: manifest, client: client, manager: manager, isForced: isForced, kept: kept
         ).perform(dryRun: dryRun == .server)
     }
 
@@ -246,6 +252,7 @@ struct ManifestApplication {
 
     let manifest: Manifest
     let client: APIClient
+    let kept: KeptFields
 
     private var query: RecordQuery {
         RecordQuery(manifest.kind.kind, namespace: manifest.namespace, name: manifest.name)
@@ -281,7 +288,11 @@ struct ManifestApplication {
                         + "again")
             ])
         }
-        var desired = Self.merge(manifest.normalised, into: current)
+        // The command resolves the manifest itself, so that an unchanged record needs no write.
+        let resolved: ResolvedRecord = manifest.kind.resolved(manifest.document, replacing: current)
+        // The controller reports what is invalid only together with the stored values.
+        let whole: Value = (try? manifest.kind.normalised(resolved.document)) ?? resolved.document
+        var desired = Self.merge(whole, into: current)
         if manifest.kind.kind == EtcdRollout.kind {
             // A pipeline that applies the manifest again must not undo what an operator has decided with a command.
             for field in ["approved", "skip", "acceptedStop", "paused", "aborted", "revert"]
@@ -289,8 +300,8 @@ struct ManifestApplication {
                 desired["spec"]?[field] = current[path: "spec", field]
             }
         }
-        guard desired != current else { return (.unchanged, current) }
-        let result = try await client.replace(desired, query, dryRun: dryRun)
+        let result: Value = desired == current ? current : try await client.replace(desired, query, dryRun: dryRun)
+        kept.add(resolved.kept, of: manifest)
         return (Outcome(from: current, to: result, dryRun: dryRun), result)
     }
 

@@ -6,7 +6,7 @@ struct CopyNotes {
 
     /// The notes, one sentence each.
     var lines: [String] {
-        let (name, spec) = (cluster.metadata.name, cluster.spec)
+        let name: String = cluster.metadata.name
         let edit = cluster.metadata.command("edit ec \(name)")
         var lines = (cluster.status.source?.shortfalls(of: cluster) ?? []).map(\.description)
         if let bump = cluster.status.restore?.revisionBump {
@@ -15,11 +15,9 @@ struct CopyNotes {
                     + "everything again; --revision-bump 0 keeps the revision")
         }
         if let secret = cluster.status.tls?.clientSecret, SourceSettings(of: cluster).spec.tls != nil {
-            lines.append("\(name) requires TLS with client certificates; Secret \"\(secret)\" has valid ones")
-        } else if spec.restore?.snapshot != nil {
             lines.append(
-                "\(name) serves its data without TLS, because a snapshot file has no settings; to require client "
-                    + "certificates, run \(edit) and set spec.tls.automatic to true")
+                "\(name) requires TLS with client certificates; Secret \"\(secret)\" has valid ones, and "
+                    + "\(cluster.metadata.command("endpoints \(name) --env")) sets up etcdctl")
         }
         if cluster.status.restore?.authEnabled ?? false, cluster.status.phase == .unknown {
             lines.append(

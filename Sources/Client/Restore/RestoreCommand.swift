@@ -98,9 +98,10 @@ struct RestoreCommand: Command {
                 "Pool in which the members run as Pods; the placement of the source if not given"),
             CommandOption(
                 "without", \.without, placeholder: "FIELD,...",
-                "Fields of the source's spec not to inherit, such as tls, backup or args.NAME"),
+                "Fields of the source's spec not to inherit, such as args.NAME; with tls or backup, the cluster has none"
+            ),
             CommandOption(
-                "tls", \.tls, "Require TLS with client certificates, also if the source is not known to do so"),
+                "tls", \.tls, "Require TLS with client certificates, also with --without tls; it is the default"),
             CommandOption(
                 "dry-run", \.dryRun, "Check the record on the controller and print it as YAML, but change nothing"),
             CommandOption("wait", \.waits, "Wait until the cluster is restored; --wait=false returns at once"),

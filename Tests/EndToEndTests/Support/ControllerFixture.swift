@@ -12,11 +12,14 @@ final class ControllerFixture: Sendable {
     private let directory: TemporaryDirectory
     private let extraArguments: [String]
     private let reader: RecordReader
+    /// Whether manifests and commands stay as they are; otherwise see ``LeanRecords``.
+    private let keepsDefaults: Bool
 
     /// What a command of the executable left.
     typealias Output = ChildProcess.Output
 
-    private init(extraArguments: [String], disk: String?) throws {
+    private init(extraArguments: [String], disk: String?, keepsDefaults: Bool) throws {
+        self.keepsDefaults = keepsDefaults
         directory = try TemporaryDirectory("controller")
         data = disk.map { "\($0)/data" } ?? directory.file("data")
         reader = RecordReader(kubeconfig: data + "/kubeconfig")
@@ -31,9 +34,10 @@ final class ControllerFixture: Sendable {
     /// for the new one.
     static func run(
         extraArguments: [String] = [], opening archive: String? = nil, on disk: String? = nil,
+        keepsDefaults: Bool = false,
         _ body: (ControllerFixture, inout ChildProcess) async throws -> Void
     ) async throws {
-        let fixture = try ControllerFixture(extraArguments: extraArguments, disk: disk)
+        let fixture = try ControllerFixture(extraArguments: extraArguments, disk: disk, keepsDefaults: keepsDefaults)
         if let archive {
             mkdir(fixture.data, 0o700)  // If it fails, tar says why.
             let unpacked = try await ChildProcess.run("/usr/bin/tar", ["-xzf", archive, "-C", fixture.data])
@@ -150,13 +154,19 @@ final class ControllerFixture: Sendable {
     }
 
     private func run(_ arguments: [String], _ timeout: Duration) async throws -> Output {
-        try await ChildProcess.run(Self.executable, arguments, environment: environment, timeout: timeout)
+        try await ChildProcess.run(Self.executable, await lean(arguments), environment: environment, timeout: timeout)
+    }
+
+    private func lean(_ arguments: [String]) async -> [String] {
+        guard !keepsDefaults, LeanRecords.makesCopy(arguments), let clusters = try? await records(EtcdCluster.self)
+        else { return arguments }
+        return LeanRecords.arguments(arguments, among: clusters)
     }
 
     /// Runs a command that is not the subject of a test, if possible without a new process.
     func call(_ arguments: [String], _ timeout: Duration = .seconds(120)) async throws -> Output {
         guard CommandCall.isPossible(arguments) else { return try await run(arguments, timeout) }
-        return try await CommandCall.run(arguments, environment: environment, timeout: timeout)
+        return try await CommandCall.run(await lean(arguments), environment: environment, timeout: timeout)
     }
 
     private var environment: [String: String] {
@@ -167,7 +177,8 @@ final class ControllerFixture: Sendable {
     @discardableResult
     func apply(_ manifest: String) async throws -> Output {
         let path = directory.file("manifest-\(uniqueName()).yaml")
-        try writeTextFile(path, manifest)
+        let clusters = manifest.contains("EtcdMigration") ? try await records(EtcdCluster.self) : []
+        try writeTextFile(path, keepsDefaults ? manifest : LeanRecords.manifest(manifest, among: clusters))
         return try await call(["apply", "-f", path])
     }
 

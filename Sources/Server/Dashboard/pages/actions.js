@@ -3,7 +3,7 @@ import { recordPath, records } from "./api.js";
 import { now, span, stamp } from "./time.js";
 import { bytes, count, num, quoted, size } from "./parts.js";
 import { choice, entry, propose } from "./propose.js";
-import { acceptedIncarnation } from "./rules.js";
+import { acceptedIncarnation, backupPolicy } from "./rules.js";
 
 const merge = "application/merge-patch+json", operations = "application/json-patch+json";
 /** "2026-12-22T11:00:00.123000000Z": requests are ordered by their time. */
@@ -109,7 +109,7 @@ export function actions({ report, record, backups, inspections, notifiers, versi
       ({ quota }) => [`The databases have ${bytes(largest)}. They can grow to ${bytes(size(quota)) ?? quota} instead of ${bytes(size(report.quota))}.`, members.length === 1 ? "The cluster does not serve while its only member restarts." : "The members restart one at a time. The cluster keeps serving."],
       () => `lodestone edit ec ${name}${scope}`, { inputs: { quota: entry("Size at which the cluster rejects writes", `${Math.ceil((2 * Math.max(size(report.quota), largest)) / 2 ** 20)}Mi`.replace(/^(\d+)Mi$/, (text, number) => (number % 1024 ? text : `${number / 1024}Gi`))) } })],
     ["Schedule backups", "patch", "etcdclusters", changing(`Schedule the backups of ${name}`, "Change",
-      ({ interval }) => ({ backup: { ...spec.backup, interval } }),
+      ({ interval }) => ({ backup: { ...spec.backup, enabled: true, interval } }),
       ({ interval }) => [`The controller makes a backup every ${interval}.`, "Storage and retention stay as they are."],
       () => `lodestone edit ec ${name}${scope}`,
       { inputs: { interval: entry("Time between two backups", spec.backup?.interval ?? "1h") } })],
@@ -202,7 +202,7 @@ function migrate({ report, spec, versions, namespace, scope }) {
 /** Proposes a new cluster with the state of another one at a time, or of one backup. */
 export function restore({ report, record, scope, namespace, point, revision, backup }) {
   const { spec, status } = record, name = entry("Name of the new cluster", `${report.name}-restored`), members = choice("Members", ["1", "3", "5", "7"], Math.max(3, spec.size ?? 3));
-  const version = backup?.status.etcdVersion ?? spec.version ?? status.version, policy = spec.backup;
+  const version = backup?.status.etcdVersion ?? spec.version ?? status.version, policy = backupPolicy(spec);
   const source = backup ? { backupRef: { name: backup.metadata.name }, time: point }
     : {
       cluster: { name: report.name, incarnation: acceptedIncarnation(record) },

@@ -12,7 +12,7 @@ import { act } from "./propose.js";
 import { isInOutage, recovery } from "./recovery.js";
 import { inspectionList } from "./verdicts.js";
 import { loadRights, missingRight } from "./rights.js";
-import { isHidden } from "./rules.js";
+import { backupPolicy, isHidden } from "./rules.js";
 import { adviceList, follow as followAdvice, resourceList, resourcesOf } from "./sizing.js";
 import { locationOf } from "./storages.js";
 import { trendSection } from "./trends.js";
@@ -211,7 +211,7 @@ function memberTable(cluster, compared, quota, isSilent) {
 
 function factList(cluster, record, quota, scope, silences) {
   const { spec = {}, status = {} } = record ?? {};
-  const backup = spec.backup, place = backup?.storage;
+  const backup = backupPolicy(spec), place = backup?.storage;
   const rows = [
     ["Provider", cluster.provider], ["etcd", cluster.version], ["Cluster ID", status.clusterID], ["Leader", cluster.leader], ["Revision", num(cluster.revision)],
     ["Quota", quota && bytes(quota)], ["Gateway", cluster.gateways?.map(({ name, state, endpoints = [] }) => h("div", h("a", { href: addressOf(cluster.namespace, cluster.name, "traffic") }, name), `: ${words(state)}`, endpoints.map((url) => h("div", url))))],

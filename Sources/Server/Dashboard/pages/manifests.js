@@ -6,15 +6,17 @@ import { duration } from "./time.js";
 const label = "lodestone.dev/imported-for";
 /** The entries of the Secret, by the name of their field. */
 const entries = { ca: "ca.crt", certificate: "tls.crt", key: "tls.key", user: "username", password: "password" };
+const declined = { enabled: false };
 const listOf = (text) => text.split(/[\s,]+/).filter(Boolean);
 
 function backupOf(values) {
   const s3 = { endpoint: values.s3Endpoint, bucket: values.s3Bucket, ...(values.s3Region && { region: values.s3Region }), ...(values.s3Secret && { credentialsSecretRef: { name: values.s3Secret } }) };
   const storage = { directory: { type: "Directory", path: values.path }, s3: { type: "S3", s3 } }[values.storage];
+  const encryption = values.encryption ? { secretRef: { name: values.encryption } } : values.clear && declined;
   const retention = `${Math.max(168, Math.ceil((24 * duration(values.interval)) / 3600e3))}h`;
   return {
-    interval: values.interval, ...(storage && { storage }), ...(values.encryption && { encryption: { secretRef: { name: values.encryption } } }),
-    retention: { keepLast: 24, daily: 7 }, ...(values.log && { log: { interval: "5s", retention } }), ...(values.drill && { drill: { interval: "24h" } }),
+    interval: values.interval, ...(storage && { storage }), ...(encryption && { encryption }),
+    retention: { keepLast: 24, daily: 7 }, log: values.log ? { interval: "5s", retention } : declined, drill: values.drill ? { interval: "24h" } : declined,
   };
 }
 
@@ -36,7 +38,7 @@ export function imported(values) {
 
 /** Returns {cluster} for a cluster that Lodestone runs. */
 export const created = (values) => ({
-  cluster: clusterOf(values, { version: values.version, size: Number(values.size), ...(values.tls && { tls: { automatic: true } }),
+  cluster: clusterOf(values, { version: values.version, size: Number(values.size), tls: values.tls ? { automatic: true } : declined,
     ...(values.users && { auth: { enabled: true, secretRef: { name: `${values.name}-root` } } }), ...(values.quota && { storage: { quota: values.quota } }), backup: backupOf(values) }),
 });
 

@@ -40,7 +40,8 @@ function backupFields({ add, text, box }) {
   storage.addEventListener("input", show);
   show();
   return group("Backups", text("interval", "Interval", { path: at("interval"), value: "1h", help: "The last 24 backups are kept, and one for each of 7 days." }), add("storage", "Stored in", storage),
-    text("encryption", "Secret for encryption (optional)", { path: at("encryption"), help: "Without it, everyone with access to the storage can read the data." }), Object.values(places),
+    text("encryption", "Secret for encryption", { path: at("encryption"), help: "Needed outside the controller's backup directory." }),
+    box("clear", "Store in clear without a Secret", false, { help: "Everyone with access to the storage can read the data." }), Object.values(places),
     box("log", "Change log", true, { path: at("log"), help: "Any point in time can be restored." }), box("drill", "Trial restores", true, { path: at("drill"), help: "Once a day. The controller's machine needs an etcd that is as new as the cluster's." }));
 }
 

@@ -8,6 +8,7 @@ import { addressOf, scopeOf } from "./places.js";
 import { act } from "./propose.js";
 import { missingRight } from "./rights.js";
 import { command, count, mark, num } from "./parts.js";
+import { backupPolicy } from "./rules.js";
 import { stateAt, storagesOf } from "./storages.js";
 import { timeline } from "./timeline.js";
 
@@ -127,7 +128,7 @@ export function recovery() {
     if (backup) return { backup };
     if (revision) return { revision };
     if (storage.isLogged && time > storage.last) return {};
-    if (storage.role !== "Other" && (!record || record.spec.backup)) return { point: instant(stored) };
+    if (storage.role !== "Other" && (!record || backupPolicy(record.spec))) return { point: instant(stored) };
     // The spec does not name this storage, but the record of a backup does.
     const base = storage.marks.findLast((one) => Date.parse(one.backup.status.completionTime) < stored);
     return { point: instant(stored), backup: (base ?? storage.marks[0])?.backup };

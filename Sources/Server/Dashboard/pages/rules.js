@@ -31,3 +31,12 @@ export const isGatewayStale = ({ status }, time) => time - Date.parse(status?.ob
 
 /** Whether a member's state is unknown, because its URL leads to another member (`MemberStatus.isHidden`). */
 export const isHidden = ({ phase, message = "" }) => phase === "Unreachable" && message.includes("answers at this URL");
+
+/** A part of a spec that protects, unless `enabled: false` declines it (`Declinable`). */
+export const unlessDeclined = (part) => (part?.enabled === false ? undefined : part);
+
+/** The backup policy of a cluster without its declined parts; undefined if it has none. */
+export function backupPolicy(spec) {
+  const policy = unlessDeclined(spec?.backup);
+  return policy && { ...policy, encryption: unlessDeclined(policy.encryption), log: unlessDeclined(policy.log) };
+}
