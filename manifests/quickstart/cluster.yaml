@@ -1,8 +1,7 @@
-# Three members on this machine, with hourly backups, and a change log for point-in-time recovery.
+# Three members on this machine. By default they get TLS, hourly backups, a change log and daily trial restores.
 apiVersion: lodestone.dev/v1alpha1
 kind: EtcdCluster
 metadata: {name: orders}
 spec:
   version: "3.5.30"
   size: 3
-  backup: {interval: 1h, log: {interval: 5s}}

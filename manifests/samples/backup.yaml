@@ -9,4 +9,6 @@ spec:
   storage:
     type: Directory
     path: /var/backups/etcd-by-hand
+  encryption:                  # that of the cluster if not given; create the Secret with: lodestone backup key new
+    secretRef: {name: backup-keys}
   deletionPolicy: Retain

@@ -12,7 +12,8 @@ spec:
   storage:
     quota: 512Mi
     medium: Memory             # or the disk, with the write-ahead log on another one: walPath: /mnt/wal/etcd
-    acceptDataLoss: true       # start empty after a restart of the machines; or add spec.backup
+    # After a restart of all machines, the backups return the data. To start empty instead, set acceptDataLoss: true
+    # here, and backup: {enabled: false} in the spec.
   tuning:
     batchInterval: 100ms
     batchLimit: 10000

@@ -43,5 +43,5 @@ spec:
     serverName: etcd.core.example
   auth:
     secretRef: {name: core-etcd-user}
-  backup:
+  backup:                      # an Imported cluster gets backups only if you ask
     interval: 1h

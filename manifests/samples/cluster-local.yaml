@@ -9,6 +9,9 @@ spec:
   provider: Local
   version: "3.5.30"            # must be installed: <etcd-dir>/3.5.30/etcd, or on the PATH
   size: 3                      # 1, 3, 5 or 7
+  bootstrap: RestoreOrEmpty    # a new controller restores what the storage has
+  tls:
+    automatic: true            # the default; or secretRef, with your own certificate
   storage:
     quota: 4Gi
   args:                        # further etcd flags; those that Lodestone sets are rejected
@@ -25,8 +28,10 @@ spec:
         name: backup-keys      # create it with: lodestone backup key new
     retention:
       keepLast: 28
+      daily: 7
     log:
       interval: 5s             # store every change within seconds, to restore any point in time
+      retention: 168h
     drill:
       interval: 24h            # trial restore of the newest backup; or schedule: a cron line in UTC
   inspections:

@@ -1,5 +1,6 @@
 # A cluster of three members in Pods, with TLS and backups. The Helm chart creates the pool, or see pool.yaml.
 # In Kubernetes, clients use the Service default-orders and the Secret default-orders-client.
+# The backups are in the controller's directory; see cluster-s3-backup.yaml for S3.
 apiVersion: lodestone.dev/v1alpha1
 kind: EtcdCluster
 metadata:
@@ -9,15 +10,5 @@ spec:
   size: 3
   placement:
     pool: kubernetes
-  tls:
-    automatic: true
   storage:
     quota: 2Gi                 # each claim gets three times as much, and 1Gi
-  backup:                      # in the controller's directory; see cluster-s3-backup.yaml for S3
-    interval: 1h
-    retention:
-      keepLast: 24
-    log:
-      interval: 5s
-    drill:
-      interval: 24h

@@ -1,5 +1,5 @@
-# A cluster with backups in a bucket of an S3-compatible object storage. docs/storages.md lists the permissions that the
-# bucket's user needs, and explains object lock and versions.
+# A cluster with encrypted backups in a bucket of an S3-compatible object storage. docs/storages.md lists the
+# permissions that the bucket's user needs, and explains object lock and versions.
 apiVersion: v1
 kind: Secret
 metadata:
@@ -15,8 +15,10 @@ metadata:
 spec:
   version: "3.5.30"
   size: 3
+  bootstrap: RestoreOrEmpty        # a new controller restores what the bucket has
   backup:
-    interval: 1h
+    encryption:                    # create the Secret with `lodestone backup key new`, and keep a copy of the key file
+      secretRef: {name: backup-keys}
     storage:
       type: S3
       s3:
@@ -27,5 +29,3 @@ spec:
         pathStyle: true            # false: the bucket is part of the host name
         credentialsSecretRef: {name: s3-credentials}
         # caSecretRef: {name: backup-ca}   # a Secret with ca.crt, for a private certificate authority
-    retention:
-      keepLast: 24

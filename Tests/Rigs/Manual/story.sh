@@ -169,7 +169,7 @@ after_clusters_change_the_size_or_the_settings() { eventually shows orders-2 etc
 after_clusters_upgrade_etcd() { eventually shows "\"version\":\"${newer##*-}\"" etcdctl endpoint status -w json; }
 
 after_clusters_delete_a_cluster() {
-    eval "$(lodestone endpoints orders --env --certificates orders-tls)"
+    eval "$(lodestone endpoints orders --env)"
     eventually shows 100 etcdctl get /app/limits
 }
 

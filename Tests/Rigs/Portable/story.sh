@@ -13,7 +13,7 @@ eventually() {
     done
 }
 
-has_value() { [ "$(etcdctl --endpoints "$1" get /app/limits --print-value-only)" = "$2" ]; }
+has_value() { [ "$(etcdctl get /app/limits --print-value-only)" = "$1" ]; }
 
 gateway_process() { ps -o pid,args | awk '/lib\/lodestone gatewa[y]/ { print $1 }'; }
 
@@ -49,7 +49,7 @@ wait "$etcd" || true
 lodestone restore member --from /var/lib/lodestone/backups/default/prod/*/*-good-* --data-dir /var/lib/etcd \
     --member one
 start_etcd
-has_value $url good
+(export ETCDCTL_ENDPOINTS=$url && has_value good)
 
 echo "== a gateway, which the controller starts, and finds again after its own restart"
 lodestone apply -f - <<'END'
@@ -58,15 +58,15 @@ lodestone apply -f - <<'END'
 {apiVersion: lodestone.dev/v1alpha1, kind: EtcdGateway, metadata: {name: orders}, spec: {clusterRef: {name: orders}}}
 END
 lodestone wait eg/orders --timeout 2m
-gateway=$(lodestone endpoints orders)
-etcdctl --endpoints "$gateway" put /app/limits 100
+eval "$(lodestone endpoints orders --env)"
+etcdctl put /app/limits 100
 instance=$(gateway_process)
 kill "$controller"
 wait "$controller"
 start_controller
 lodestone wait eg/orders --timeout 2m
-has_value "$gateway" 100
+has_value 100
 [ "$(gateway_process)" = "$instance" ]
 kill -9 "$instance"
-eventually has_value "$gateway" 100
+eventually has_value 100
 echo "the archive works"
