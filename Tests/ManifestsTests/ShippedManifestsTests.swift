@@ -18,6 +18,29 @@ struct ShippedManifestsTests {
         }
     }
 
+    @Test("No shipped cluster lowers a protection or stores its data in clear", arguments: ["samples", "quickstart"])
+    func safe(folder: String) throws {
+        var count = 0
+        for name in directoryEntries("\(Self.root)/\(folder)") where name.hasSuffix(".yaml") {
+            let text = try #require(readTextFile("\(Self.root)/\(folder)/\(name)"))
+            for manifest in try ManifestReader.read([ManifestSource(file: name, bytes: Array(text.utf8))])
+            where manifest.kind.kind == EtcdCluster.kind {
+                count += 1
+                let spec = try EtcdCluster(document: EtcdCluster.resolved(manifest.document, replacing: .none).document)
+                    .spec
+                if let restore = spec.restore {
+                    #expect(restore.inherit == true && restore.without.isEmpty, "\(name)")
+                    continue
+                }
+                let backup = try #require(spec.backup, "\(name)")
+                #expect(spec.tls != nil && backup.log != nil && backup.drill != nil, "\(name)")
+                #expect(backup.retention.daily >= 7, "\(name)")
+                #expect(backup.outsideStorages.isEmpty || backup.encryption != nil, "\(name)")
+            }
+        }
+        #expect(count > 0)
+    }
+
     @Test("Every kind that users create has a sample")
     func everyKind() throws {
         var kinds: Set<String> = []
