@@ -80,6 +80,8 @@ package enum StoppedWork {
     private static func unmet(_ stored: Condition, of cluster: EtcdCluster, at now: Timestamp) -> Condition? {
         var condition: Condition = stored
         let status: EtcdClusterStatus = cluster.status
+        // The findings about backups do not cover their users and roles, and the condition has already waited.
+        if condition.reason == "RightsNotStored" { return condition }
         guard !covered.contains(condition.type), !harmless.contains(condition.reason) else { return nil }
         switch condition.type {
         case .progressing:

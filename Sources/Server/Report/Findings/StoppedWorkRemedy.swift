@@ -34,6 +34,9 @@ struct StoppedWorkRemedy {
         case EtcdCluster.olderRecordReason: return confirmation
         case "RepairIsManual": return "To let the controller replace the member, run \(patch(["repair": "Automatic"]))."
         case "BackupFailed": return "Correct the storage, then run \(metadata.command("backup \(name)"))."
+        case "RightsNotStored":
+            return
+                "If the cluster refuses the login, run \(edit) and name a Secret with the present password of root in spec.auth.secretRef. Otherwise correct the storage."
         case "MembersDiffer" where cluster.status.rollout?.stopReason != condition.reason:
             return "Run \(metadata.command("inspect \(name) consistency")) and follow its remedy."
         case "WaitingForClients":
