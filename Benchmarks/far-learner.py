@@ -111,7 +111,8 @@ def start_clusters(options: argparse.Namespace, directory: str, there: list[str]
     for name, more in ("without", {}), ("with", {"learners": {"hostSelector": {"city": "far"}}}):
         run(program, "apply", "-f", "-", text=json.dumps({
             "apiVersion": "lodestone.dev/v1alpha1", "kind": "EtcdCluster", "metadata": {"name": name},
-            "spec": {"version": options.version, "placement": {"hostSelector": {"city": "near"}}, **more}}))
+            "spec": {"version": options.version, "placement": {"hostSelector": {"city": "near"}},
+                     "backup": {"enabled": False}, **more}}))
     run(program, "wait", "ec/without", "--for", "condition=Ready", "--timeout", "120s")
     run(program, "wait", "ec/with", "--for", "condition=LearnersReady", "--timeout", "120s")
 

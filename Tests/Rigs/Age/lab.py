@@ -85,6 +85,7 @@ class Lab:
         self.bucket = Bucket(self.now, has_versions, has_locks)
         self.server = Server(self.bucket)
         self.require(*IMPORT, '--to', 's3://vault', '--s3-endpoint', ENDPOINT, *options)
+        self.patch_backup(copiedKey=dig(self.read(f'{RECORDS}/etcdbackups'), 'items.0.status.keyID'))
         if has_locks:
             self.patch_backup(storage={'s3': {'lock': {'duration': f'{lock_seconds}s'}}})
         self.await_log()

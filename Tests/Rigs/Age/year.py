@@ -52,7 +52,7 @@ def story_year(lab, days=365):
             lab.renew_certificate()
             lab.await_log()
         if 0 < lab.clock.ahead + 2 * DAY < 2 * DAY:
-            lab.patch_backup(drill=None)  # etcd refuses certificates from its future.
+            lab.patch_backup(drill={'enabled': False})  # etcd refuses certificates from its future.
         live_day(lab)
         peaks |= collections.Counter(present := usage(lab))
         if day % 5 == 0 or day == days:

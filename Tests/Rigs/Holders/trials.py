@@ -16,6 +16,7 @@ from etcd import PASSWORD, Etcd, first
 from lab import Lab
 from operations import USERS
 from patroni_node import Node
+from protection import OFF
 from records import condition, dig
 from stages import eventually
 from system import etcd_versions, mount_memory
@@ -34,7 +35,7 @@ def create(size, has_gateway, cost=4):
     for user in ('root', 'app'):
         lab.create_secret(user, username=user, password=PASSWORD)
     lab.apply('EtcdCluster', 'a', {'version': etcd_versions()[0], 'size': size, 'tls': {'automatic': True},
-                                   'auth': USERS, 'args': {'bcrypt-cost': str(cost)}})
+                                   'auth': USERS, 'backup': OFF, 'args': {'bcrypt-cost': str(cost)}})
     lab.require('wait', 'ec/a', '--for', 'condition=UsersReady', '--timeout', '140s')
     if has_gateway:
         lab.require('expose', 'a')
@@ -43,6 +44,10 @@ def create(size, has_gateway, cost=4):
 
 def migrate(*words):
     return lab.require('migrate', *words, limit=400)
+
+
+def begin_move(*words):
+    return migrate(*words, '--without', 'backup')
 
 
 def status(name, path):
@@ -111,13 +116,13 @@ class Pair:
 
 def patroni_gateway():
     pair = Pair(create(3, has_gateway=True))
-    migrate('a', 'b', '--automatic', '--way-back')
+    begin_move('a', 'b', '--automatic', '--way-back')
     pair.check('the cut-over', after=70)
     assert 'with all writes' in migrate('rollback', 'a-to-b')
     pair.check('the way back', after=70)
     lab.require('delete', 'em', 'a-to-b')
     lab.require('delete', 'ec', 'b', '--unprotect')
-    migrate('a', 'c', '--standby')
+    begin_move('a', 'c', '--standby')
     assert 'equal to the source' in migrate('failover', 'a-to-c', '--yes')
     pair.check('the practised failover', after=70)
     pair.fail_over()
@@ -126,7 +131,7 @@ def patroni_gateway():
 def patroni_direct():
     pair = Pair(create(1, has_gateway=False))
     for source, destination, order in (('a', 'b', (1, 0)), ('b', 'c', (0, 1))):
-        migrate(source, destination, '--automatic', '--freeze', 'None')
+        begin_move(source, destination, '--automatic', '--freeze', 'None')
         for number, seconds in zip(order, (100, 20)):
             pair.move(number, destination)
             pair.check(f'node {number} uses {destination}', after=seconds)
@@ -159,7 +164,7 @@ def logins():
     access = create(1, has_gateway=True, cost=10)
     with connect(access) as etcd:
         holders = [Holder(access, etcd, f'held/{number}', 10, timeout=120) for number in range(300)]
-    migrate('a', 'b', '--automatic')
+    begin_move('a', 'b', '--automatic')
     began = time.time()
     eventually('all clients renew their leases', lambda: all(holder.confirmed > began for holder in holders))
     log(f'all 300 clients have arrived after {time.time() - began:.0f} s')
@@ -185,7 +190,7 @@ def faults():
     def locks():
         with connect(gateway) as etcd:
             return set(etcd.keys('lock/')[1])
-    migrate('a', 'b', '--automatic', '--way-back')
+    begin_move('a', 'b', '--automatic', '--way-back')
     abandoned.is_active = False
     eventually('only the abandoned lease ends', lambda: locks() == {'lock/held'})
     for name in ('a', 'b'):
@@ -226,11 +231,11 @@ def lost_source():
             assert not expected - set(etcd.keys('w/')[1])
         log(f'none of {len(expected)} acknowledged writes is lost')
     background(write)
-    migrate('a', 'b', '--standby', '--size', '1')
+    begin_move('a', 'b', '--standby', '--size', '1')
     os.kill(leader('a'), signal.SIGSTOP)
     assert 'equal to the source' in migrate('failover', 'a-to-b', '--yes')
     check(excused=set())
-    migrate('b', 'c', '--standby')
+    begin_move('b', 'c', '--standby')
     os.kill(pid := leader('b'), signal.SIGSTOP)
     migrate('failover', 'b-to-c', '--yes', '--wait=false')
     last = {max(written)}
