@@ -7,7 +7,8 @@ from system import within
 NEVER = ('storage.medium', 'storage.acceptDataLoss', 'deletionPolicy', 'auth.users', 'auth.roles', 'auth.enabled')
 # Any value of these leaves a cluster that the oracles can judge. The user takes other edits back.
 LASTING = ('backup.compression', 'backup.jitter', 'backup.retention', 'backup.copies.0.retention', 'maintenance',
-           'tuning.batchLimit', 'tuning.freelist', 'tuning.compactionBatchLimit', 'routing', 'analysis')
+           'tuning.batchLimit', 'tuning.freelist', 'tuning.compactionBatchLimit', 'routing', 'analysis',
+           'deletionProtection', 'backup.copiedKey')
 BY_EXAMPLE = {'30s': ['200ms', '2s', '15s', '1m', '1h'], '8Gi': ['1Mi', '300Mi', '1Gi'], '500m': ['100m', '1']}
 
 

@@ -116,10 +116,10 @@ class Lab:
         """Repeats a command, as a person does after an error."""
         return within(150, lambda: self.run(*words), 4)
 
-    def apply(self, kind, name, spec):
+    def apply(self, kind, name, spec, *options):
         self.log(f'  {kind} {name}: {json.dumps(spec)}')
         manifest = {'apiVersion': GROUP, 'kind': kind, 'metadata': {'name': name}, 'spec': spec}
-        return self.run('apply', '-f', '-', text=json.dumps(manifest))
+        return self.run('apply', '-f', '-', *options, text=json.dumps(manifest))
 
     def create_secret(self, name, **entries):
         self.require('create', 'secret', name, *(f'--from-literal={key}={value}' for key, value in entries.items()))
@@ -150,12 +150,12 @@ class Lab:
         return dig(within(40, lambda: self.get(kind)), 'items', [])
 
     def change(self, kind, name, edit):
-        """Replaces a spec by edit(spec); returns the former spec, or None if the change was refused."""
+        """Replaces a spec by edit(record); returns the former spec, or None if the change was refused."""
         def attempt():
             status, record = self.request('GET', self.path(kind, name))
             answer = record
             if status == 200:
-                status, answer = self.request('PUT', self.path(kind, name), {**record, 'spec': edit(record['spec'])})
+                status, answer = self.request('PUT', self.path(kind, name), {**record, 'spec': edit(record)})
             return status not in (409, 503) and (status, answer.get('message', ''), record.get('spec'))
         status, message, former = within(40, attempt, 0.3) or (503, '', None)
         self.log(f'    {kind}/{name} -> {status} {message[-330:]}')

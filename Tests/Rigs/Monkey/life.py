@@ -3,6 +3,7 @@ import collections
 import contextlib
 import glob
 import json
+import re
 import shutil
 import threading
 import time
@@ -11,6 +12,7 @@ import traceback
 from clients import Clients
 from etcd import Etcd
 from lab import KINDS, Lab
+from protection import Protections, explicit, is_on
 from records import dig, replaced
 from system import processes, shell, within
 
@@ -30,6 +32,8 @@ class Life:
         self.marks, self.set_aside = [], []  # The marked writes, and the disks that repairs have set aside.
         self.storages = []
         self.complaints, self.notes, self.judged = {}, [], collections.Counter()
+        self.protections = Protections(self.complain, self.judged)
+        self.manifest = {}  # The spec that the user has applied first.
         self.history = []  # Edits that the user may revert.
         self.passing = []  # Edits that the user takes back.
         self.debts = []  # Checks that wait until the cluster has settled.
@@ -92,11 +96,21 @@ class Life:
     def field(self, path, default=None):
         return dig(within(40, lambda: self.lab.get('ec', self.current)), path, default)
 
+    def has(self, part: str) -> bool:
+        """Whether a part of the spec that protects is on."""
+        return is_on(self.field('spec'), part)
+
     def edit(self, path, value, target=None, remember=True):
-        """Sets a field of a spec; returns the former spec, or None if the controller refuses."""
+        """Sets a field of a spec, or ends it with None; returns the former spec, or None if the controller refuses."""
+        def changed(record):
+            spec = replaced(record['spec'], path, value)
+            if kind == 'ec':
+                spec = explicit(record['spec'], spec)
+            return self.protections.announce(record, spec) if (kind, name) == ('ec', self.current) else spec
+        kind, name = target or ('ec', self.current)
         self.log(f'  edit {path}: {json.dumps(value)}')
-        former = self.lab.change(*target or ('ec', self.current), lambda spec: replaced(spec, path, value))
-        if former and dig(former, 'backup.log.retention'):
+        former = self.lab.change(kind, name, changed)
+        if not re.match(r'\d+d|\d\d+h', dig(former, 'backup.log.retention', '1d')):  # No life lasts so long.
             self.log_released_until = time.time()
         if former and remember and 'edit' not in self.troubles:
             self.history.append((path, dig(former, path)))
@@ -116,17 +130,9 @@ class Life:
 
     def take_back_edits(self):
         """Also in the clusters that have inherited them."""
-        return all([self.take_back(kind, record, top, former)
+        return all([self.edit(top, former, (kind, record['metadata']['name']), remember=False)
                     for kind, path, value, top, former in self.passing
                     for record in self.lab.all(kind) if dig(record['spec'], path) == value])
-
-    def take_back(self, kind: str, record: dict, path: str, former: object) -> bool:
-        """A copy gives up `tls` or `auth` only once spec.restore.without names it, as the refusal advises."""
-        target = (kind, record['metadata']['name'])
-        without = dig(record, 'spec.restore.without', [])
-        if former is None and path in ('tls', 'auth') and dig(record, 'spec.restore.inherit') and path not in without:
-            self.edit('restore.without', without + [path], target, remember=False)
-        return bool(self.edit(path, former, target, remember=False))
 
     def user(self, name):
         return name if self.had_users else None

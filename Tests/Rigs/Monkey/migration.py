@@ -107,6 +107,9 @@ class Migration:
                      'wayBack': not is_standby and chance.random() < 0.7,
                      'destination': {'size': chance.choice([1, 1, 3])},
                      'cutover': {'mode': 'Never' if is_standby else 'Manual'}}
+        # Otherwise the destination gets TLS, and a gateway without it holds the cut-over until the owner acts.
+        if not life.has('tls') and random.Random(f'tls {life.plan.seed} {life.step}').random() < 0.5:
+            self.spec['destination']['without'] = ['tls']
 
     def apply(self):
         """A source with users cannot be frozen, so its client must use a gateway."""

@@ -3,6 +3,7 @@ import os
 import time
 
 from faults import step_kill_controller
+from protection import OFF, without_refusals
 from records import dig
 from system import etcd_versions, shell, within
 
@@ -40,7 +41,7 @@ def step_hibernate(life, chance):
 
 
 def step_switch_tls(life, _):
-    life.edit('tls', None if life.field('spec.tls.automatic') else {'automatic': True})
+    life.edit('tls', OFF if life.has('tls') else {'automatic': True})
 
 
 def step_switch_users(life, _):
@@ -51,6 +52,21 @@ def step_switch_users(life, _):
 def step_revert(life, _):
     if life.history:
         life.edit(*life.history.pop(), remember=False)
+
+
+def step_apply_again(life, chance):
+    """Applies the first manifest, which does not know the later edits. It declines nothing, so nothing may end."""
+    options, is_shortest = chance.choice([[], ['--server-side', '--force-conflicts']]), chance.random() < 0.5
+    if 'edit' in life.troubles or not (record := within(40, lambda: life.lab.get('ec', life.current))):
+        return
+    spec = {name: value for name, value in without_refusals(life.manifest).items()
+            if not (is_shortest and name in ('tls', 'auth', 'backup'))}
+    # The owner keeps up with upgrades and with new addresses.
+    spec.update({name: value for name, value in record['spec'].items() if name in ('provider', 'version', 'endpoints')})
+    if 'auth' not in spec and dig(record, 'spec.auth.enabled'):  # Who leaves the manifest loses access.
+        spec['auth'] = {name: USERS[name] for name in ('users', 'roles')}
+    if life.lab.apply('EtcdCluster', dig(record, 'metadata.name'), life.protections.announce(record, spec), *options):
+        life.judged['manifests'] += 1
 
 
 def step_backup(life, _):

@@ -7,9 +7,12 @@ FEATURES = {'tls': 0.4, 'users': 0.3, 'log': 0.8, 'gateway': 0.4, 'standby': 0.1
             'key': 0.4, 'lock': 0.3, 'large': 0.35, 'often': 0.5}
 # Among the lives in which retention can remove a segment; that is half of all lives.
 AGES = {'old': 0.69}
+# Among the Local clusters: the manifest names no field that protects.
+MANIFESTS = {'defaults': 0.2}
 EVERYWHERE = {'field': 12, 'backup': 3, 'restore_time': 3, 'restore_keys': 3, 'operation': 7, 'new_key': 3,
               'short_lease': 2, 'kill': 7, 'stop': 5, 'block': 5, 'kill_controller': 9, 'power_cut': 2,
-              'storage_fails': 5, 'storage_loses': 5, 'merge': 3, 'diverge': 5, 'write_keys': 3, 'raise_alarm': 1}
+              'storage_fails': 5, 'storage_loses': 5, 'merge': 3, 'diverge': 5, 'write_keys': 3, 'raise_alarm': 1,
+              'apply_again': 6}
 LOCAL = {'scale': 8, 'upgrade': 6, 'setting': 5, 'bad_setting': 2, 'switch_users': 4, 'revert': 5, 'migrate': 9,
          'hibernate': 3, 'delete': 3, 'wipe': 6, 'lose_majority': 4, 'kill_gateway': 2,
          'disable_users': 1.5, 'grant_role': 0.5, 'lift_freeze': 1, 'write_after_rollback': 1}
@@ -44,7 +47,10 @@ class Plan:
         # Each step has its own seed, so it draws the same when other steps are left out.
         self.steps = [Step(number, draw({**EVERYWHERE, **STEPS[self.place]}),
                            chance.choice([0, 0.3, 1, 2, 3, 5, 8, 12, 20]), chance.random()) for number in range(count)]
-        if 'log' in self.features and not {'s3', 'lock'} <= self.features:
+        is_short = random.Random(f'defaults {seed}').random() < weights.get('defaults', MANIFESTS['defaults'])
+        if is_short and self.place != 'imported':
+            self.features = self.features & {'gateway', 'standby', 'large'} | {'defaults', 'tls', 'log'}
+        elif 'log' in self.features and not {'s3', 'lock'} <= self.features:
             if random.Random(f'age {seed}').random() < weights.get('old', AGES['old']):
                 self.features.add('old')
 

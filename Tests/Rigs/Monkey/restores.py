@@ -35,6 +35,8 @@ def check_cluster(life, name, expected, moment=None):
     if phase == 'Running':
         found = life.read('w/', name)[1]
         life.judged['restores'] += 1
+        if not all(member['url'].startswith('https:') for member in life.lab.members(name)):
+            life.complain('unprotected', f'{name} is restored without TLS')
         if wrong := wrong_at_time(life, expected, found, moment) if moment else missing(expected, found):
             life.complain('restore', f'{name} differs in {len(wrong)} keys, such as {wrong[0]}')
     elif moment and phase == 'Failed':  # Retention or a fault can have removed the point meanwhile.
@@ -154,18 +156,33 @@ def check_sealed(life, write):
                 life.judged['seals'] += 1
                 if any(sign in stored_bytes(path) for sign in (ZSTD_MAGIC, write.key.encode())):
                     life.complain('clear', f'{path} is not encrypted')
+            elif '/rights-' in path and 'key' in life.plan.features and not life.imported:
+                life.judged['seals'] += 1
+                if any(sign in stored_bytes(path) for sign in (ZSTD_MAGIC, b'$2a$')):  # bcrypt marks its hashes so.
+                    life.complain('clear', f'{path} is not encrypted')
+
+
+def check_drill(life):
+    """With the defaults, a trial restore of the client's data passes by itself."""
+    def has_passed():
+        return any(result['verdict'] == 'Passed' and result.get('keys') and 'lapse' not in result
+                   for result in life.field('status.drill.history', []))
+    if 'defaults' in life.plan.features:
+        life.judged['trial restores'] += 1
+        if not within(150, has_passed, 3):
+            life.complain('restore', f'no trial restore has passed with keys: {life.field("status.drill")}')
 
 
 def check_latest(life):
     """The last write can be restored; with encryption, not without the key."""
     life.clients.pause()
     expected = life.clients.expected()
-    if life.field('spec.backup.log') is not None:
+    if life.has('backup.log'):
         if not within(120, lambda: life.field('status.backup.log.revision', 0) >= expected[-1].revision):
             return life.complain('restore', f'the log does not catch up: {life.field("status.backup.log")}')
     elif not life.lab.run('backup', life.current):
         return life.complain('restore', 'no backup can be made')
-    if life.field('spec.backup.encryption'):
+    if life.has('backup.encryption'):
         check_sealed(life, expected[-1])
     if restore(life, 'newest', '--latest'):
         check_cluster(life, 'newest', expected)

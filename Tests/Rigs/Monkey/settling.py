@@ -6,10 +6,12 @@ import time
 from clients import missing
 from etcd import Etcd
 from migration import is_switching
+from protection import is_on
 from records import condition, dig
 from system import listening_ports, processes, within
 
 SETTLE_LIMIT, REPORT_LIMIT = 330, 150
+COMMAND = re.compile(r'([`"])lodestone (?!edit|logs|describe|events|report|get|check)(.*?)\1')
 # Warnings that rightly report faults a short time ago, a busy machine, or a choice of the life.
 TOLERATED = {'MemberRestarted', 'LeaderChanges', 'ProposalsFailed', 'RequestsFail', 'SlowProbe', 'LogDiskSlow',
              'DatabaseSlow', 'NetworkSlow', 'ControllerBehind', 'WeakerThanSource', 'QuotaFillsUp'}
@@ -23,7 +25,7 @@ def member_difference(member, spec):
         wanted['backend-batch-limit'] = str(limit)
     if (real := {flag: member.get(flag) for flag in wanted}) != wanted:
         return f'runs with {real}, not {wanted}'
-    has_tls = dig(spec, 'tls.automatic')
+    has_tls = is_on(spec, 'tls')
     schemes = {url.split(':')[0] for side in ('client', 'peer') for url in member[f'listen-{side}-urls'].split(',')}
     if schemes != {'https' if has_tls else 'http'}:
         return f'listens with {schemes}'
@@ -67,9 +69,9 @@ def difference(life):
 
 def follow_remedy(life, text):
     """Does what a message asks for, as a person would, but each thing at most twice; returns whether it did."""
-    commands = re.findall(r'[`"]lodestone (?!edit|logs|describe|events|report|get|check)([^`"]*)[`"]', text)
+    commands = [command for _, command in COMMAND.findall(text)]
     needs_gateway = 'set spec.cutover.freeze to Gateway' in text
-    needs_tls = f'turn TLS on at {life.current} first' in text and not life.field('spec.tls')
+    needs_tls = f'turn TLS on at {life.current} first' in text and not life.has('tls')
     note = f'a person had to act: {text[:420]}'
     # This advice is right only after the owner has replaced every member that the record names.
     needs_endpoints = ('correct spec.endpoints' in text and life.imported
@@ -129,10 +131,33 @@ def check_writes(life):
         life.judged['writes'] += len(expected)
 
 
+def confirm_key(life):
+    """The owner has a copy of the key, and says so as the report asks; returns whether it has asked."""
+    asked = [finding for finding in dig(life.lab.report(life.current), 'findings', [])
+             if finding['code'] == 'BackupKeyNotCopied']
+    for finding in asked:
+        life.lab.run(*shlex.split(COMMAND.search(finding['remedy'])[2]))
+    return bool(asked)
+
+
+def check_key_finding(life):
+    """The report asks for a copy of a key without which the backups outside the controller are lost."""
+    is_used = any(dig(backup, 'spec.clusterRef.name') == life.current and dig(backup, 'status.keyID')
+                  and dig(backup, 'status.phase') == 'Succeeded' for backup in life.lab.all('eb'))
+    if is_used and 'defaults' not in life.plan.features and not life.field('spec.backup.copiedKey'):
+        life.judged['keys'] += 1
+        if not within(40, lambda: confirm_key(life), 2):
+            life.complain('green', 'no finding asks for a copy of the key')
+
+
 def check_report(life):
     def problems():
+        confirm_key(life)  # Each new key needs that.
         report = life.lab.report(life.current) or {'state': 'Unknown'}
         findings = [finding for finding in report.get('findings', []) if finding['severity'] != 'Info']
+        for finding in findings:
+            if finding['code'] == 'Unprotected':  # Only a record of an earlier release can lack a decision.
+                life.complain('unprotected', finding['message'])
         wrong = [f'{finding["code"]}: {finding["message"]}; {finding.get("remedy", "")}' for finding in findings
                  if finding['code'] not in TOLERATED | life.tolerated or finding['severity'] == 'Critical']
         return wrong or [report['state']] * (report['state'] in ('Critical', 'Unknown'))

@@ -20,6 +20,7 @@ from age.start import grow_old
 from etcd import PASSWORD
 from lab import SetUpFailed
 from nodes import causes, nights, splits
+from protection import OFF
 from status import hands
 from status.oracle import StatusOracle
 from system import within
@@ -30,44 +31,44 @@ STEPS = {name.removeprefix('step_'): step
          for name, step in vars(module).items() if name.startswith('step_')}
 
 
-def backup_spec(life, directory):
+def backup_spec(life):
     features = life.plan.features
-    life.storages = [directory]
     if features & {'s3', 'copy'}:
         life.storages.insert('s3' not in features, storages.Bucket(life.lab, 'lock' in features))
-    spec = {'interval': '1m' if 'often' in features else '1h', 'retention': {'keepLast': 3},
-            'storage': life.storages[0].spec}
+    spec = {'interval': '1m' if 'often' in features else '1h', 'retention': {'keepLast': 3, 'daily': 0},
+            'storage': life.storages[0].spec, 'log': {'interval': '2s'} if 'log' in features else OFF, 'drill': OFF,
+            'encryption': operations.ENCRYPTION if 'key' in features else OFF}
     if 'copy' in features:
         spec['copies'] = [{'name': 'second', 'storage': life.storages[1].spec}]
     else:
         del life.storages[1:]
-    if 'log' in features:
-        spec['log'] = {'interval': '2s'}
-    if 'key' in features:
-        spec['encryption'] = operations.ENCRYPTION
     return spec
 
 
 def create_cluster(life):
-    lab, plan, directory = life.lab, life.plan, storages.Directory(life.lab)
+    lab, plan = life.lab, life.plan
+    life.storages = [storages.Directory(lab)]
     lab.start(plan.place)
     operations.add_key(life)
-    spec = {'inspections': {'checkup': {'checks': {'host': {'enabled': False}, 'version': {'enabled': False}}}},
-            'backup': backup_spec(life, directory)}
+    spec = life.manifest = {'inspections': {'checkup': {'checks': {'host': OFF, 'version': OFF}}}}
+    if 'defaults' not in plan.features:
+        spec['backup'] = backup_spec(life)
     if plan.place == 'imported':
         life.imported = imported.ImportedCluster(lab, plan)
         life.tolerated.add('BackupsNotEncrypted')  # The import begins its backup before this edit.
-        return lab.change('ec', 'a', lambda former: {**former, **spec})
+        return lab.change('ec', 'a', lambda record: life.protections.announce(record, {**record['spec'], **spec}))
     for user in ('root', 'app'):
         lab.create_secret(user, username=user, password=PASSWORD)
-    if 'tls' in plan.features:
-        spec['tls'] = {'automatic': True}
+    if 'defaults' not in plan.features:
+        spec['tls'] = {'automatic': True} if 'tls' in plan.features else OFF
     if 'users' in plan.features:
         spec['auth'] = operations.USERS
     spec['args'] = {'bcrypt-cost': '4'}  # On a busy machine, a usual login takes longer than the client waits.
     if lab.agents:
         spec['placement'] = {'replaceAfter': '30s'}
-    return lab.apply('EtcdCluster', 'a', {'version': plan.version, 'size': plan.size, **spec})
+    spec.update(version=plan.version, size=plan.size)
+    life.protections.expect_new('a', spec)
+    return lab.apply('EtcdCluster', 'a', spec)
 
 
 def begin(life):
@@ -89,6 +90,7 @@ def begin(life):
     life.status.start()
     life.repeat(1, monitor.check_services, life)
     life.repeat(2, monitor.check_outage, life)
+    life.repeat(2, lambda: life.protections.observe(life.lab.get('ec', life.current)))
     life.repeat(2, accusations.check_accusations, life)
     life.repeat(1.5, lambda: (move := life.migration) and move.follow())
     if 'large' in features:
@@ -121,7 +123,9 @@ def live(life, numbers):
         life.log('settled')
         life.clients.check_watch()
         restores.await_check(life)
+        settling.check_key_finding(life)
         settling.check_report(life)
+        restores.check_drill(life)
         for debt in life.debts:
             debt()
         restores.check_latest(life)

@@ -1,6 +1,7 @@
 """The steps in which a mistake of the owner makes two clusters of one."""
 import concurrent.futures
 import contextlib
+import math
 import random
 import time
 from collections.abc import Iterator
@@ -31,7 +32,7 @@ def splitting(life: Life, voters: list[dict]) -> Iterator[list[str]]:
     life.trouble('split', 1)
     life.judged['splits'] += 1
     check_untouched(life, [])
-    if not life.complaints and life.field('spec.backup.log') is not None:
+    if not life.complaints and life.has('backup.log'):
         check_log(life, names[0])
 
 
@@ -49,13 +50,15 @@ def reunite(life: Life, chance: random.Random, sides: list[tuple[list[str], list
     return wanted
 
 
-def accept_lower_revision(life: Life, forced_revision: int, kept_revision: int) -> None:
-    """The controller may have seen the revision go back, as clients would: to that of the forced member, or from it."""
+def accept_loss(life: Life, common_revision: int, forced_revision: int, kept_revision: int) -> None:
+    """The controller may have seen the revision go back, as clients would: to that of the forced member, or from it.
+
+    Or it has stored a change of one line, and found another one at that revision.
+    """
     history = life.field('status.history', {})
-    if 'lowerRevision' not in history:
-        return
-    lower, highest = history['lowerRevision'], history['highestRevision']
-    if lower <= forced_revision < highest or lower <= kept_revision < highest <= forced_revision:
+    lower, highest = history.get('lowerRevision', math.inf), history.get('highestRevision', 0)
+    is_forked = common_revision < history.get('forkedRevision', 0) <= min(forced_revision, kept_revision)
+    if is_forked or lower <= forced_revision < highest or lower <= kept_revision < highest <= forced_revision:
         life.lab.run('accept', 'a', '--lost-revision', str(highest))
 
 
@@ -94,6 +97,7 @@ def step_force_cluster(life: Life, chance: random.Random) -> None:
     with splitting(life, voters) as (victim, *others):
         life.log(f'  victim: {victim}')
         machine = life.imported.machine(victim)
+        common_revision = life.imported.insist(Etcd.revision)
         machine.service_does('stop')
         sides = [(others, write_marks(life, others, chance.choice(WRITES)))]
         machine.set_variable('ETCD_FORCE_NEW_CLUSTER', 'true')
@@ -104,7 +108,8 @@ def step_force_cluster(life: Life, chance: random.Random) -> None:
         time.sleep(chance.choice([0, 10]))
         forced_revision = life.imported.ask(victim, Etcd.revision) or 0
         if victim not in reunite(life, chance, sides):
-            accept_lower_revision(life, forced_revision, life.imported.ask(others[0], Etcd.revision) or 0)
+            kept_revision = life.imported.ask(others[0], Etcd.revision) or 0
+            accept_loss(life, common_revision, forced_revision, kept_revision)
 
 
 def step_two_owners(life: Life, chance: random.Random) -> None:

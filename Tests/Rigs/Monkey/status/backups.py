@@ -79,6 +79,18 @@ def logged(claim: dict, record: dict, scene: Scene) -> Iterator[Wrong]:
             yield Wrong('True, but the storage ends before the logged revision', PASS, f'{end} < {revision}')
 
 
+def drilled(claim: dict, record: dict, scene: Scene) -> Iterator[Wrong]:
+    passed = [result for result in dig(record, 'status.drill.history', []) if result['verdict'] == 'Passed']
+    member = scene.truths[name_of(record)].witness
+    if claim.get('status') != 'True':
+        return
+    if member and member.figures['keys'] and not any(result.get('keys') for result in passed):
+        yield Wrong('True, but no trial restore has passed with keys', PASS)
+    backups = [scene.record('EtcdBackup', result.get('backup')) for result in passed]
+    if backups and all(condition(backup, 'Consistent').get('reason') == 'Withdrawn' for backup in backups):
+        yield Wrong('True, but all tested backups are withdrawn', PASS)
+
+
 def encrypted(claim: dict, record: dict, scene: Scene) -> Iterator[Wrong]:
     """Reads the start of the oldest and of the newest segment; random bytes of more would contain the sign."""
     found = claim.get('status') == 'True' and segments(record, scene) or []

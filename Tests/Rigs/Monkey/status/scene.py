@@ -70,6 +70,8 @@ class Scene:
 
     def objects(self, storage: dict, cluster: str) -> list[str] | None:
         """The paths in a storage; None if it is not one of the monkey's own."""
+        if storage.get('type') == 'Directory':
+            storage = {'path': f'{self.life.lab.root}/backups', **storage}  # The controller's own directory.
         if storage.get('type') in ('Directory', 'S3'):
             for own in self.life.storages:
                 if location(own.spec, cluster) == location(storage, cluster):

@@ -28,7 +28,7 @@ CONDITIONS = {
     ('EtcdCluster', 'BackupReady'): backups.backup_ready,
     ('EtcdCluster', 'Logged'): backups.logged,
     ('EtcdCluster', 'Encrypted'): backups.encrypted,
-    ('EtcdCluster', 'Drilled'): Elsewhere('DrillTests', 'a life schedules no trial restores'),
+    ('EtcdCluster', 'Drilled'): backups.drilled,
     ('EtcdCluster', 'Refillable'): Elsewhere('StandbyStageTests', 'a standby gets the version of its source'),
     ('EtcdCluster', 'ResourcesEnforced'): Elsewhere('MemoryClusterTests', 'a life has no control groups of its own'),
     ('EtcdCluster', 'StorageApplied'): Elsewhere('MemoryClusterTests', 'a life keeps no other storage for long'),
