@@ -51,6 +51,48 @@ struct EarlierReleaseTests {
             try await fixture.succeed("restore", "again", "--source-cluster", "orders", "--latest", "--size", "1")
             let again = try #require(try await fixture.record(EtcdCluster.self, "again"))
             #expect(again.status.restore?.keys == 20, "\(again.status)")
+            try await Self.applyFormerManifests(fixture)
+            // A client without a certificate is still served.
+            #expect(try await Etcdctl.attempt(endpoint, ["put", "after", "the upgrade"]).status == 0)
+            try await Self.followRemedies(fixture)
         }
+    }
+
+    /// The manifests from before the safe defaults change no record, so no member restarts.
+    private static func applyFormerManifests(_ fixture: ControllerFixture) async throws {
+        let stored = try Value(json: try #require(readTextFile("\(fixture.data)/expected/ec.json")))
+        for record in try #require(stored["items"]?.array) where record[path: "metadata", "namespace"] == "default" {
+            let name = try #require(record[path: "metadata", "name"]?.string)
+            let before = try await fixture.waitForCluster(name)
+            let manifest: Value = [
+                "apiVersion": "lodestone.dev/v1alpha1", "kind": "EtcdCluster", "metadata": ["name": .string(name)],
+                "spec": try #require(record["spec"]),
+            ]
+            try writeTextFile(fixture.file("former.json"), manifest.json)
+            for options in [[], ["--server-side"]] {
+                try await fixture.succeed(all: ["apply", "-f", fixture.file("former.json")] + options)
+            }
+            let after = try await fixture.waitForCluster(name)
+            #expect(after.spec == before.spec && after.spec.tls == nil, "\(name)")
+            #expect(after.metadata.generation == before.metadata.generation, "\(name)")
+        }
+    }
+
+    /// The report says what new clusters would have, until the owner runs the printed patches.
+    private static func followRemedies(_ fixture: ControllerFixture) async throws {
+        func undecided() async throws -> [Value] {
+            let report = try Value(json: try await fixture.call(["report", "moved", "-o", "json"]).output)
+            let findings = try #require(report["clusters"]?.array?.first)["findings"]?.array ?? []
+            return findings.filter { ["Unprotected", "NoBackup"].contains($0["code"]) && $0["severity"] == "Warning" }
+        }
+        let findings = try await undecided()
+        #expect(Set(findings.compactMap { $0["code"]?.string }) == ["Unprotected", "NoBackup"])
+        for text in findings.flatMap({ ($0["remedy"]?.string ?? "").split(separator: "`") }) {
+            guard let words = ShellCommand(line: String(text))?.arguments, words.contains("patch") else { continue }
+            try await fixture.succeed(all: Array(words.drop { $0 != "patch" }))
+        }
+        #expect(try await undecided().isEmpty)
+        let moved = try #require(try await fixture.record(EtcdCluster.self, "moved"))
+        #expect(moved.spec.tls?.automatic == true && moved.spec.backup?.log != nil && moved.spec.backup?.drill != nil)
     }
 }
