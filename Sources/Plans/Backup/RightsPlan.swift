@@ -7,7 +7,7 @@ package enum RightsPlan {
         /// Why the present rights are not stored; nil if they are.
         private(set) var problem: String?
         private var since: Timestamp?
-        /// Whether the problem has lasted so long that a restore may bring back a right that was taken away a minute ago.
+        /// Whether the problem has lasted so long that a restore may return a right that was taken away a minute ago.
         package private(set) var isLasting: Bool = false
 
         package init() {}
@@ -39,6 +39,6 @@ package enum RightsPlan {
         guard case .running(let progress?) = job, progress.isLasting, let problem = progress.problem else { return nil }
         return Condition(
             .backupReady, .false, reason: "RightsNotStored",
-            message: "changes of users and roles are not stored, so a restore may bring back former rights: \(problem)")
+            message: "changes of users and roles are not stored, so a restore may return former rights: \(problem)")
     }
 }

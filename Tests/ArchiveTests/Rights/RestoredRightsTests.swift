@@ -57,7 +57,7 @@ struct RestoredRightsTests {
     }
 
     @Test(
-        "The latest state has today's rights without a new backup, and an earlier one names what it brings back",
+        "The latest state has today's rights without a new backup, and an earlier one names what it returns",
         arguments: RealEtcd.Version.allCases.filter(RealEtcd.isAvailable))
     func story(version: RealEtcd.Version) async throws {
         try await withLogSource(version: version) { source in
@@ -101,7 +101,7 @@ struct RestoredRightsTests {
                     #"the user "bob" (with "app")"#, #"a former password of "eve""#,
                     #"the permission of the role "app" to read key b"#,
                 ])
-            var surveyed = try await root.rights(at: note.state.version)
+            var surveyed = try await AuthState.survey(root, at: note.state.version)
             surveyed.takePasswords(of: note.state)
             #expect(surveyed.surplus(over: note.state) == [] && note.state.surplus(over: surveyed) == [])
 

@@ -63,7 +63,7 @@ struct RightsRuleTests {
         #expect(earlier.obstacle == nil && earlier.warnings.joined().contains("without a login"))
     }
 
-    @Test("An earlier state names what it brings back, except the users that the spec has dropped")
+    @Test("An earlier state names what it returns, except the users that the spec has dropped")
     func earlier() {
         let today = Self.state(9, ["root": "new"])
         let named = Self.rights(latest: false, today).outcome(for: backup)

@@ -155,7 +155,7 @@ package actor RightsRecorder {
 
     private func survey(_ member: EtcdClient, at version: AuthState.Version, into begun: RightsNote) async throws {
         var new: RightsNote = begun
-        new.state = try await member.rights(at: version)
+        new.state = try await AuthState.survey(member, at: version)
         if let note, !note.isRefused, note.passwordRevision == nil, note.state.version == version { return }
         new.state.takePasswords(of: note?.state ?? AuthState())
         new.passwordRevision = note?.passwordRevision ?? Int64(clamping: note?.state.version.revision ?? 0)

@@ -109,7 +109,7 @@ package struct StateRights: Structure {
         guard !surplus.isEmpty else { return [] }
         let rest: String = surplus.count > Self.mostNamed ? ", and \(surplus.count - Self.mostNamed) more" : ""
         return [
-            "this earlier state brings back rights that were taken away since: "
+            "this earlier state restores rights that were taken away since: "
                 + surplus.prefix(Self.mostNamed).joined(separator: ", ") + rest
         ]
     }

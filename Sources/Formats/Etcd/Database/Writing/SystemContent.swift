@@ -56,6 +56,9 @@ package struct SystemContent: Sendable, Equatable {
         buckets["meta"]?[Array("confState".utf8)] = configuration.jsonBytes
     }
 
+    /// Replaces the users, the roles and the switch of authentication.
+    package mutating func replaceRights(with state: AuthState) { buckets.merge(state.buckets) { $1 } }
+
     /// Takes the compact revisions of another database.
     package mutating func takeCompaction(of other: SystemContent) {
         for key in Self.compactionKeys { buckets["meta"]?[key] = other.buckets["meta"]?[key] }

@@ -156,8 +156,3 @@ extension AuthState {
         return state
     }
 }
-
-extension SystemContent {
-    /// Replaces the users, the roles and the switch of authentication.
-    package mutating func replaceRights(with state: AuthState) { buckets.merge(state.buckets) { $1 } }
-}
