@@ -155,7 +155,7 @@ package enum SuccessionStep {
             copy.succeed(settings, without: dropped + heritage.untrusted)
             if !isLate { copy.protectLikeNew(without: dropped) }
         }
-        let isInherited = (copy.spec.restore == nil || copy.spec.restore?.inherit == true) && !dropped.contains("tls")
+        let isInherited = (!copy.hasRestore || copy.spec.restore?.inherit == true) && !dropped.contains("tls")
         if isInherited, !isLate, copy.spec.tls?.automatic ?? false, heritage.isCertificateUsable,
             let name = settings.importedSecret
         {

@@ -16,11 +16,12 @@ package enum StoredIncarnations {
 
     /// Lists the folder of a cluster; a backup counts even if it is damaged or withdrawn.
     ///
-    /// - Throws: `ArchiveError` if the storage does not answer.
+    /// - Throws: `ArchiveError` if the storage does not answer, or if a known directory has vanished.
     package static func read(of cluster: String, namespace: String, in storage: any BackupStorage) async throws
         -> [Found]
     {
         try await BlockingTask.run {
+            if let directory = storage as? DirectoryStorage { try directory.known?.require(directory.path) }
             let listing: BackupListing = try await BackupListing(
                 below: try ObjectKey([namespace, cluster]), .all, in: storage)
             let backups: [BackupDirectory] = BackupDirectory.all(among: listing.objects).filter(\.hasManifest)
