@@ -13,20 +13,20 @@ enum FieldWords {
         guard let kind = RegisteredKind.called(steps[0]) else { return [] }
         var schema = kind.schema
         for step in steps[1..<(steps.count - 1)] {
-            guard let next = schema.properties.first(where: { $0.name == step }) else { return [] }
+            guard let next = schema.innerFields.first(where: { $0.name == step }) else { return [] }
             schema = next.schema
         }
         let lead = steps.dropLast().joined(separator: ".")
-        return schema.properties.map { "\(lead).\($0.name)" }
+        return schema.innerFields.map { "\(lead).\($0.name)" }
     }
 }
 
 extension Schema {
     /// The declared fields of an object, or of the objects in a list or map.
-    var properties: [Property] {
+    var innerFields: [Property] {
         switch shape {
         case .object(let fields): fields
-        case .array(let element), .map(let element): element.properties
+        case .array(let element), .map(let element): element.innerFields
         case .string, .integer, .number, .boolean, .any: []
         }
     }

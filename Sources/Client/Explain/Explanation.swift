@@ -23,7 +23,7 @@ struct Explanation {
         var description = registered.summary
         var walked = steps[0]
         for step in path {
-            guard let property = schema.properties.first(where: { $0.name == step }) else {
+            guard let property = schema.innerFields.first(where: { $0.name == step }) else {
                 throw Self.unknown(step, below: walked, schema)
             }
             schema = property.schema
@@ -35,7 +35,7 @@ struct Explanation {
     }
 
     private static func unknown(_ step: String, below walked: String, _ schema: Schema) -> UsageError {
-        let names = schema.properties.map(\.name)
+        let names = schema.innerFields.map(\.name)
         guard !names.isEmpty else {
             return UsageError("\(walked) has no fields, so it has no \"\(step)\"", command: ExplainCommand.name)
         }
@@ -53,7 +53,7 @@ struct Explanation {
         if let name = path.last { lines += ["FIELD: \(paint(.bold, name)) <\(schema.typeName)>", ""] }
         lines += ["DESCRIPTION:"] + Self.wrapped(description, by: 4)
         for note in schema.notes { lines += Self.wrapped(note, by: 4) }
-        let fields = schema.properties
+        let fields = schema.innerFields
         guard !fields.isEmpty else { return lines }
         lines += ["", "FIELDS:"]
         guard !recursive else { return lines + Self.tree(fields, depth: 1, paint) }
@@ -78,7 +78,7 @@ struct Explanation {
 
     private static func fields(of schema: Schema, recursive: Bool) -> Value {
         .array(
-            schema.properties.map { (field: Schema.Property) -> Value in
+            schema.innerFields.map { (field: Schema.Property) -> Value in
                 var document: Value = [
                     "name": .string(field.name), "type": .string(field.schema.typeName),
                     "required": .bool(field.isRequired), "description": .string(field.documentation),
@@ -94,7 +94,7 @@ struct Explanation {
             let line =
                 String(repeating: "  ", count: depth) + paint(.bold, field.name) + "\t<\(field.schema.typeName)>"
                 + (field.isRequired ? " -required-" : "")
-            return [line] + tree(field.schema.properties, depth: depth + 1, paint)
+            return [line] + tree(field.schema.innerFields, depth: depth + 1, paint)
         }
     }
 

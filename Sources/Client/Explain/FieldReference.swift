@@ -18,7 +18,7 @@ struct FieldReference {
     }
 
     private static func section(of registered: RegisteredKind) -> [String] {
-        let fields: [Schema.Property] = registered.schema.properties.filter { $0.name != "metadata" }
+        let fields: [Schema.Property] = registered.schema.innerFields.filter { $0.name != "metadata" }
         var listed: [(path: String, fields: [Schema.Property])] = []
         let rows: [[String]] = Self.rows(fields, below: "", listed: &listed)
         return [
@@ -36,7 +36,7 @@ struct FieldReference {
         var rows: [[String]] = []
         for field in fields {
             let path: String = parent + field.name
-            let inner: [Schema.Property] = field.schema.properties
+            let inner: [Schema.Property] = field.schema.innerFields
             let same: String? = inner.count > 2 ? listed.first { $0.fields == inner }?.path : nil
             let sentences: [String] =
                 [field.description] + (field.isRequired ? ["Required."] : []) + field.schema.notes

@@ -45,7 +45,7 @@ struct ExplanationTests {
         func walk(_ schema: Schema, _ path: String, depth: Int) throws -> Int {
             #expect(!(try Explanation(path)).lines(Paint(isEnabled: false)).isEmpty)
             guard depth < 12 else { return 0 }
-            return try schema.properties.reduce(1) { try $0 + walk($1.schema, "\(path).\($1.name)", depth: depth + 1) }
+            return try schema.innerFields.reduce(1) { try $0 + walk($1.schema, "\(path).\($1.name)", depth: depth + 1) }
         }
         for registered in RegisteredKind.all {
             #expect(try walk(registered.schema, registered.kind.singular, depth: 0) > 4, "\(registered.kind.name)")
