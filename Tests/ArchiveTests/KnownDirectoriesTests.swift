@@ -16,11 +16,13 @@ struct KnownDirectoriesTests {
     }
 
     private func store(_ name: String) async throws {
-        try await FormWriter.store([1], as: try ObjectKey(["default", name]), in: try storage(), form: StoredForm())
+        try await FormWriter.store(
+            [1], as: try ObjectKey(["default", "orders", "7", name]), in: try storage(), form: StoredForm())
     }
 
     @Test(
-        "Nothing is written below a missing mount, and all continues when it returns", arguments: ["mnt", "mnt/vault"])
+        "Nothing is written below a missing mount, and all continues when it returns",
+        arguments: ["mnt", "mnt/vault", "mnt/vault/default/orders"])
     func missingMount(point: String) async throws {
         try await store("first")
         try File.move(directory.file(point), to: directory.file("away"))
@@ -41,6 +43,19 @@ struct KnownDirectoriesTests {
         try File.makeDirectory(vault)
         try writeTextFile(vault + "/lodestone-storage.txt", "")
         try await store("second")
+    }
+
+    @Test("A folder that a user has removed needs the remedy, and one that the controller has emptied does not")
+    func folder() async throws {
+        try await store("first")
+        try await storage().delete(try ObjectKey(["default", "orders", "7", "first"]))
+        try await store("second")
+        try File.removeTree(vault + "/default")
+        await #expect(throws: ArchiveError.self) { try await store("third") }
+        try await eventually {
+            try writeTextFile(vault + "/lodestone-storage.txt", "touched")
+            return (try? await store("third")) != nil
+        }
     }
 
     @Test("A trial leaves nothing that could vanish")

@@ -96,8 +96,8 @@ struct StorageChecking: Job {
             try await keeper.origins.withdraw(id, of: cluster, in: place.storage)
             let listing: BackupListing = try await archive.backups(of: id)
             try await folder.review(listing, in: place.storage)
-            if !listing.backups.isEmpty, let directory = place.storage as? DirectoryStorage {
-                try await BlockingTask.run { directory.remember() }
+            if let backup = listing.backups.first, let directory = place.storage as? DirectoryStorage {
+                try await BlockingTask.run { try directory.remember(backup.id) }
             }
             (place.manifests, place.segments) = (listing.backups, listing.log(of: id).segments)
             var found: StorageCheck.Listing = StorageCheck.Listing(

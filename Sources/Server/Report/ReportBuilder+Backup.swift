@@ -138,7 +138,7 @@ extension ReportBuilder {
             : "\(lost.count) backups are missing from their storage or damaged; the newest is \(newest.metadata.name)"
         return Finding(
             .backupLost, .critical, "\(which): \(newest.status.conditions[.stored]?.message ?? "")",
-            remedy: "Restore the files in the storage. If that is impossible, run "
+            remedy: "Mount the storage again, or restore its files. If that is impossible, run "
                 + "\(cluster.metadata.command("backup \(cluster.metadata.name)")), then "
                 + "\(cluster.metadata.command("delete eb \(newest.metadata.name)"))."
         ).begun(at: lost.compactMap { $0.status.conditions[.stored]?.lastTransitionTime }.min())

@@ -45,12 +45,14 @@ public struct DirectoryStorage: BackupStorage {
     }
 
     func draft(of key: ObjectKey) throws(ArchiveError) -> StagingFile {
-        try known?.require(path)
+        try known?.require(path, for: key)
         return try StagingFile.create(for: key, below: path, owner: owner)
     }
 
-    /// Notes that the directory has objects of this controller, which an earlier release may have stored.
-    package func remember() { known?.remember(path) }
+    /// Notes that the directory has an object of this controller, which an earlier release may have stored.
+    func remember(_ key: ObjectKey) { known?.remember(path, with: key) }
+
+    package func remember(_ backup: BackupID) throws(ArchiveError) { remember(try backup.key()) }
 
     /// Gives a staging file its final name, unless the name is already in use.
     ///
@@ -78,7 +80,7 @@ public struct DirectoryStorage: BackupStorage {
             throw error
         }
         // A trial leaves nothing that could vanish.
-        if key.directory.last != StorageTrial.place { remember() }
+        if key.directory.last != StorageTrial.place { remember(key) }
         return StoredObject(key: key, byteCount: file.byteCount, modified: .now)
     }
 
@@ -120,6 +122,7 @@ public struct DirectoryStorage: BackupStorage {
         }
         try FileTree.synchronize(File.parent(target))
         FileTree.removeEmptyDirectories(from: File.parent(target), upTo: path)
+        known?.forget(key, in: path)
     }
 
     /// The path of the object's file.

@@ -8,6 +8,9 @@ import System
 /// A missing mount leaves an empty directory, or none. Objects that are written there fill the controller's own disk,
 /// and the next mount hides them. So each directory gets a mark, and the controller keeps a note that it has one. The
 /// notes are files of one machine, because each machine has its own mounts. All functions can block.
+///
+/// A mount can also be inside the directory, so the folder of each incarnation has a note too. Such a note holds for one
+/// modification time of the mark: a user who touches the mark accepts all folders that have vanished.
 public struct KnownDirectories: Sendable {
     /// The name of the mark; it is not hidden, so that it moves and vanishes with the objects.
     static let mark: String = "lodestone-storage.txt"
@@ -23,27 +26,52 @@ public struct KnownDirectories: Sendable {
         access(note(of: directory), F_OK) == 0 && access("\(directory)/\(Self.mark)", F_OK) != 0 && errno == ENOENT
     }
 
-    /// - Throws: `ArchiveError` if the directory has vanished.
-    func require(_ directory: String) throws(ArchiveError) {
-        guard hasVanished(directory) else { return }
+    /// - Throws: `ArchiveError` if the directory has vanished, or the folder of a key in it.
+    func require(_ directory: String, for key: ObjectKey) throws(ArchiveError) {
+        let folder: String = Self.folder(of: key, in: directory)
+        let isGone: Bool = hasVanished(directory)
+        guard
+            isGone || access(folder, F_OK) != 0 && errno == ENOENT && access(note(of: folder, in: directory), F_OK) == 0
+        else { return }
         let mark: String = "\(directory)/\(Self.mark)"
         let create: ShellCommand = "install -d -o \(geteuid()) -m 700 \(directory)"
         let touch: ShellCommand = "touch \(mark)"
         throw ArchiveError(
             .misconfigured, "directory \(directory)",
-            "its former content has vanished, as under a missing mount, so nothing is written there",
+            "\(isGone ? "its former content" : folder) has vanished, as under a missing mount, so nothing is written there",
             remedy: "mount it again. If you have emptied or replaced it, run \(create) and \(touch) on the "
                 + "controller's machine")
     }
 
-    /// Marks a directory that has objects; after a failure, the next object repeats that.
-    func remember(_ directory: String) {
-        guard access(note(of: directory), F_OK) != 0 else { return }
+    /// Notes that a directory has an object; after a failure, the next object repeats that.
+    func remember(_ directory: String, with key: ObjectKey) {
         let mark: String = "\(directory)/\(Self.mark)"
-        if access(mark, F_OK) != 0 { try? File.replace(mark, with: Array(Self.text.utf8)) }
+        if access(mark, F_OK) != 0, !hasVanished(directory) { try? File.replace(mark, with: Array(Self.text.utf8)) }
         guard access(mark, F_OK) == 0 else { return }
-        try? FileTree.makeDirectories(notes)
-        try? File.replace(note(of: directory), with: Array("\(directory)\n".utf8))
+        let folder: String = Self.folder(of: key, in: directory)
+        for (note, path) in [(note(of: directory), directory), (note(of: folder, in: directory), folder)]
+        where access(note, F_OK) != 0 {
+            try? FileTree.makeDirectories(notes)
+            try? File.replace(note, with: Array("\(path)\n".utf8))
+        }
+    }
+
+    /// Forgets the folder of a deleted object if that was its last one.
+    func forget(_ key: ObjectKey, in directory: String) {
+        let folder: String = Self.folder(of: key, in: directory)
+        guard ((try? File.entries(of: folder)) ?? []).allSatisfy({ $0.hasPrefix(".") }) else { return }
+        LinkGuard.unlink(note(of: folder, in: directory))
+    }
+
+    /// The folder of the incarnation, or that of the controller's own backups.
+    private static func folder(of key: ObjectKey, in directory: String) -> String {
+        ([directory] + key.directory.prefix(key.directory.count < 3 ? 1 : 3)).joined(separator: "/")
+    }
+
+    private func note(of folder: String, in directory: String) -> String {
+        var status: stat = stat()
+        _ = stat("\(directory)/\(Self.mark)", &status)
+        return note(of: "\(folder) \(status.st_mtim.tv_sec).\(status.st_mtim.tv_nsec)")
     }
 
     private func note(of directory: String) -> String {
