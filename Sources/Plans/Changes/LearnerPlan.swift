@@ -149,7 +149,11 @@ struct LearnerPlan {
         guard let host = placement.host(of: learner) else {
             return (.placement, "machine \(learner.hostName) was removed")
         }
-        if placement.hasNewAddress(learner) { return (.placement, "machine \(host.name) has another address") }
+        // Voting members that have left loopback may run on other hosts.
+        let isLeftBehind: Bool = placement.isHidden(learner) && placement.hiddenMember == nil
+        if placement.hasNewAddress(learner) || isLeftBehind {
+            return (.placement, "machine \(host.name) has another address")
+        }
         // An old copy is better than none.
         guard placement.mustLeave(learner), (try? situation.placement?.nextForLearner(of: situation.status)) != nil
         else { return nil }

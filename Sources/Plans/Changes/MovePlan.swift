@@ -52,7 +52,8 @@ struct MovePlan {
     ///
     /// A move would wait until it serves.
     private func evacuation(by placement: Placement, besides serving: Set<String>) -> Decision? {
-        guard situation.spec.repair == .automatic else { return nil }
+        // The successor of a hidden member runs on the same host.
+        guard situation.spec.repair == .automatic, placement.hiddenMember == nil else { return nil }
         let stuck = situation.planned.first { member in
             guard !serving.contains(member.name), let process = situation.processes[member.name] else { return false }
             return process.pid == nil && !process.isUnknown && placement.host(of: member)?.isDrained ?? false
@@ -73,7 +74,8 @@ struct MovePlan {
         guard let placement = situation.placement, situation.planned.count == situation.size, situation.allServe,
             let move = placement.nextMove(of: situation.planned)
         else { return nil }
-        return add(because: "\(move.member) moves to machine \(move.target), because \(move.reason)")
+        let place: String = move.target == move.source ? "another address" : "machine \(move.target)"
+        return add(because: "\(move.member) moves to \(place), because \(move.reason)")
     }
 
     /// Adds a member; on another host only after the members connect to each other with TLS.

@@ -17,8 +17,12 @@ package struct DrainOutline {
     package init(of name: String, _ clusters: [EtcdCluster], on hosts: [HostView]) {
         var ledger = ResourceLedger(clusters)
         for var cluster in clusters where cluster.spec.provider == .local && Placement.heedsDrains(cluster) {
-            let placement = Placement(for: cluster, on: ledger.hosts(hosts, for: cluster))
+            var placement = Placement(for: cluster, on: ledger.hosts(hosts, for: cluster))
             var members = cluster.plannedMembers
+            if placement.isLeavingLoopback, placement.nextMove(of: members)?.source == name {
+                lines.append("the members of \(cluster.displayName) are first replaced on \(name), to leave loopback")
+                placement = placement.afterLoopback
+            }
             for leavingName in members.filter({ $0.hostName == name }).map(\.name) {
                 guard let leaving = members.firstIndex(where: { $0.name == leavingName }) else { continue }
                 let member = "\(leavingName) of \(cluster.displayName)"

@@ -32,11 +32,7 @@ extension Placement {
         }
         isHomebound = Self.isHomebound(cluster, hosts)
         // A member without TLS gets a new address when it changes to TLS, before any other one joins.
-        hiddenMember =
-            cluster.plannedMembers.first { member in
-                member.peerURL.hasPrefix("https://") && HostName.isLoopback(MemberStatus.host(of: member.peerURL) ?? "")
-                    && host(of: member)?.isLoopback == false
-            }?.name
+        hiddenMember = cluster.plannedMembers.first(where: isHidden)?.name
         // The hosts of all members may be gone, but their clients are not.
         if cluster.networkEndpoint != nil { isOnLoopback = false }
         hasRemoteClients = isOnLoopback == false || cluster.status.source?.networkEndpoint.isEmpty == false
@@ -45,6 +41,7 @@ extension Placement {
         // The address of a host that has never answered is unknown.
         isOnLoopback = holders.first { $0.silentSince == nil }?.isLoopback ?? isOnLoopback
         clientPorts = ClientPorts(of: cluster)
+        isLeavingLoopback = leavesLoopback(cluster)
     }
 
     /// Whether a cluster stays on the controller's host.
@@ -64,7 +61,7 @@ extension Placement {
 
     /// The hosts of the members that stay where they are.
     package func staying(_ members: [MemberStatus]) -> [String] {
-        members.filter { !mustLeave($0) }.map(\.hostName)
+        members.filter { isLeavingLoopback || !mustLeave($0) }.map(\.hostName)
     }
 
     /// Whether a member cannot stay on its host.
@@ -103,6 +100,7 @@ extension Placement {
         var placement = self
         (placement.selector, placement.learnerSelector, placement.clientPorts) = (learnerSelector, [:], ClientPorts())
         (placement.pool, placement.learnerHosts) = (learnerPool, [])
+        placement.isLeavingLoopback = false
         if !learnerSelector.isEmpty || !learnerPool.isEmpty { placement.isHomebound = false }
         return placement
     }
@@ -152,6 +150,13 @@ extension Placement {
     ///
     /// Members leave drained hosts and those without the right labels. All other moves must improve the spread.
     package func nextMove(of members: [MemberStatus]) -> Move? {
+        if isLeavingLoopback {
+            guard let hidden = members.first(where: isHidden), let own = try? next(besides: staying(members))
+            else { return nil }  // `verdict` says why.
+            return Move(
+                member: hidden.name, source: own.name, target: own.name,
+                reason: "other machines cannot reach its loopback address")
+        }
         let leaving = members.first { member in
             host(of: member).map { $0.silentSince == nil && (isLeft($0) || !matches($0)) } ?? isStranded(member)
         }
@@ -183,6 +188,7 @@ extension Placement {
     ///
     /// Free space does not count, because the copy of the data uses it, and neither does a host that is silent.
     package func needs(_ joining: MemberStatus, besides others: [MemberStatus]) -> Bool {
+        if isLeavingLoopback { return others.contains(where: isHidden) }
         guard let target = host(of: joining), !isMisplaced(joining) else { return false }
         let taken = others.map(\.hostName)
         guard reachable(from: taken).contains(target) else { return false }
@@ -201,6 +207,7 @@ extension Placement {
     /// All of them serve, so it does not matter whether the agents of their hosts answer.
     package func surplus(of members: [MemberStatus]) -> MemberStatus? {
         guard hosts.count > 1 else { return nil }
+        if isLeavingLoopback, let hidden = members.first(where: isHidden) { return hidden }
         if let leaving = members.last(where: isMisplaced) { return leaving }
         let taken = members.map(\.hostName)
         func load(_ member: MemberStatus) -> (Int, Int, Int, Int) {
@@ -227,11 +234,14 @@ extension Placement {
                 message: "machine \(lost.hostName) \(host(of: lost)?.silence ?? "does not answer"); \(lost.name) is "
                     + "replaced after \(replaceAfter.goText) if it does not serve")
         }
-        if let leaving = members.first(where: mustLeave) {
+        if let leaving = members.first(where: isLeavingLoopback ? isHidden : mustLeave) {
             do throws(ChangeRefusal) {
                 let target = try next(besides: staying(members))
-                return Condition(
-                    .placed, .false, reason: "Moving", message: "\(leaving.name) moves to machine \(target.name)")
+                let place: String =
+                    isLeavingLoopback
+                    ? "\(target.address) first, because other machines cannot reach its loopback address"
+                    : "machine \(target.name)"
+                return Condition(.placed, .false, reason: "Moving", message: "\(leaving.name) moves to \(place)")
             } catch {
                 return Condition(.placed, .false, reason: error.reason, message: error.description)
             }

@@ -36,6 +36,10 @@ package struct Placement: Equatable, Sendable {
     package var isHomebound = false
     /// A member that listens on a loopback address although its host has another one now; nil if there is none.
     package var hiddenMember: String?
+    /// Whether a member belongs on another host, which cannot reach ``hiddenMember``.
+    ///
+    /// New members on the controller's host then replace the hidden ones, even if they have to leave that host again.
+    var isLeavingLoopback: Bool = false
     /// Whether the members that have the data are on hosts with a loopback address; nil for a new cluster.
     ///
     /// A new member must reach them, even if all of them leave.
@@ -141,6 +145,7 @@ package struct Placement: Equatable, Sendable {
         if let hiddenMember, !host.isOwn {
             return "cannot reach \(hiddenMember), which listens on a loopback address"
         }
+        if isLeavingLoopback { return shortage(of: host, []) ?? lack(of: host) }
         if host.pool != pool { return pool.isEmpty ? "is a Pod" : "is not in pool \(pool)" }
         if host.isDrained { return FixedPhrase.drained.description }
         if host.isEnding { return "ends" }
@@ -153,6 +158,13 @@ package struct Placement: Equatable, Sendable {
         }
         if let shortage = shortage(of: host, []) { return shortage }
         if isMeantForLearners(host) { return "has the labels of spec.learners.hostSelector" }
+        return lack(of: host)
+    }
+
+    // MARK: Rules
+
+    /// Why a member could not start on a host; nil if nothing shows that.
+    private func lack(of host: HostView) -> String? {
         // A cluster on the only host is checked when its members start.
         guard hosts.count > 1 else { return nil }
         if host.silentSince != nil { return host.silence }
@@ -168,8 +180,6 @@ package struct Placement: Equatable, Sendable {
         }
         return nil
     }
-
-    // MARK: Rules
 
     /// Hosts whose members can connect to the members on the given ones.
     package func reachable(from taken: [String]) -> [HostView] {
@@ -211,7 +221,8 @@ package struct Placement: Equatable, Sendable {
             taken.isEmpty && isOnLoopback == false
             ? "listens on a loopback address, which the clients of the cluster cannot reach"
             : "cannot reach the other members, because only one side listens on a loopback address"
-        let reasons = hosts.filter { $0.pool == pool && isFree($0, taken) }.map { host in
+        let reasons = hosts.filter { ($0.pool == pool || isLeavingLoopback && $0.isOwn) && isFree($0, taken) }.map {
+            host in
             let reason =
                 objection(to: host) ?? shortage(of: host, taken)
                 ?? (group.contains(host.name)

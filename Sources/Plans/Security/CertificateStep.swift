@@ -149,7 +149,10 @@ package enum CertificateStep {
         cluster.hostedMembers.map { member in
             let urls = [member.endpoint, member.peerURL, member.otherPeerURL].filter { !$0.isEmpty }
             let addresses: [String] = urls.compactMap { MemberStatus.host(of: $0) }
-            let hosts = addresses + peers[member] + ["localhost"]
+            // A connection to a neighbour on loopback comes from there, whatever address the member has.
+            let neighbours: [String] = cluster.hostedMembers.filter { $0.hostName == member.hostName }
+                .compactMap { MemberStatus.host(of: $0.peerURL) }.filter(HostName.isLoopback)
+            let hosts = addresses + peers[member] + neighbours + ["localhost"]
             // Until it serves with new settings, a member may still run with the former ones.
             let settings = member.formerSettings ?? member.settings
             let trust = settings?.tls == .off ? "" : settings?.trust ?? ""

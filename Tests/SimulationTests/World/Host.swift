@@ -16,7 +16,7 @@ final class Host {
     }
 
     let name: String
-    let address: String
+    var address: String
     var trouble: Trouble?
     var silentSince: Timestamp?
     /// Whether it has ever failed to answer.
