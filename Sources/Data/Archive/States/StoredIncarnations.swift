@@ -21,7 +21,9 @@ package enum StoredIncarnations {
         -> [Found]
     {
         try await BlockingTask.run {
-            if let directory = storage as? DirectoryStorage { try directory.known?.require(directory.path) }
+            if let directory = storage as? DirectoryStorage {
+                try directory.known?.require(directory.path, for: try ObjectKey([namespace, cluster]))
+            }
             let listing: BackupListing = try await BackupListing(
                 below: try ObjectKey([namespace, cluster]), .all, in: storage)
             let backups: [BackupDirectory] = BackupDirectory.all(among: listing.objects).filter(\.hasManifest)
