@@ -26,14 +26,14 @@ struct RestoredRightsTests {
         return RightsRecorder(clusterID: source.clusterID, scratch: source.directory, sources: sources, interval: .zero)
     }
 
-    /// Takes rounds until the recorder has a note that fits.
+    /// Takes rounds until the recorder has a note with passwords that fits.
     private static func note(
         of recorder: RightsRecorder, at client: EtcdClient, where fits: @escaping @Sendable (RightsNote) -> Bool
     ) async throws -> RightsNote {
         try await eventually("the rights are noted") {
             try? await recorder.look(at: EtcdEndpoints(client))
             await recorder.finish(cancelled: false)
-            return await recorder.note.map(fits) ?? false
+            return await recorder.note.map { $0.passwordRevision == nil && fits($0) } ?? false
         }
         return try #require(await recorder.note)
     }

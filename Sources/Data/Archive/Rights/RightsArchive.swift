@@ -34,7 +34,7 @@ package struct RightsArchive: Sendable {
         }
     }
 
-    /// How many notes are kept. An earlier state has the rights of its backup.
+    /// How many notes are kept; an earlier state has the rights of its backup.
     static let kept: Int = 100
     private static let prefix: String = "rights-"
     private static let sizeLimit: Int = 128 << 20

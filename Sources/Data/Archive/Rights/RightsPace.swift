@@ -21,6 +21,8 @@ struct RightsPace {
     /// The time between two questions to the members.
     let interval: Duration
     private var isInSnapshot: Bool = false
+    /// Whether the last snapshot has taken so long that the next one is late.
+    private var isSlow: Bool = false
     private var nextSnapshot: ContinuousClock.Instant?
     private var nextSurvey: ContinuousClock.Instant?
 
@@ -33,8 +35,7 @@ struct RightsPace {
             isInSnapshot = true
             return .snapshot
         }
-        let isSnapshotNear: Bool = !isInSnapshot && nextSnapshot ?? now <= now + interval
-        return lack == .change && !isSnapshotNear && nextSurvey ?? now <= now ? .survey : nil
+        return lack == .change && (isInSnapshot || isSlow) && nextSurvey ?? now <= now ? .survey : nil
     }
 
     /// Notes the end of a reading, also of one that has failed.
@@ -44,6 +45,7 @@ struct RightsPace {
         switch reading {
         case .snapshot:
             isInSnapshot = false
+            isSlow = (now - begun) * 10 > interval * 1.9
             nextSnapshot = begun + max(interval * 1.9, (now - begun) * 10)
         case .survey: nextSurvey = begun + max(interval * 1.9, (now - begun) * 2)
         }

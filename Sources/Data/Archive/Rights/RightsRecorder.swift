@@ -21,7 +21,7 @@ package actor RightsRecorder {
         package init() {}
     }
 
-    /// The time between two rounds. A change is noted after two of them at most, and the time of one reading.
+    /// The time between two rounds; a change is noted after two of them at most, and the time of one reading.
     package static let interval: Duration = .seconds(15)
     private static let timeout: Duration = .seconds(5)
     /// The answers that only a cluster with authentication gives.

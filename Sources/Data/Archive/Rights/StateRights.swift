@@ -42,9 +42,11 @@ package struct StateRights: Structure {
         Field("ofBackup", \.isOfBackup, "Whether exactly the state of the backup is wanted."),
     ]
 
-    /// Only the version of the newest note, for a reader that may not see the hashes of passwords.
+    /// Only the point and the version of the newest note, for a reader that may not see the hashes of passwords.
     var outline: StateRights {
         var outline: StateRights = StateRights()
+        outline.time = time
+        outline.isOfBackup = isOfBackup
         guard let today else { return outline }
         outline.today = RightsNote()
         outline.today?.state.version = today.state.version
