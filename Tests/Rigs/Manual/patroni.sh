@@ -32,6 +32,7 @@ after_recipe_patroni_protect_it() {
     compgen -G '/var/backups/etcd/default/patroni/*/*/snapshot.db.zst.sealed'
     shows compaction: lodestone get ec patroni -o yaml
     [ "$(stat -c %a keys.yaml)" = 600 ]
+    confirm_key patroni
 }
 
 set_ttl() { # SECONDS
