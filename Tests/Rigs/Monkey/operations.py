@@ -64,9 +64,11 @@ def step_apply_again(life, chance):
     # The owner keeps up with upgrades and with new addresses.
     spec.update({name: value for name, value in record['spec'].items() if name in ('provider', 'version', 'endpoints')})
     if 'auth' not in spec and dig(record, 'spec.auth.enabled'):  # Who leaves the manifest loses access.
-        spec['auth'] = {name: USERS[name] for name in ('users', 'roles')}
+        spec['auth'] = {name: USERS[name] for name in ('secretRef', 'users', 'roles')}
     if life.lab.apply('EtcdCluster', dig(record, 'metadata.name'), life.protections.announce(record, spec), *options):
         life.judged['manifests'] += 1
+    else:
+        life.note('the first manifest is not accepted')
 
 
 def step_backup(life, _):
