@@ -23,10 +23,7 @@ struct ServerSideApplication {
             ])
         }
         let query = RecordQuery(manifest.kind.kind, namespace: manifest.namespace, name: manifest.name)
-        var current = try await client.find(query)
-        if !dryRun, let present = current, let operations = Self.adoption(of: present, by: manager) {
-            current = try await client.patch(operations: operations, query)
-        }
+        let current: Value? = dryRun ? try await client.find(query) : try await adopted(query)
         let record: Value
         do {
             record = try await client.apply(manifest.document, query, as: manager, force: isForced, dryRun: dryRun)
@@ -46,15 +43,24 @@ struct ServerSideApplication {
         return (ManifestApplication.Outcome(from: current, to: record, dryRun: dryRun), record)
     }
 
+    /// The present record, after the adoption of its fields; nil if it does not exist.
+    private func adopted(_ query: RecordQuery, attempts: Int = 20) async throws -> Value? {
+        let current: Value? = try await client.find(query)
+        guard let operations = current.flatMap({ Self.adoption(of: $0, by: manager) }) else { return current }
+        do {
+            return try await client.patch(operations: operations, query)
+        } catch let error as APIError where (error.isFailedTest || error.isConflict) && attempts > 1 {
+            return try await adopted(query, attempts: attempts - 1)
+        }
+    }
+
     /// Patch operations that turn fields written by a plain `lodestone apply` into fields of server-side apply.
     ///
     /// Without this step the server keeps such fields after they are removed from the manifest.
     ///
     /// - Returns: nil if there are no such fields, or if the manager uses server-side apply already.
     static func adoption(of record: Value, by manager: String) -> [Value]? {
-        guard var entries = record[path: "metadata", "managedFields"]?.array,
-            let version = record[path: "metadata", "resourceVersion"]
-        else { return nil }
+        guard let former = record[path: "metadata", "managedFields"], var entries = former.array else { return nil }
         func isOwned(_ entry: Value, by operation: String) -> Bool {
             entry["manager"] == .string(manager) && entry["operation"] == .string(operation)
                 && (entry["subresource"]?.string ?? "").isEmpty
@@ -63,9 +69,10 @@ struct ServerSideApplication {
             let index = entries.firstIndex(where: { isOwned($0, by: "Update") })
         else { return nil }
         entries[index]["operation"] = "Apply"
+        // The resource version is no condition, because each new status changes it.
         return [
+            ["op": "test", "path": "/metadata/managedFields", "value": former],
             ["op": "replace", "path": "/metadata/managedFields", "value": .array(entries)],
-            ["op": "replace", "path": "/metadata/resourceVersion", "value": version],
         ]
     }
 }

@@ -1,5 +1,6 @@
 @testable import Client
 import Model
+import Store
 import TestSupport
 import Testing
 
@@ -77,6 +78,27 @@ struct ServerSideApplyTests {
             let now = try await record(fixture)
             #expect(managers(now) == ["lodestone/Apply"])
             #expect(now[path: "spec", "paused"] != true && now[path: "spec", "deletionPolicy"] == "Delete")
+        }
+    }
+
+    @Test("A new status does not disturb the takeover, but another owner does")
+    func changedMeanwhile() async throws {
+        let fixture = try await ControllerFixture()
+        try await fixture.serving { _ in
+            _ = try await fixture.run("apply -f -", input: Self.manifest)
+            let read = try await record(fixture)
+            let operations = try #require(ServerSideApplication.adoption(of: read, by: "lodestone"))
+            var cluster = try await fixture.store.get(EtcdCluster.self, named: "orders", in: "default")
+            cluster.status.revision = 7
+            try await fixture.store.updateStatus(cluster)
+            let session = fixture.session().session()
+            var options = ConnectionOptions()
+            options.kubeconfig = fixture.kubeconfig
+            let client = try await options.connect(in: session).client
+            let query = RecordQuery(EtcdCluster.kind, namespace: "default", name: "orders")
+            #expect(managers(try await client.patch(operations: operations, query)) == ["lodestone/Apply"])
+            let refusal = await #expect(throws: APIError.self) { try await client.patch(operations: operations, query) }
+            #expect(refusal?.isFailedTest == true)
         }
     }
 
