@@ -33,8 +33,9 @@ struct ProtectionFindings {
             cluster.spec.auth == nil ? "can read and change its data" : "can connect, and try passwords"
         return Finding(
             .unprotected, .warning, "the cluster has no TLS, so every account on its machine \(harm)",
-            remedy: "Run \(patch(["tls": ["automatic": true]])); the members restart one after the other, and serve "
-                + "clients without TLS until none is left. To stay without TLS, set spec.tls.enabled to false.")
+            remedy: "Run \(patch(["tls": ["automatic": true]])); the members restart one after the other. They serve "
+                + "clients without TLS only while one stays connected, and a minute longer, so give scripts their "
+                + "certificates at once. To stay without TLS, set spec.tls.enabled to false.")
     }
 
     private var partialBackups: Finding? {
