@@ -82,20 +82,20 @@ before_import_check_first() { put_object namespaces/default Namespace '"name":"d
 after_import_protect_the_backups() {
     shows 'Checklist for production' lodestone advise prod
     eventually compgen -G '/var/backups/etcd/default/prod/*/*/node-files.json.zst.sealed'
-    confirm_key
+    confirm_key prod
 }
 
 # The reader has copied the key file, and runs the command of the checklist.
-confirm_key() { # [CLUSTER]
-    eventually shows copiedKey lodestone advise "${1:-prod}"
-    eval "$(lodestone advise "${1:-prod}" | grep -o 'lodestone patch [^`]*copiedKey[^`]*' | head -n 1)"
-    shows 'you have confirmed a copy' lodestone advise "${1:-prod}"
+confirm_key() { # CLUSTER
+    eventually shows copiedKey lodestone advise "$1"
+    eval "$(lodestone advise "$1" | grep -o "lodestone patch .*copiedKey.*'" | head -n 1)"
+    shows 'you have confirmed a copy' lodestone advise "$1"
 }
 
 # The reader uses the new key file from now on.
 after_backups_change_the_key() {
     cp keys-2.yaml keys.yaml
-    confirm_key
+    confirm_key prod
 }
 
 after_backups_set_up_backups() { compgen -G '/var/backups/etcd/default/prod/*/*-before-upgrade-*/snapshot.db.zst.sealed'; }
