@@ -105,7 +105,7 @@ package struct ChangeCalls: Equatable, Sendable {
             let own: MemberStatus = try Self.planned(action, in: cluster)
             let url: String = own.isMoved(toTLS: cluster.spec.tls != nil) ? own.peerURL : own.otherPeerURL
             let member: ConfirmedMembers.Entry = try Self.listed(action, in: list)
-            guard !member.isLearner, !url.isEmpty else {
+            guard !member.isLearner, !own.otherPeerURL.isEmpty else {
                 throw ChangeRefusal(reason: "NotReady", description: "\(action.member) cannot change its address yet")
             }
             if member.peerURLs != [url] { calls = [.update(member.id, peerURL: url)] }

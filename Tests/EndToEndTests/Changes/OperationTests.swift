@@ -35,7 +35,7 @@ struct OperationTests {
             let log = try await fixture.succeed("logs", "orders", leader, "--tail", "5")
             #expect(log.split(separator: "\n").count == 5)
             let whole = try await fixture.succeed("logs", "orders", leader)
-            #expect(whole.contains("--initial-cluster-token=[removed]") || whole.contains(#"token":"[removed]"#))
+            #expect(whole.contains("initial-cluster-token=[removed]"))
             let analysis = try await fixture.succeed("logs", "analyze", "orders")
             #expect(analysis.contains("(\(next)) is the leader") && analysis.contains("Defragmented"), "\(analysis)")
             let skew = try await fixture.succeed("inspect", "orders", "skew")

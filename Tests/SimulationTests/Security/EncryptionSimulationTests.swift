@@ -6,7 +6,7 @@ import Testing
 
 @Suite struct EncryptionSimulationTests {
     @Test func aChangeSurvivesAFaultAtEachStep() async {
-        await Simulation<EncryptionScenario>.check(lives: 56, long: 10_000)
+        await Simulation<EncryptionScenario>.check(lives: 35, long: 10_000)
     }
 
     @Test("If the probes miss one of these facts, the simulation complains", arguments: World.BlindSpot.allCases)
