@@ -81,13 +81,23 @@ struct BootstrapSurveyor: Sendable {
         let known: Set<String> = try await known(among: Set(all.map(\.incarnation.name)), of: cluster.metadata)
         let answering: [String: String] =
             cluster.spec.bootstrap == .restoreOrEmpty ? try await answering(all.compactMap(\.manifest), barred) : [:]
+        let keys: BackupKeyring? = try await keys(of: cluster)
         survey.found = all.map { found in
             var incarnation: StoredIncarnation = found.incarnation
             incarnation.isKnown = known.contains(incarnation.name)
             incarnation.answering = answering[incarnation.name]
+            if let key = found.manifest?.stored.encryption?.keyID, keys?.contains(key) != true {
+                incarnation.missingKey = key
+            }
             return incarnation
         }
         return survey
+    }
+
+    /// The keys of the spec; nil if their Secret is missing or invalid. Its next change wakes the record.
+    private func keys(of cluster: EtcdCluster) async throws -> BackupKeyring? {
+        guard let name = cluster.spec.backup?.encryption?.secretRef.name else { return nil }
+        return try await access.secrets(of: cluster).find(name).flatMap { try? BackupKeyring($0) }
     }
 
     /// The incarnations that the records of backups name, which outlive their cluster, or a record in quarantine.

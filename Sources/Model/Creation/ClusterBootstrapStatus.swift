@@ -8,6 +8,9 @@ public enum BootstrapPolicy: String, Choice {
 
 /// The backups of its own name that a new cluster has found, and which of them it restores.
 public struct ClusterBootstrapStatus: Structure {
+    public var reason: String = ""
+    public var problem: String = ""
+    public var remedy: String = ""
     public var location: String = ""
     public var lastWrite: Timestamp?
     public var quietTime: Timestamp?
@@ -20,6 +23,9 @@ public struct ClusterBootstrapStatus: Structure {
     public init() {}
 
     public static let fields: [Field<ClusterBootstrapStatus>] = [
+        Field("reason", \.reason, "Why the cluster waits, in one word for programs; empty if it does not."),
+        Field("problem", \.problem, "What was found."),
+        Field("remedy", \.remedy, "What a person can do; empty if the wait ends by itself."),
         Field("location", \.location, "The storage in which backups were found."),
         Field("lastWrite", \.lastWrite, "When a former cluster last stored something, by the clock of the storage."),
         Field("quietTime", \.quietTime, "Since when the controller has seen no sign of life of a former cluster."),

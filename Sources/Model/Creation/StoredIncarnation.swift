@@ -6,8 +6,6 @@ package struct StoredIncarnation: Sendable, Equatable {
     package var backups: Int = 1
     /// The highest revision of its newest backup and its change log.
     package var revision: Int64 = 0
-    /// Whether its newest backup needs a key.
-    package var isEncrypted: Bool = false
 
     /// When its first backup was stored, by the clock of the storage.
     package var firstStored: Timestamp?
@@ -22,6 +20,8 @@ package struct StoredIncarnation: Sendable, Equatable {
     package var copy: String = ""
     /// Whether this controller has had a record of the incarnation.
     package var isKnown: Bool = false
+    /// The key of its newest backup, if the Secret in the spec of the new cluster lacks it.
+    package var missingKey: String?
     /// A client URL at which one of its members still answers.
     package var answering: String?
 

@@ -1,3 +1,4 @@
+import Inspectors
 import Model
 
 /// Why a new cluster gets no members yet, with the ways on.
@@ -9,7 +10,7 @@ enum BootstrapObstacle {
     case vanished(location: String)
     /// Several incarnations ran at the same time, or the annotation names none of them.
     case unclear([StoredIncarnation], named: String?)
-    case encrypted(StoredIncarnation)
+    case encrypted(location: String, key: String)
     case answering(url: String)
     /// A former cluster has shown that it runs, and has not been quiet for long enough.
     case active(location: String, until: Timestamp)
@@ -28,11 +29,6 @@ enum BootstrapObstacle {
         }
     }
 
-    /// Whether a person must act or know; a watch ends by itself.
-    var isFailure: Bool {
-        if case .watching = self { false } else { true }
-    }
-
     /// When the storages are read again; a change of the record does not wait for that.
     var pause: Duration {
         switch self {
@@ -42,46 +38,60 @@ enum BootstrapObstacle {
         }
     }
 
-    func message(for cluster: ObjectMeta) -> String {
-        func command(_ policy: BootstrapPolicy) -> ShellCommand {
-            cluster.patchCommand(["spec": ["bootstrap": .string(policy.rawValue)]])
-        }
+    /// What was found.
+    func problem(of cluster: ObjectMeta) -> String {
         let former: String = "a former cluster \(cluster.name)"
-        let empty: String = "To start empty, run \(command(.empty))"
-        let twin: String =
-            "A restore would start a second cluster with its data. Stop the former cluster; the restore then begins "
-            + "by itself. \(empty)"
+        let stop: String = "no member is started"
         switch self {
         case .undecided(let stored):
-            return "\(stored.location) has backups of \(former) that this controller never knew (\(stored.summary)), "
-                + "so no member is started. To restore its latest state, run \(command(.restoreOrEmpty)). \(empty)"
+            return "\(stop), because \(stored.location) has backups of \(former) that this controller never knew "
+                + "(\(stored.summary))"
         case .unread(let failure):
-            return "\(failure.field) cannot be read and may have backups of \(former), so no member is started: "
-                + "\(failure.problem.withoutFullStop). Repair or correct the storage; the cluster then continues by "
-                + "itself. \(empty)"
-        case .vanished(let location):
-            return "\(location) no longer shows the backups of \(former), so no member is started. If a mount is "
-                + "missing, mount it again. \(empty)"
+            return "\(stop), because \(failure.field) cannot be read and may have backups of \(former): "
+                + failure.problem.withoutFullStop
+        case .vanished(let location): return "\(stop), because \(location) no longer shows the backups of \(former)"
         case .unclear(let choices, let named):
-            let problem: String =
+            let cause: String =
                 named.map { "no storage has the incarnation \($0)" }
                 ?? "several former clusters \(cluster.name) have stored backups at the same time"
-            let ways: [String] = choices.map { stored in
-                let choice: String = "\(EtcdCluster.bootstrapIncarnationKey)=\(stored.name)"
-                let choose: ShellCommand = cluster.command("annotate ec \(cluster.name) \(choice) --overwrite")
-                return "To restore \(stored.name) (\(stored.summary)), run \(choose). "
-            }
-            return "\(problem), so no member is started. \(ways.joined())\(empty)"
-        case .encrypted(let stored):
-            return "the backups of \(former) in \(stored.location) are encrypted, so no member is started. Apply their "
-                + "key file, and name its Secret in spec.backup.encryption.secretRef. \(empty)"
-        case .answering(let url): return "a member of \(former) still answers at \(url). \(twin)"
+            return "\(stop), because \(cause); stored are \(choices.map { "\($0.name) (\($0.summary))" }.listed)"
+        case .encrypted(let location, let key):
+            return "\(stop), because the backups of \(former) in \(location) need the key \"\(key)\""
+        case .answering(let url): return "\(stop), because a member of \(former) still answers at \(url)"
         case .active(let location, let end):
-            return "\(former) with backups in \(location) ran a moment ago, and must stay silent until "
-                + "\(end.wholeSeconds). \(twin)"
+            return "\(stop), because \(former) with backups in \(location) ran a moment ago; it must stay silent "
+                + "until \(end.wholeSeconds)"
         case .watching(let location, let end):
             return "the restore begins at \(end.wholeSeconds), unless \(former) still writes to \(location)"
         }
+    }
+
+    /// The way to the stored data, and the way without it; nil if the wait ends by itself.
+    func remedy(for cluster: ObjectMeta) -> Remedy? {
+        func command(_ policy: BootstrapPolicy) -> ShellCommand {
+            cluster.patchCommand(["spec": ["bootstrap": .string(policy.rawValue)]])
+        }
+        var remedy: Remedy
+        switch self {
+        case .undecided: remedy = "To restore its latest state, run \(command(.restoreOrEmpty))."
+        case .unread: remedy = "Repair the storage, or correct spec.backup; the cluster then continues by itself."
+        case .vanished: remedy = "If a mount is missing, mount it again."
+        case .unclear(let choices, _):
+            remedy = "To restore one of them, run"
+            for (index, stored) in choices.enumerated() {
+                let choice: String = "\(EtcdCluster.bootstrapIncarnationKey)=\(stored.name)"
+                let choose: ShellCommand = cluster.command("annotate ec \(cluster.name) \(choice) --overwrite")
+                remedy += "\(index == 0 ? "" : " or") \(choose)"
+            }
+            remedy += "."
+        case .encrypted:
+            remedy = "Apply the key file of that cluster, and name its Secret in spec.backup.encryption.secretRef. "
+            remedy += "A new key cannot read them."
+        case .answering, .active:
+            remedy = "Stop the former cluster, or two clusters would serve its data; the restore then begins by itself."
+        case .watching: return nil
+        }
+        return remedy + " To start empty, run \(command(.empty))."
     }
 }
 

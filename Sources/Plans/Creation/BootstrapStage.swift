@@ -56,7 +56,8 @@ package enum BootstrapStage: ClusterStage {
         }
         var watch: ClusterBootstrapStatus = cluster.status.bootstrap ?? ClusterBootstrapStatus()
         guard let last = former.last else {
-            let hasVanished: Bool = survey.found.isEmpty && survey.locations.contains(watch.location)
+            let hasVanished: Bool =
+                survey.found.isEmpty && !watch.location.isEmpty && survey.locations.contains(watch.location)
             return hasVanished ? .wait(.vanished(location: watch.location)) : .empty
         }
         watch.location = last.location
@@ -69,7 +70,7 @@ package enum BootstrapStage: ClusterStage {
         guard let chosen = named.map(former.best(named:)) ?? (rivals.isEmpty ? last : nil) else {
             return .wait(.unclear([last] + rivals, named: named))
         }
-        if chosen.isEncrypted, cluster.spec.backup?.encryption == nil { return .wait(.encrypted(chosen)) }
+        if let key = chosen.missingKey { return .wait(.encrypted(location: chosen.location, key: key)) }
         guard let end = former.endOfWatch(watch, at: survey.time) else { return .restore(chosen) }
         return .wait(
             watch.wasActive
@@ -81,6 +82,7 @@ package enum BootstrapStage: ClusterStage {
         guard let found = cluster.status.bootstrap else { return step }
         step.record.status.bootstrap = nil
         step.record.status.conditions.removeAll { $0.type == .ready }
+        guard !found.location.isEmpty else { return step }
         step.normal("StartsEmpty", "the cluster starts empty; no backup in \(found.location) is changed")
         return step
     }
@@ -99,19 +101,28 @@ package enum BootstrapStage: ClusterStage {
     }
 
     private static func show(_ obstacle: BootstrapObstacle, _ step: inout Round, now: Timestamp) {
-        let message: String = obstacle.message(for: step.record.metadata)
-        if obstacle.isFailure, step.record.status.conditions[.ready]?.reason != obstacle.reason {
+        let remedy: Remedy? = obstacle.remedy(for: step.record.metadata)
+        var found: ClusterBootstrapStatus = step.record.status.bootstrap ?? ClusterBootstrapStatus()
+        found.reason = obstacle.reason
+        found.problem = obstacle.problem(of: step.record.metadata)
+        found.remedy = remedy?.description ?? ""
+        step.record.status.bootstrap = found
+        let message: String = remedy.map { "\(found.problem). \($0)" } ?? found.problem
+        if remedy != nil, step.record.status.conditions[.ready]?.reason != obstacle.reason {
             step.warning(obstacle.reason, message)
         }
         var builder: ClusterStatusBuilder = ClusterStatusBuilder(now: now)
         builder.obstacle = .init(reason: obstacle.reason, message: message)
         builder.update(&step.record)
-        if !obstacle.isFailure { step.record.status.phase = .pending }
+        if remedy == nil { step.record.status.phase = .pending }
         step.next = .again(after: obstacle.pause, because: "the storages may have the data of the cluster")
     }
 
     private static func choose(_ stored: StoredIncarnation, _ step: inout Round, now: Timestamp) {
         let generation: Int64? = step.record.metadata.generation
+        step.record.status.bootstrap?.reason = ""
+        step.record.status.bootstrap?.problem = ""
+        step.record.status.bootstrap?.remedy = ""
         step.record.status.bootstrap?.incarnation = stored.name
         step.record.status.bootstrap?.copy = stored.copy
         step.record.status.bootstrap?.generation = generation

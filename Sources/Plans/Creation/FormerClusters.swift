@@ -8,6 +8,8 @@ struct FormerClusters {
     static let watchAfterActivity: Duration = .seconds(60)
     /// The longest pause between writes for which a watch waits.
     private static let slowestPace: Duration = .seconds(300)
+    /// How many pauses show a pace.
+    private static let fewestPauses: Int = 3
     /// How far the clock of a storage may be behind; S3 refuses requests beyond that.
     private static let clockError: Duration = .seconds(900)
 
@@ -55,7 +57,7 @@ struct FormerClusters {
     func endOfWatch(_ watch: ClusterBootstrapStatus, at time: Timestamp) -> Timestamp? {
         guard let writes = writer?.writes, let lastWrite = writes.last else { return nil }
         let pauses: [Duration] = zip(writes.dropFirst(), writes).map { $0 - $1 }.sorted()
-        let pace: Duration = pauses.isEmpty ? .zero : pauses[(pauses.count - 1) / 2]
+        let pace: Duration = pauses.count < Self.fewestPauses ? .zero : pauses[(pauses.count - 1) / 2]
         let length: Duration = max(
             watch.wasActive ? Self.watchAfterActivity : Self.shortestWatch, pace > Self.slowestPace ? .zero : pace * 2)
         if !watch.wasActive, time - lastWrite > length + Self.clockError { return nil }

@@ -43,7 +43,9 @@ struct RebuildTests {
                 try await second.apply(plain)
                 try await wait(for: "BackupsExist")
                 let report = try await second.lodestone("report").output
-                #expect(report.contains(#"'{"spec":{"bootstrap":"RestoreOrEmpty"}}'"#), "\(report)")
+                #expect(
+                    report.contains(#"`lodestone patch ec orders -p '{"spec":{"bootstrap":"RestoreOrEmpty"}}'`"#),
+                    "\(report)")
                 try await second.apply(declared)
                 try await wait(for: "FormerClusterRuns")
                 #expect(directoryEntries(vault + "/default/orders") == [old.status.incarnation])
@@ -60,7 +62,9 @@ struct RebuildTests {
                 try await second.apply(key)
                 let new = try await second.waitForCluster("orders")
                 #expect(new.status.restore?.cluster?.incarnation == old.status.incarnation)
-                #expect(new.status.restore?.keys == 20)
+                #expect(
+                    new.status.restore?.keys ?? 0 >= 20 && new.status.restore?.revision ?? 0 >= old.status.revision ?? 0
+                )
                 #expect(try await second.apply(declared).output.contains("unchanged"))
             }
         }

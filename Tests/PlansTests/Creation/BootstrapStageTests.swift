@@ -73,7 +73,7 @@ import Testing
         Row(policy: .restoreOrEmpty, found: [stored(ages: [1]) { $0.isKnown = true }], result: "a"),
         Row(policy: .restoreOrEmpty, found: [stored(ages: [1])], result: "WatchingStorage"),
         Row(policy: .restoreOrEmpty, found: [stored { $0.answering = "http://a:1" }], result: "FormerClusterRuns"),
-        Row(policy: .restoreOrEmpty, found: [stored { $0.isEncrypted = true }], result: "KeyMissing"),
+        Row(policy: .restoreOrEmpty, found: [stored { $0.missingKey = "k" }], result: "KeyMissing"),
         Row(policy: .restoreOrEmpty, found: [stored { $0.revision = 9 }, stored("b", ages: [4000])], result: "b"),
         Row(
             policy: .restoreOrEmpty, found: [stored(), stored("b", ages: [6000, 4000])], result: "IncarnationUnclear"),
@@ -100,7 +100,9 @@ import Testing
         }
     }
 
-    @Test("The storage is watched for twice the usual pause", arguments: [([3, 2, 1], 15), ([81, 41, 1], 80)])
+    @Test(
+        "The storage is watched for twice the usual pause",
+        arguments: [([3, 2, 1], 15), ([41, 1], 15), ([121, 81, 41, 1], 80)])
     func watch(ages: [Int], length: Int) {
         var cluster = Self.cluster(.restoreOrEmpty)
         let results = [0, length - 1, length].map { Self.decide(&cluster, [Self.stored(ages: ages)], after: $0) }

@@ -37,7 +37,6 @@ package enum StoredIncarnations {
                     id.incarnation, period: first.created...last.created)
                 incarnation.backups = own.count
                 incarnation.revision = max(manifest?.content.revision ?? 0, log.end ?? 0)
-                incarnation.isEncrypted = manifest?.stored.encryption != nil
                 incarnation.firstStored = first.modified
                 incarnation.lastSegment = logged.max()
                 incarnation.writes = Array((logged + own.map(\.modified)).sorted().suffix(mostWrites))

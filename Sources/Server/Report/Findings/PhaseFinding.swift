@@ -60,6 +60,9 @@ struct PhaseFinding {
     }
 
     private func failed(_ message: String) -> Finding {
+        if let wait = cluster.status.bootstrap, wait.reason == cluster.status.conditions[.ready]?.reason {
+            return Finding(.clusterFailed, .critical, wait.problem, remedy: Remedy(stored: wait.remedy))
+        }
         var remedy: Remedy = LostQuorum.isHeadline(message) ? describe + afterLossOfData : describe
         if cluster.status.conditions[.ready]?.reason == "MigrationOver" {
             let name: String = cluster.metadata.name
