@@ -45,6 +45,7 @@ enum ProjectFiles {
 
     /// The manual.
     static func docs() async throws -> [File] {
-        try await files(below: ["docs", "README.md", "CONTRIBUTING.md", "SECURITY.md"], endings: [".md"])
+        try await files(
+            below: ["docs", "README.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md"], endings: [".md"])
     }
 }

@@ -28,19 +28,22 @@ enum NewerCopies {
         }
     }
 
-    /// Reads the migrations and prints the warnings.
+    /// Reads the migrations and prints the warnings; returns whether a destination is known to be newer.
     ///
     /// A user may lack the right to read them, and then learns that.
     static func warn(
         for cluster: EtcdCluster, at revision: Int64?, _ connection: Connection, in session: Session
-    ) async throws {
+    ) async throws -> Bool {
         let query: RecordQuery = RecordQuery(EtcdMigration.kind, namespace: connection.namespace)
         do {
             let migrations: [EtcdMigration] = try await connection.client.list(query).items.map(
                 EtcdMigration.init(answer:))
-            for warning in warnings(for: cluster, at: revision, among: migrations) { try session.warnOnce(warning) }
+            let all: [String] = warnings(for: cluster, at: revision, among: migrations)
+            for warning in all { try session.warnOnce(warning) }
+            return !all.isEmpty
         } catch let error as APIError where error.hidesKind {
             try session.warnOnce("you may not list migrations, so it is unknown whether a standby has newer data")
+            return false
         }
     }
 }

@@ -158,7 +158,8 @@ struct RecoverCommand: Command {
         let choices = surveyed.status.recovery?.choices ?? []
         try show(choices, session)
         let chosen: RecoveryChoice? = choices.first { $0.revision != nil && (source == nil || $0.name == source) }
-        try await NewerCopies.warn(for: surveyed, at: chosen?.revision, connection, in: session)
+        let hasNewerCopy: Bool = try await NewerCopies.warn(
+            for: surveyed, at: chosen?.revision, connection, in: session)
         guard let choice = chosen else {
             throw CommandFailure(
                 source.map { "\"\($0)\" is none of the choices for etcdcluster/\(cluster)" }
@@ -171,6 +172,11 @@ struct RecoverCommand: Command {
                     + "(--revision-bump)")
         }
         guard !isDryRun else { return .success }
+        guard !hasNewerCopy || !isApproved || source != nil else {
+            throw CommandFailure(
+                "another cluster has newer data, so \"--yes\" chooses nothing; to lose those writes, add --from \(choice.name)"
+            )
+        }
         let question = "Create etcdcluster/\(cluster) again from \(choice.consequence)?"
         guard try isApproved || session.console.ask(question, to: "recover") else {
             try session.console.note("nothing was changed")

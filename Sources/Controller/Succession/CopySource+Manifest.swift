@@ -55,7 +55,8 @@ extension CopySource {
         let named = [copy, record, origin].compactMap(\.self).flatMap(claims)
         let unnamed = Set(claims(flags)).subtracting(named)
         let args = flags.spec.args.filter { copy.spec.args[$0] == nil && unnamed.contains(.flag("\($0)=\($1)")) }
-        let isElsewhere = copy.spec.backup == nil && !claims(policy).allSatisfy(named.contains)
+        let isElsewhere =
+            copy.spec.backup?.outsideStorages.isEmpty != false && !claims(policy).allSatisfy(named.contains)
         return args.keys.sorted().map { "args.\($0)" } + (isElsewhere ? ["backup"] : [])
     }
 }

@@ -11,6 +11,8 @@ public struct SourceProtection: Structure {
     public var networkEndpoint: String = ""
     public var backup: Bool = false
     public var backupEncryption: Bool = false
+    /// Whether its backups had a storage outside the controller's own directory.
+    public var backupOutside: Bool = false
     public var backupCopies: [String] = []
     public var deletionProtection: Bool = false
     public var isFollowed: Bool = false
@@ -28,6 +30,7 @@ public struct SourceProtection: Structure {
         hostSelector = spec.placement?.hostSelector ?? [:]
         backup = spec.backup != nil
         backupEncryption = spec.backup?.encryption != nil
+        backupOutside = spec.backup?.outsideStorages.isEmpty == false
         backupCopies = spec.backup?.copies.map(\.name) ?? []
         deletionProtection = spec.deletionProtection == true
     }
@@ -42,6 +45,7 @@ public struct SourceProtection: Structure {
         Field("networkEndpoint", \.networkEndpoint, "A client URL at which other machines reached it."),
         Field("backup", \.backup, "Whether it had a backup policy."),
         Field("backupEncryption", \.backupEncryption, "Whether its backups were encrypted."),
+        Field("backupOutside", \.backupOutside, "Whether its backups were outside the controller's own directory."),
         Field("backupCopies", \.backupCopies, "The names of the copies of its backups."),
         Field("deletionProtection", \.deletionProtection, "Whether its spec.deletionProtection was true."),
         Field(
@@ -91,6 +95,9 @@ public struct SourceProtection: Structure {
             "\(name) runs only on selected machines, but this cluster on any")
         if let isolation = isolation(of: copy) { check("placement", true, isolation) }
         check("backup", backup && spec.backup == nil, "\(name) has a backup policy, but this cluster has none")
+        check(
+            "backup", backupOutside && spec.backup?.outsideStorages.isEmpty == true,
+            "the backups of \(name) outlast the controller, but those of this cluster are in its directory")
         check(
             "backup", backupEncryption && spec.backup?.$encryption.isAbsent == true,
             "the backups of \(name) are encrypted, but those of this cluster are not")
