@@ -144,6 +144,13 @@ extension ControllerService {
                 (try? await withTimeLimit(.seconds(2)) { await current.deleted.all(in: namespace) }) ?? []
             }
         }
+        admission.predecessor = { new, kind in
+            guard kind == EtcdCluster.kind,
+                let uid = new[path: "metadata", "annotations", EtcdCluster.undeletionKey]?.string,
+                let namespace = new[path: "metadata", "namespace"]?.string
+            else { return .none }
+            return await current.deleted.all(in: namespace).first { $0.uid == uid }?.predecessor
+        }
         admission.removalWarnings = { record, kind in await rules.consequences(ofRemoving: record, of: kind) }
         admission.objection = { record, kind in
             if let objection = await rules.objection(toRemoving: record, of: kind) { return objection }

@@ -154,8 +154,10 @@ struct RestoreFetch {
             return nil
         }
         let record = try? await sources.store.get(EtcdCluster.self, named: owner.name, in: owner.namespace)
+        // A cluster that takes the name of its source also gets its Service, its gateway, and often its ports.
+        let takesPlace: Bool = owner.name == cluster.metadata.name && owner.namespace == cluster.metadata.namespace
         return RevisionRaise(
-            mayBeBehind: true, keepsEndpoints: false, isKubernetes: isKubernetes ?? true,
+            mayBeBehind: true, keepsEndpoints: takesPlace, isKubernetes: isKubernetes ?? true,
             knownGap: (record?.status.revision ?? 0) - revision
         ).amount
     }

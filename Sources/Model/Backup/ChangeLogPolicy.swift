@@ -29,8 +29,9 @@ public struct ChangeLogPolicy: Structure {
             .between(.seconds(1), .seconds(3600)), .protects()),
         Field(
             "retention", \.retention,
-            "How far back any time can be restored. Without it, all changes since the oldest backup are kept.",
-            .between(.seconds(60), .seconds(3660 * 86_400))),
+            "How far back any time can be restored. If it is not given, a new policy gets the time of its daily backups; "
+                + "a stored one without it keeps all changes since the oldest backup.",
+            .between(.seconds(60), .seconds(3660 * 86_400)), .protects()),
     ]
 }
 

@@ -302,8 +302,7 @@ public struct BackupPolicy: Structure {
             .atMost(8), .protects(lowering: [], eachBy: "name")),
         Field(
             "log", \._log,
-            "The change log, which stores every change between backups, so that any point in time can be restored. "
-                + "If it is not given, a new policy gets one that reaches as far back as its daily backups.",
+            "The change log, which stores every change between backups, so that any point in time can be restored.",
             .protects(safe: [:])
         ),
         Field(

@@ -21,6 +21,11 @@ public struct DeletedCluster: Structure {
         Field("size", \.size, "The size of all their files."),
         Field("record", \.record, "The record at its deletion."),
     ]
+
+    /// The stored state for a record that takes the data over, so that it keeps the protections that it omits.
+    ///
+    /// The members have their data, and the cluster could be deleted only without its protection from deletion.
+    package var predecessor: Value { record.merging(patch: ["spec": ["restore": nil, "deletionProtection": nil]]) }
 }
 
 extension EtcdCluster {

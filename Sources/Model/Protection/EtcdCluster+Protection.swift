@@ -4,12 +4,9 @@ extension EtcdCluster {
 
     /// Gives the fields that protect their safe or their stored values.
     ///
-    /// A copy gets TLS and backups only when its source is known; see ``protectLikeNew(without:)``. A deleted cluster
-    /// returns as it was, because its clients have not changed.
+    /// A copy gets TLS and backups only when its source is known; see ``protectLikeNew(without:)``.
     public static func resolved(_ document: Value, replacing stored: Value?) -> ResolvedRecord {
         guard var spec = document["spec"], spec.members != nil else { return ResolvedRecord(document) }
-        let isUndeleted: Bool = document[path: "metadata", "annotations", undeletionKey] != .none
-        guard stored != .none || !isUndeleted else { return ResolvedRecord(document) }
         let restore: Value? = spec[given: "restore"] ?? stored?[path: "spec", "restore"]
         let dropped: [String] = restore?["without"]?.array?.compactMap(\.string) ?? []
         var inherited: [ResolvedRecord.KeptField] = []
@@ -31,11 +28,13 @@ extension EtcdCluster {
         var result: ResolvedRecord = ResolvedRecord(
             written, replacing: stored, spec: specSchema, isLocal: isLocal && (stored != .none || !awaitsSource))
         result.kept += inherited
-        if spec["backup"]?[given: "log"] == .none { limitLog(in: &result.document, replacing: stored) }
+        if spec[path: "backup", "log"]?[given: "retention"] == .none {
+            limitLog(in: &result.document, replacing: stored)
+        }
         return result
     }
 
-    /// Lets a change log that the document omits reach as far back as the backups do.
+    /// Lets a change log for which the document names no retention reach as far back as the backups do.
     ///
     /// Without a limit, one backup that is made on demand would keep all later changes until the disk is full.
     private static func limitLog(in document: inout Value, replacing stored: Value?) {

@@ -57,7 +57,7 @@ public struct ClusterRestore: Structure {
             "revisionBump", \.revisionBump,
             "By how much to increase the revision of the new cluster. All earlier revisions are compacted, so that "
                 + "clients which saw later revisions of the old cluster read everything again. If not given, 1000000000 "
-                + "for the data of Kubernetes and 0 for other data; 0 keeps the revision.",
+                + "for the data of Kubernetes or under the name of the source, and otherwise 0; 0 keeps the revision.",
             .range(0...1_000_000_000_000)),
         Field(
             "inherit", \.inherit,

@@ -53,7 +53,6 @@ extension ReportBuilder {
             findings(cluster, report, backups) + unshared + RefusedDeletions.findings(among: backups)
                 + SharedFolder.findings(of: cluster) + HiddenBackups.findings(among: backups)
                 + PlainBackups.findings(of: cluster)
-                + ProtectionFindings(cluster: cluster, backups: backups).findings
                 + EndedBackups.findings(of: cluster, report) + ofCopies + ofMaps.all
         )
     }

@@ -104,8 +104,9 @@ public struct ReportBuilder: Sendable {
         let stopped: [Finding] = StoppedWork.findings(of: cluster, backups, migrations, at: now)
         let ofGateways = gateways.flatMap { GatewaySummary.findings(of: $0, at: now) }
         let exports: [Finding] = ExpiringExports.findings(of: cluster, at: now)
+        let undecided: [Finding] = ProtectionFindings(cluster: cluster, backups: backups, gateways: gateways).findings
         let all =
-            (own + exports + stopped + ofGateways + ofRollouts).map { ReportedFinding($0) }
+            (own + undecided + exports + stopped + ofGateways + ofRollouts).map { ReportedFinding($0) }
             + PhaseFinding.addingProcesses(of: cluster, to: inspected.flatMap(\.findings))
         report.findings = Symptoms.explaining(Self.withoutDuplicates(all))
         report.state = Self.state(report)

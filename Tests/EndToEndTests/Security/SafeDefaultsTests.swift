@@ -46,6 +46,12 @@ struct SafeDefaultsTests {
             let copy = try await lab.waitForCluster("copy")
             #expect(try await refusesStrangers(copy) && copy.spec.backup?.retention.weekly == 4)
             #expect(try await etcdctl(lab, "copy", "get a").output.contains("kept"))
+            // The first manifest brings a deleted cluster back as it was.
+            let former = try await lab.waitForCluster("orders")
+            try await lab.succeed("delete", "ec", "orders", "--unprotect")
+            let annotation = "  name: orders\n  annotations: {\(EtcdCluster.undeletionKey): \(former.metadata.uid)}"
+            #expect(try await lab.apply(manifest.replacing("  name: orders", with: annotation)).status == 0)
+            #expect(try await lab.waitForCluster("orders").spec == former.spec)
         }
     }
 

@@ -129,6 +129,10 @@ struct ResolvedRecordTests {
     func logFollows() throws {
         let spec = try Self.applied([:], ["backup": ["retention": ["daily": 30]]]).cluster.spec
         #expect(spec.backup?.log?.retention == .seconds(30 * 86_400))
+        let named = try Self.applied(["backup": ["log": ["interval": "1s"]]]).cluster.spec
+        #expect(named.backup?.log?.retention == .seconds(7 * 86_400))
+        let own = try Self.applied(["backup": ["log": ["retention": "900h"]]], ["backup": ["log": ["interval": "1s"]]])
+        #expect(own.cluster.spec.backup?.log?.retention == .seconds(900 * 3600))
     }
 
     @Test("A copy inherits first, then gets what a new cluster gets, and keeps both")
@@ -164,7 +168,7 @@ struct ResolvedRecordTests {
         "placement", "learners", "args", "inspections", "holdLimit", "repair", "rehearseUpgrades", "maintenance",
         "autopilot", "bootstrap", "hibernated", "paused", "deletionPolicy",
         "tls.serverName", "tls.insecureSkipVerify",
-        "backup.jitter", "backup.compression", "backup.suspend", "backup.drill.suspend", "backup.log.retention",
+        "backup.jitter", "backup.compression", "backup.suspend", "backup.drill.suspend",
         // These say where the data is; a write that omits one names another place, or is invalid.
         "backup.copies.name", "storage.type", "storage.path", "storage.rclone", "s3.endpoint", "s3.bucket", "s3.prefix",
         "s3.region", "s3.pathStyle", "s3.proxy", "s3.allowInsecure", "s3.credentialsSecretRef", "s3.caSecretRef",

@@ -21,6 +21,8 @@ public struct Admission: Sendable {
     }
     /// Returns what the creation of a record means for what already exists, as warnings.
     public var creationWarnings: @Sendable (_ new: Value, _ kind: Kind) async -> [String] = { _, _ in [] }
+    /// Returns the deleted record that a new one continues, and whose protections it keeps; nil if there is none.
+    public var predecessor: @Sendable (_ new: Value, _ kind: Kind) async -> Value? = { _, _ in .none }
     /// Returns the reason why a record cannot be deleted, in a sentence; nil if it can.
     public var objection: @Sendable (_ record: Value, _ kind: Kind) async -> String? = { _, _ in nil }
     /// Returns what a deletion means for what still runs, as warnings.

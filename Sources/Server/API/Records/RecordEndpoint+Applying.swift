@@ -53,7 +53,8 @@ extension RecordEndpoint {
         let application = ManagedApply(wanted, to: live, by: parameters.manager, rules, owning: virtual)
         var proposed = application.document
         try Self.condition(&proposed, wanted, live, id)
-        let checked = try target.kind.checked(proposed, replacing: live, parameters.validation)
+        let former: Value? = live == .none ? await admission.predecessor(proposed, id.kind) : live
+        let checked = try target.kind.checked(proposed, replacing: former, parameters.validation)
         var document = checked.document
         do throws(FieldConflicts) {
             let own = LastApplied.fields(of: live, for: parameters.manager, target.kind, rules.shape)

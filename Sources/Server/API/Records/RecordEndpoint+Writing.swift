@@ -14,7 +14,8 @@ extension RecordEndpoint {
         var attempt = 1
         while true {
             let (document, isGenerated) = GeneratedName.added(to: given)
-            let checked = try target.kind.checked(document, replacing: .none, parameters.validation)
+            let checked = try target.kind.checked(
+                document, replacing: await admission.predecessor(document, target.kind.kind), parameters.validation)
             let ownership = ownership(of: target)
             try requireRules(in: checked.document, replacing: nil, ownership, target.kind.kind)
             let owned = try await confined(

@@ -11,6 +11,7 @@ extension FindingCode {
 struct ProtectionFindings {
     let cluster: EtcdCluster
     let backups: [EtcdBackup]
+    var gateways: [EtcdGateway] = []
 
     var findings: [Finding] {
         guard !cluster.isDrill, !cluster.status.isFollowing, cluster.metadata.deletionTimestamp == nil else {
@@ -31,9 +32,14 @@ struct ProtectionFindings {
         else { return nil }
         let harm: String =
             cluster.spec.auth == nil ? "can read and change its data" : "can connect, and try passwords"
+        let gateway: String? = gateways.first { $0.spec.tls?.secretRef == nil }?.metadata.name
+        let atOnce: String =
+            gateway.map {
+                "Choose a time at which the clients of gateway \($0) can change, because it then requires TLS from all of them at once. "
+            } ?? ""
         return Finding(
             .unprotected, .warning, "the cluster has no TLS, so every account on its machine \(harm)",
-            remedy: "Run \(patch(["tls": ["automatic": true]])); the members restart one after the other. They serve "
+            remedy: "\(atOnce)Run \(patch(["tls": ["automatic": true]])); the members restart one after the other. They serve "
                 + "clients without TLS only while one stays connected, and a minute longer, so give scripts their "
                 + "certificates at once. To stay without TLS, set spec.tls.enabled to false.")
     }
