@@ -65,7 +65,9 @@ struct KubectlWritingTests {
             #expect(try await Self.owners(kubectl) == ["kubectl-client-side-apply/Update"])
             let less = try kubectl.file(Self.manifest.replacing("  labels: {team: a}\n", with: ""))
             let moved = try await kubectl.run("apply", "--server-side", "-f", less)
-            #expect(moved.status == 0 && moved.errors == "", "\(moved)")
+            #expect(moved.status == 0, "\(moved)")
+            #expect(
+                moved.errors.split(separator: "\n").allSatisfy { $0.contains("although it is omitted") }, "\(moved)")
             let owners = try await Self.owners(kubectl)
             #expect(
                 !owners.contains("kubectl-client-side-apply/Update") && owners.contains("kubectl/Apply"), "\(owners)")

@@ -84,7 +84,10 @@ struct ManifestReaderTests {
                 "version: 3.4.23\n  storage:\n    quota: 8 GB",
                 "8: E: spec.storage.quota: \"8 GB\" is not a size; did you mean \"8Gi\"?"
             ),
-            ("version: 3.4.23\n  backup: {}", "7: E: spec.backup: must have an interval or a schedule"),
+            (
+                "version: 3.4.23\n  backup: {jitter: 2h}",
+                "7: E: spec.backup.jitter: must not be longer than the interval, 1h"
+            ),
             (
                 "version: 3.4.23\n  backup:\n    interval: 30",
                 "8: E: spec.backup.interval: must be a duration with a unit; write it like \"30s\""

@@ -7,6 +7,11 @@ extension EtcdCluster {
     /// A copy gets TLS and backups only when its source is known; see ``protectLikeNew(without:)``.
     public static func resolved(_ document: Value, replacing stored: Value?) -> ResolvedRecord {
         guard var spec = document["spec"], spec.members != nil else { return ResolvedRecord(document) }
+        let isLocal: Bool = spec["provider"] != Provider.imported.encoded
+        // Admission refuses another provider, and no kept field may hide that message.
+        let stored: Value? = stored.flatMap {
+            isLocal == ($0[path: "spec", "provider"] != Provider.imported.encoded) ? .some($0) : .none
+        }
         let restore: Value? = spec[given: "restore"] ?? stored?[path: "spec", "restore"]
         let dropped: [String] = restore?["without"]?.array?.compactMap(\.string) ?? []
         var inherited: [ResolvedRecord.KeptField] = []
@@ -22,7 +27,6 @@ extension EtcdCluster {
             }
         }
         let awaitsSource: Bool = restore.map { $0["inherit"] != false && $0[given: "snapshot"] == .none } ?? false
-        let isLocal: Bool = spec["provider"] != Provider.imported.encoded
         var written: Value = document
         written["spec"] = spec
         var result: ResolvedRecord = ResolvedRecord(

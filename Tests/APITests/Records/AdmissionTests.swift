@@ -137,7 +137,8 @@ struct AdmissionTests {
             (
                 [
                     "spec": [
-                        "provider": "Imported", "version": nil, "size": nil, "endpoints": ["http://127.0.0.1:1"],
+                        "provider": "Imported", "version": nil, "size": nil, "tls": nil,
+                        "endpoints": ["http://127.0.0.1:1"],
                         "endpointMap": [
                             ["advertised": "http://10.0.0.1:2379", "reachable": "http://127.0.0.1:1"],
                             ["advertised": "http://10.0.0.1:2379", "reachable": "http://127.0.0.1:2"],

@@ -86,7 +86,7 @@ struct ApplyTests {
             "demo",
             [
                 "metadata": ["labels": ["a": "1", "b": "1"], "finalizers": ["x.example/y"]],
-                "spec": ["paused": true, "backup": ["schedule": "0 * * * *", "storage": ["path": "/backups"]]],
+                "spec": ["paused": true, "maintenance": ["compaction": ["keep": "2h"]]],
             ])
         let first = try await Self.apply(api, full)
         #expect(first.status == 201, "\(first.message)")
@@ -95,7 +95,7 @@ struct ApplyTests {
         #expect(second.status == 200, "\(second.message)")
         #expect(second.json[path: "metadata", "labels"] == ["b": "1"])
         #expect(second.json[path: "metadata", "finalizers"] == nil)
-        #expect(second.json[path: "spec", "paused"] != true && second.json[path: "spec", "backup"] == nil)
+        #expect(second.json[path: "spec", "paused"] != true && second.json[path: "spec", "maintenance"] == nil)
         #expect(
             Self.owners(second.json) == [
                 "me/Apply": ".spec.provider .spec.version", "other/Apply": ".metadata.labels.b",
@@ -108,7 +108,7 @@ struct ApplyTests {
         let agent = ["User-Agent": "kubectl/v1.32.5 (linux/amd64) kubernetes/abc"]
         let made = try await api.call("POST", Sample.clusters, Sample.cluster("demo"), headers: agent)
         #expect(Self.owners(made.json).keys.sorted() == ["kubectl/Update"])
-        #expect(Self.owners(made.json)["kubectl/Update"]?.contains(".spec .spec.deletionPolicy") == true)
+        #expect(Self.owners(made.json)["kubectl/Update"]?.contains(".spec .spec.backup") == true)
         #expect(Self.owners(made.json)["kubectl/Update"]?.contains(".spec.size") == true, "defaults are the creator's")
         let merge = "application/merge-patch+json"
         let labelled = try await api.call(
@@ -181,19 +181,19 @@ struct ApplyTests {
     @Test("An apply with null removes the field of another manager and owns it")
     func nulls() async throws {
         let api = try await APIFixture()
-        let backup: Value = ["interval": "1h", "retention": ["daily": 7], "log": [:]]
-        _ = try await Self.apply(api, Sample.cluster("demo", ["spec": ["backup": backup]]), as: "other")
-        let body: Value = ["spec": ["provider": "Local", "version": "3.4.23", "backup": nil]]
+        let upkeep: Value = ["compaction": ["keep": "2h"], "defragmentation": [:]]
+        _ = try await Self.apply(api, Sample.cluster("demo", ["spec": ["maintenance": upkeep]]), as: "other")
+        let body: Value = ["spec": ["provider": "Local", "version": "3.4.23", "maintenance": nil]]
         let refused = try await Self.apply(api, body)
-        #expect(refused.status == 409 && refused.message.contains(".spec.backup"), "\(refused.message)")
+        #expect(refused.status == 409 && refused.message.contains(".spec.maintenance"), "\(refused.message)")
         let forced = try await api.call("PATCH", "\(Self.path)?fieldManager=me&force=true", body, type: Self.type)
-        #expect(forced.status == 200 && forced.json[path: "spec", "backup"] == nil, "\(forced.text)")
-        #expect(Self.owners(forced.json)["me/Apply"]?.contains(".spec.backup") == true)
+        #expect(forced.status == 200 && forced.json[path: "spec", "maintenance"] == nil, "\(forced.text)")
+        #expect(Self.owners(forced.json)["me/Apply"]?.contains(".spec.maintenance") == true)
         #expect(try await Self.apply(api, body).json == forced.json)
     }
 
-    @Test("An apply without a field that it had before drops it with all its defaults")
-    func droppedBackup() async throws {
+    @Test("An apply without the backups that it had before keeps them, and says so")
+    func omittedBackup() async throws {
         let backups: [Value] = [
             ["interval": "1h"], ["schedule": "0 3 * * *", "jitter": "5m", "compression": "none"],
             ["interval": "60s", "retention": ["keepLast": 3], "log": [:], "drill": ["interval": "24h"]],
@@ -204,7 +204,8 @@ struct ApplyTests {
             let full = try await Self.apply(api, Sample.cluster("demo", ["spec": ["backup": backup]]))
             #expect(full.status == 201 && full.json[path: "spec", "backup"] != nil, "\(full.text)")
             let less = try await Self.apply(api, Sample.cluster("demo"))
-            #expect(less.status == 200 && less.json[path: "spec", "backup"] == nil, "\(less.text)")
+            #expect(less.status == 200 && less.json["spec"] == full.json["spec"], "\(less.text)")
+            #expect(less.header("Warning")?.contains("keeps spec.backup") == true)
         }
     }
 

@@ -23,8 +23,8 @@ struct KnownStateTests {
     }
 
     @Test(
-        "A cluster without a backup is information on its first day and a warning afterwards, unless that is wanted",
-        arguments: [(3600, true, .info), (90_000, true, .warning), (90_000, false, nil)] as [(Int64, Bool, Severity?)])
+        "A cluster without a backup is a warning from its first minute, unless that is wanted",
+        arguments: [(30, true, .warning), (90_000, true, .warning), (90_000, false, nil)] as [(Int64, Bool, Severity?)])
     func noBackup(age: Int64, isChecked: Bool, expected: Severity?) {
         let cluster = F.cluster { cluster in
             (cluster.spec.backup, cluster.status.backup, cluster.metadata.creationTimestamp) = (nil, nil, F.ago(age))
@@ -33,14 +33,15 @@ struct KnownStateTests {
         let report = F.report([cluster]).clusters[0]
         #expect(report.findings.first { $0.finding.code == .noBackup }?.severity == expected)
         #expect(report.state == (expected == .warning ? .attention : .ok))
-        #expect(F.report([cluster], nil, [F.backup("first", finished: 60)]).clusters[0].findings.isEmpty)
+        let saved = F.report([cluster], nil, [F.backup("first", finished: 60)]).clusters[0]
+        #expect(!saved.findings.contains { $0.finding.code == .noBackup })
     }
 
     @Test(
-        "Backups that have ended are a warning at once; those that a person makes or has suspended, after a day",
+        "Backups that have ended are a warning at once; those that a person has suspended, after a day",
         arguments: [
             // Whether the policy is suspended or removed, whether it made the backup, and how old that is.
-            (false, true, 60, .warning), (false, false, 60, nil), (false, false, 90_000, .warning),
+            (false, true, 60, .warning), (false, false, 60, .warning), (false, false, 90_000, .warning),
             (true, true, 60, .info), (true, true, 90_000, .warning),
         ] as [(Bool, Bool, Int64, Severity?)])
     func endedBackups(isSuspended: Bool, wasScheduled: Bool, age: Int64, expected: Severity?) {

@@ -367,6 +367,7 @@ struct RemedyCommandTests {
                 $0.status.action?.message = "it timed out"
                 $0.status.source = SourceProtection()
                 $0.status.source?.tls = true
+                $0.spec.$tls = Declinable()
             })
         clusters.append(
             ReportFixtures.cluster {

@@ -64,7 +64,7 @@ struct ReportTextTests {
         #expect(
             text(F.report([cluster], [health, consistency])) == """
                 Lodestone status report  2027-01-15T08:00:00Z
-                1 cluster: 1 critical. 2 of 3 members serve. Findings: 1 critical, 2 warnings, 1 info.
+                1 cluster: 1 critical. 2 of 3 members serve. Findings: 1 critical, 3 warnings.
 
                 orders  Critical  Degraded, etcd 3.4.23, Local, revision 10234
                   MEMBER     ROLE       PHASE        REVISION   KEYS   LAG   DB SIZE    IN USE
@@ -79,10 +79,10 @@ struct ReportTextTests {
                               Remedy: replace the member
                     WARNING   ClusterDegraded (orders-2): the cluster is Degraded
                               Remedy: replace the member
+                    WARNING   NoBackup, for 2h: the cluster has no backup, and none is scheduled; its data cannot be restored
+                              Remedy: Run `lodestone backup orders`. For regular backups, run `lodestone patch ec orders -p '{"spec":{"backup":{"interval":"1h"}}}'`. If the cluster needs none from Lodestone, set spec.backup.enabled to false.
                     WARNING   InspectionStale: the health inspection should run every 10s but last ran 50s ago
                               Remedy: Run `lodestone wait --for ready`. If the controller is not ready, read its log.
-                    INFO      NoBackup, for 2h: the cluster has no backup, and none is scheduled; its data cannot be restored
-                              Remedy: Run `lodestone backup orders`. For regular backups, run `lodestone edit ec orders` and set spec.backup.
                 """)
     }
 

@@ -122,7 +122,7 @@ struct ResolvedRecordTests {
         let resolved = EtcdCluster.resolved(stored.merging(patch: ["spec": patch]), replacing: stored)
         let spec = try EtcdCluster(document: resolved.document).spec
         #expect(spec.backup?.interval == nil && spec.tls?.automatic == false)
-        #expect(try Self.applied(patch, ["backup": [:], "tls": [:]]).cluster.spec == spec)
+        #expect(try Self.applied(patch, ["backup": [:], "tls": [:]]).cluster.spec == Self.applied(patch).cluster.spec)
     }
 
     @Test("A change log that the manifest omits reaches as far back as the daily backups")

@@ -47,7 +47,9 @@ import Testing
         }
 
         mutating func patch(_ name: String, _ patch: Value) throws {
-            var cluster = try EtcdCluster(document: self[name].cluster.document.merging(patch: ["spec": patch]))
+            let stored = self[name].cluster.document
+            var cluster = try EtcdCluster(
+                document: EtcdCluster.resolved(stored.merging(patch: ["spec": patch]), replacing: stored).document)
             cluster.metadata.generation? += 1
             cluster.status.observedGeneration = cluster.metadata.generation
             self[name].cluster = cluster
@@ -344,6 +346,19 @@ import Testing
         try bench.runUntil(.reverted)
         #expect(["c3", "c4", "c5"].map(bench.entry) == ["Edited EditedByUser", "Reverted ", "Changed NoWayBack"])
         #expect(bench["c4"].cluster.spec.args == ["metrics": "basic"] && bench.status.reason == "PartlyReverted")
+    }
+
+    @Test(
+        "A revert declines the protection that the rollout has added",
+        arguments: [["tls": ["automatic": true]], ["backup": ["interval": "24h"]]] as [Value])
+    func revertedProtection(patch: Value) throws {
+        var bench = Bench(1, patch: patch)
+        try bench.run(60)
+        #expect(bench["c0"].cluster.spec.tls != nil || bench["c0"].cluster.spec.backup != nil)
+        bench.rollout.spec.revert = true
+        try bench.runUntil(.reverted)
+        let spec = bench["c0"].cluster.spec
+        #expect(bench.entry("c0") == "Reverted " && spec.tls == nil && spec.backup == nil)
     }
 
     @Test("A rehearsal alone does not make a cluster that has the version a part of the upgrade")

@@ -32,7 +32,9 @@ final class RolloutModel: RolloutFleet {
 
     func make(_ write: AuthoredWrite) {
         guard let cluster = store.clusters[write.name], cluster.metadata.generation == write.generation else { return }
-        guard let patched = try? EtcdCluster(document: cluster.document.merging(patch: ["spec": write.patch])) else {
+        let resolved = EtcdCluster.resolved(
+            cluster.document.merging(patch: ["spec": write.patch]), replacing: cluster.document)
+        guard let patched = try? EtcdCluster(document: resolved.document) else {
             return controller.life.require(false, .modelled, "\(write.name) cannot get \(write.patch)")
         }
         controller.life.count("a rollout writes", "the rollout changes \(write.name)")
