@@ -94,7 +94,9 @@ struct BootstrapSurveyor: Sendable {
         return survey
     }
 
-    /// The keys of the spec; nil if their Secret is missing or invalid. Its next change wakes the record.
+    /// The keys of the spec; nil if their Secret is missing or invalid.
+    ///
+    /// Its next change wakes the record.
     private func keys(of cluster: EtcdCluster) async throws -> BackupKeyring? {
         guard let name = cluster.spec.backup?.encryption?.secretRef.name else { return nil }
         return try await access.secrets(of: cluster).find(name).flatMap { try? BackupKeyring($0) }

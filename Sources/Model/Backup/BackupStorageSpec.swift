@@ -42,6 +42,9 @@ public struct BackupStorageSpec: Structure {
         [place, s3?.prefix, rclone?.path].compactMap(\.self).filter { !$0.isEmpty }.joined(separator: "/")
     }
 
+    /// Whether others than the controller's user may be able to read the storage.
+    package var isOutside: Bool { type != .directory || path != nil }
+
     /// Whether the controller must not delete anything in the storage.
     public var isAppendOnly: Bool { s3?.appendOnly ?? false }
 

@@ -165,6 +165,12 @@ extension Value {
         return value
     }
 
+    /// A member of an object, unless it is null, which means the same as no member.
+    subscript(given name: String) -> Value? {
+        guard let member = self[name], !member.isNull else { return .none }
+        return member
+    }
+
     var isNull: Bool {
         if case .null = self { true } else { false }
     }

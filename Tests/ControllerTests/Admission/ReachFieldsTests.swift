@@ -14,7 +14,9 @@ struct ReachFieldsTests {
     private static let inside: [String: String] = [
         "EtcdCluster": """
         spec: provider version size repair holdLimit hibernated paused deletionPolicy deletionProtection rehearseUpgrades
-        spec: bootstrap
+        spec: bootstrap tls.enabled restore.storage.s3.lock.enabled
+        spec.backup: enabled copiedKey encryption.enabled log.enabled drill.enabled nodeFiles.enabled
+        spec.backup: storage.s3.lock.enabled copies[].enabled copies[].storage.s3.lock.enabled
         spec.endpointMap[]: advertised
         spec.tls: automatic secretRef.name serverName insecureSkipVerify
         spec.auth: secretRef.name enabled users[].name users[].secretRef.name users[].roles[] roles[].name
@@ -59,7 +61,7 @@ struct ReachFieldsTests {
         spec.storage: type
         spec.storage: s3.lock.mode s3.lock.duration s3.appendOnly rclone.remote rclone.path
         spec.storage.s3: bucket prefix region pathStyle credentialsSecretRef.name caSecretRef.name allowInsecure
-        spec.encryption: secretRef.name
+        spec: encryption.secretRef.name encryption.enabled storage.s3.lock.enabled
         """,
         "EtcdMigration": """
         spec: sourceRef.name destinationRef.name method hiddenPaths[] conflictPolicy padRevisions rollbackWindow

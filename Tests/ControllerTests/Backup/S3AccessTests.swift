@@ -50,7 +50,7 @@ struct S3AccessTests {
             try await withRealEtcd { etcd in
                 let spec: Value = [
                     "provider": "Imported", "endpoints": etcd.endpoints.encoded,
-                    "backup": ["interval": "1h", "log": ["interval": "1s"]],
+                    "backup": ["interval": "1h", "log": ["interval": "1s"], "encryption": ["enabled": false]],
                 ]
                 try await RunningCluster.run(spec) { try await changeKeys(of: $0, minio) }
             }

@@ -158,6 +158,7 @@ struct FleetMetricsTests {
     func problems() {
         var cluster = EtcdCluster()
         cluster.metadata = ObjectMeta(name: "orders")
+        cluster.spec.$backup = .declined
         (cluster.status.phase, cluster.status.observedTime) = (.running, Self.now)
         let inspections = ["daily", "strict"].map { name -> EtcdInspection in
             var inspection = EtcdInspection()

@@ -62,10 +62,13 @@ struct SpecField {
         return object
     }
 
+    /// The fields that a small part needs unless it is declined.
+    private static let needed = ["secretRef", "duration", "name", "storage"]
+
     /// An object with its required fields.
     private static func least(_ properties: [Schema.Property]) -> Value {
         var object: Value = [:]
-        for field in properties where field.isRequired || field.name == "secretRef" && properties.count <= 2 {
+        for field in properties where field.isRequired || needed.contains(field.name) && properties.count <= 3 {
             object[field.name] = field.schema.nested.map(least) ?? field.schema.samples.first
         }
         return object

@@ -15,6 +15,7 @@ struct NotificationTests {
         var cluster = EtcdCluster()
         cluster.metadata = ObjectMeta(name: name)
         cluster.spec.provider = .imported
+        cluster.spec.$backup = .declined
         cluster.status.phase = .running
         cluster.status.observedTime = now
         cluster.status.backup = ClusterBackupStatus()

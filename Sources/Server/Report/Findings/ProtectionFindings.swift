@@ -39,8 +39,8 @@ struct ProtectionFindings {
             } ?? ""
         return Finding(
             .unprotected, .warning, "the cluster has no TLS, so every account on its machine \(harm)",
-            remedy: "\(atOnce)Run \(patch(["tls": ["automatic": true]])); the members restart one after the other. They serve "
-                + "clients without TLS only while one stays connected, and a minute longer, so give scripts their "
+            remedy: "\(atOnce)Run \(patch(["tls": ["automatic": true]])); the members restart one after the other. "
+                + "They serve clients without TLS only while one stays connected, and a minute longer, so give scripts their "
                 + "certificates at once. To stay without TLS, set spec.tls.enabled to false.")
     }
 

@@ -34,7 +34,9 @@ public struct ResolvedRecord: Sendable {
         isLocal = false
     }
 
-    /// Resolves the spec of a document; `stored` is nil for a new one. What is invalid stays for the validation.
+    /// Resolves the spec of a document; `stored` is nil for a new one.
+    ///
+    /// What is invalid stays for the validation.
     init(_ document: Value, replacing stored: Value?, spec schema: Schema, isLocal: Bool) {
         self.document = document
         self.isLocal = isLocal
@@ -133,14 +135,6 @@ public struct ResolvedRecord: Sendable {
 
 extension Schema {
     fileprivate var isObject: Bool { if case .object = shape { true } else { false } }
-}
-
-extension Value {
-    /// A member of an object, unless it is null, which means the same as no member.
-    subscript(given name: String) -> Value? {
-        guard let member = self[name], !member.isNull else { return .none }
-        return member
-    }
 }
 
 extension FieldPath {
