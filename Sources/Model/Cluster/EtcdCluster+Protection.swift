@@ -1,5 +1,10 @@
-/// What the omitted fields of a cluster mean, beyond the rule of each field.
+/// How the protection of a cluster changes, beyond the rule of each field.
 extension EtcdCluster {
+    /// The annotation that, set to `true`, ends a change of `spec.tls` although clients still connect in the old way.
+    ///
+    /// The controller removes it when the change has ended.
+    package static let dropOldClients: String = "lodestone.dev/drop-old-clients"
+
     private static let specSchema: Schema = EtcdClusterSpec.schema
 
     /// Gives the fields that protect their safe or their stored values.

@@ -13,7 +13,7 @@ struct SpecField {
         func fields(_ steps: [Schema.Property]) -> [SpecField] {
             guard let last = steps.last else { return [] }
             // `ResolvedRecordTests` and `OmissionTests` show that a declined part is the same as none.
-            if last.name == "enabled", steps.dropLast().last?.schema.declining == .bySwitch { return [] }
+            if last.name == "enabled", steps.dropLast().last?.schema.isDeclinable == true { return [] }
             guard let inner = last.schema.nested else {
                 let path = steps.drop { $0.name == "spec" }.map(\.name).joined(separator: ".")
                 return [SpecField(path: path, schema: last.schema, steps: steps)]
@@ -76,6 +76,10 @@ struct SpecField {
 }
 
 extension Schema {
+    fileprivate var isDeclinable: Bool {
+        if case .array(let element) = shape { element.isDeclinable } else { declining == .bySwitch }
+    }
+
     /// The fields of an object, or of the objects in a list or a map.
     fileprivate var nested: [Property]? {
         switch shape {

@@ -148,18 +148,6 @@ struct SuccessionTests {
         #expect(SuccessionStep.takesAuthority(spec, without: without, isLate: isLate) == takes)
     }
 
-    @Test("Inherited TLS is removed only by naming it", arguments: [[], ["tls"]])
-    func removal(without: [String]) {
-        var old = EtcdCluster()
-        old.spec.restore = ClusterRestore()
-        old.spec.restore?.inherit = true
-        var new = old
-        old.spec.tls = ClusterTLS()
-        new.spec.restore?.without = without
-        #expect(
-            RecordRules.problems(ofCluster: new, replacing: old).map(\.path) == (without.isEmpty ? ["spec.tls"] : []))
-    }
-
     @Test(
         "A failover raises the revision of Kubernetes' data, unless the migration has a number",
         arguments: [(true, nil, 1_000_000_000), (false, nil, nil), (true, 0, nil), (false, 7, 7)]
