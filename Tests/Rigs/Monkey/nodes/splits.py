@@ -110,6 +110,8 @@ def step_force_cluster(life: Life, chance: random.Random) -> None:
         if victim not in reunite(life, chance, sides):
             kept_revision = life.imported.ask(others[0], Etcd.revision) or 0
             accept_loss(life, common_revision, forced_revision, kept_revision)
+        else:  # No repair has visited this machine, and etcd would force a cluster again after the next kill.
+            machine.set_variable('ETCD_FORCE_NEW_CLUSTER', 'false')
 
 
 def step_two_owners(life: Life, chance: random.Random) -> None:
