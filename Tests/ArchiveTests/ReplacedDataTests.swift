@@ -77,6 +77,19 @@ struct ReplacedDataTests {
         }
     }
 
+    @Test("A key that is written again after its stored deletion is no other history")
+    func writtenAgain() async throws {
+        try await withLogSource { source in
+            try await source.client.put("a", "former")
+            try await source.client.delete(.key("a"))
+            try await source.record(after: source.base, through: source.base + 2)
+            try await source.client.put("a", "again")
+            let tail = try await LogEnd(of: source.log, at: source.base + 2).tail
+            let answer = try await tail.confirm(at: EtcdEndpoints(source.client, []), of: orders)
+            #expect(tail.hasWrite && answer == .confirmed)
+        }
+    }
+
     enum Fork: CaseIterable {
         case sameRevision, lostDeletion, largeValue, onlyBackup
     }

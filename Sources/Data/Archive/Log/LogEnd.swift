@@ -28,8 +28,13 @@ struct LogEnd {
                 time = last.isCaughtUp && segment.time <= last.time ? last.notBefore : segment.time
             }
             var earlier: StoredTail = StoredTail()
-            for event in segment.entries.lazy.flatMap(\.change.events) {
-                earlier.add(event.keyValue, isDeletion: event.kind != .put)
+            for change in segment.entries.map(\.change) {
+                for event in change.events {
+                    // A stored deletion has only its key.
+                    var pair: KeyValue = event.keyValue
+                    pair.modRevision = change.revision
+                    earlier.add(pair, isDeletion: event.kind != .put)
+                }
             }
             tail = earlier.followed(by: tail)
             end = name.after
