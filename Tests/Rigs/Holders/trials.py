@@ -16,8 +16,8 @@ from etcd import PASSWORD, Etcd, first
 from lab import Lab
 from operations import USERS
 from patroni_node import Node
-from protection import OFF
 from records import condition, dig
+from specs.protection import OFF
 from stages import eventually
 from system import etcd_versions, mount_memory
 

@@ -12,8 +12,8 @@ import traceback
 from clients import Clients
 from etcd import Etcd
 from lab import KINDS, Lab
-from protection import Protections, explicit, is_on
 from records import dig, replaced
+from specs.protection import Protections, explicit, is_on
 from system import processes, shell, within
 
 

@@ -3,8 +3,8 @@ import os
 import time
 
 from faults import step_kill_controller
-from protection import OFF, without_refusals
 from records import dig
+from specs.protection import OFF, without_refusals
 from system import etcd_versions, shell, within
 
 USERS = {'enabled': True, 'secretRef': {'name': 'root'},

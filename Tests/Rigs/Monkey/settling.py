@@ -6,8 +6,8 @@ import time
 from clients import missing
 from etcd import Etcd
 from migration import is_switching
-from protection import is_on
 from records import condition, dig
+from specs.protection import is_on
 from system import listening_ports, processes, within
 
 SETTLE_LIMIT, REPORT_LIMIT = 330, 150

@@ -6,7 +6,6 @@ import accusations
 import clients
 import divergence
 import faults
-import fields
 import imported
 import merging
 import migration
@@ -20,7 +19,8 @@ from age.start import grow_old
 from etcd import PASSWORD
 from lab import SetUpFailed
 from nodes import causes, nights, splits
-from protection import OFF
+from specs import fields
+from specs.protection import OFF
 from status import hands
 from status.oracle import StatusOracle
 from system import within
