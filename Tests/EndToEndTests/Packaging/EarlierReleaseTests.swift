@@ -58,7 +58,7 @@ struct EarlierReleaseTests {
         }
     }
 
-    /// The manifests from before the safe defaults change no record, so no member restarts.
+    /// The manifests from before the safe defaults change no setting, and restart no member.
     private static func applyFormerManifests(_ fixture: ControllerFixture) async throws {
         let stored = try Value(json: try #require(readTextFile("\(fixture.data)/expected/ec.json")))
         for record in try #require(stored["items"]?.array) where record[path: "metadata", "namespace"] == "default" {
@@ -72,9 +72,13 @@ struct EarlierReleaseTests {
             for options in [[], ["--server-side"]] {
                 try await fixture.succeed(all: ["apply", "-f", fixture.file("former.json")] + options)
             }
+            // The generation rises, because the record gets the defaults of fields that its release did not have.
+            try await fixture.wait(for: EtcdCluster.self, name, until: "has carried out its spec") {
+                $0.status.observedGeneration == $0.metadata.generation
+            }
             let after = try await fixture.waitForCluster(name)
             #expect(after.spec == before.spec && after.spec.tls == nil, "\(name)")
-            #expect(after.metadata.generation == before.metadata.generation, "\(name)")
+            #expect(after.status.members.map(\.pid) == before.status.members.map(\.pid), "\(name)")
         }
     }
 
