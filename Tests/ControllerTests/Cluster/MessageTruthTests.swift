@@ -16,6 +16,7 @@ struct MessageTruthTests {
         var cluster = EtcdCluster()
         cluster.metadata = ObjectMeta(name: "orders")
         cluster.spec.provider = .imported
+        cluster.spec.$backup = .declined
         (cluster.status.phase, cluster.status.observedTime) = (phase, Desk.start + .seconds(seconds))
         return cluster
     }
