@@ -134,6 +134,10 @@ final class ModelStorage {
     func write(_ figures: StoredBackup, _ keys: Keyspace, of owner: BackedUpCluster) throws -> File {
         try requireAnswer()
         if trouble == .full { throw BackupFailure(.other, "the storage is full", isRetryable: true) }
+        // A name has one object, so an earlier attempt that is away cannot return beside this one.
+        for former in files where former.name == figures.name && former.loss?.kind == .away {
+            former.loss?.kind = .gone
+        }
         let file = File(figures, keys, of: owner, lockedUntil: life.now + lock, in: life)
         files.append(file)
         return file

@@ -61,6 +61,14 @@ final class MigrationStory {
         migration.spec.sourceRef = LocalReference(name: "old")
         migration.spec.destinationRef = LocalReference(name: "new")
         configure(&migration.spec)
+        // The clients of a gateway without TLS have no certificates, so their user does what `GatewayWithoutTLS` advises.
+        if !simulator.store.gateways.all.isEmpty, new.record == nil,
+            migration.spec.method.restoresDestination || migration.spec.destination != nil,
+            let record = old.record, SourceSettings(of: record).spec.tls == nil
+        {
+            migration.spec.destination = migration.spec.destination ?? MigrationDestination()
+            migration.spec.destination?.without.append("tls")
+        }
         migration.applyDefaults()
         life.require(migration.validate().isEmpty, .modelled, "the migration is invalid: \(migration.validate())")
         simulator.store.migrations.create(migration)
