@@ -152,6 +152,7 @@ struct HarmBenchmark {
                 try await controller.client(
                     [
                         "migrate", "prod", name, "--name", name, "--automatic", "--release-source", "--size", "1",
+                        "--without", "tls",
                     ], interval: .milliseconds(100))
             }
             try await controller.client(["delete", "em", name])

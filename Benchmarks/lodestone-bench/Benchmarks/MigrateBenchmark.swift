@@ -99,7 +99,7 @@ struct MigrateBenchmark {
         let start = ContinuousClock.now
         try await controller.client(
             [
-                "migrate", "source", name, "--name", name, "--automatic", "--release-source",
+                "migrate", "source", name, "--name", name, "--automatic", "--release-source", "--without", "tls,backup",
             ], interval: .milliseconds(20))
         let total = (ContinuousClock.now - start).seconds
         writing.cancel()

@@ -77,7 +77,7 @@ struct RestoreBenchmark {
             var usage = try await controller.client(
                 [
                     "restore", copy, "--from-backup", backup, "--size", "\(options.members)", "--etcd-version",
-                    options.etcd.number,
+                    options.etcd.number, "--without", "tls,backup",
                 ])
             usage.work = size
             try await controller.client(["delete", "ec", copy, "--unprotect"])

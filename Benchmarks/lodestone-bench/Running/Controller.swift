@@ -89,7 +89,7 @@ struct Controller: Sendable {
             apiVersion: lodestone.dev/v1alpha1
             kind: EtcdCluster
             metadata: {name: \(name)}
-            spec: {provider: Imported, endpoints: [\(list)], inspections: \(inspections)}
+            spec: {provider: Imported, endpoints: [\(list)], inspections: \(inspections), backup: {enabled: false}}
             """)
         try await client(["apply", "-f", manifest])
         try await client(["wait", "ec/\(name)", "--for", "condition=Ready", "--timeout", "240s"])

@@ -93,6 +93,7 @@ struct Fleet: Sendable {
                       endpoints: ["\(endpoint)"]
                       endpointMap: [{advertised: "\(server.advertised)", reachable: "\(endpoint)"}]
                       inspections: \(inspections)
+                      backup: {enabled: false}
 
                     """
             }.joined()

@@ -122,7 +122,10 @@ struct ProtectedFleet: Sendable {
                       provider: Imported
                       endpoints: \(endpoints)
                       endpointMap: [\(map.joined(separator: ", "))]
-                      backup: {interval: \(records.count.isMultiple(of: 6) ? "10m" : "1h"), log: {}}
+                      backup:
+                        interval: \(records.count.isMultiple(of: 6) ? "10m" : "1h")
+                        log: {}
+                        drill: {enabled: false}
                       \(authority == nil ? "" : "tls: {secretRef: {name: \(name)}, serverName: \(Self.serverName)}")
 
                     """)
