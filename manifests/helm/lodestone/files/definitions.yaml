@@ -145,6 +145,9 @@ spec:
               tls:
                 type: object
                 properties:
+                  enabled:
+                    type: boolean
+                    description: False turns this off. A manifest that only omits it keeps what the record has.
                   automatic:
                     type: boolean
                     description: Whether Lodestone creates and renews an authority and all certificates of the cluster. Local only. Certificates are renewed in the last third of their year. A new authority is trusted for 30 days before it signs anything, so clients that read their Secret again never fail.
@@ -163,7 +166,7 @@ spec:
                   insecureSkipVerify:
                     type: boolean
                     description: Whether any server certificate is accepted; for tests only. Imported only.
-                description: How connections to the members are encrypted.
+                description: "How connections to the members are encrypted. A new Local cluster gets automatic certificates. Members that other machines reach have TLS also with enabled: false."
               auth:
                 type: object
                 properties:
@@ -175,10 +178,10 @@ spec:
                         description: The record's name, in the same namespace.
                     required:
                     - name
-                    description: A Secret with username and password.
+                    description: A Secret with username and password. Required unless enabled is false.
                   enabled:
                     type: boolean
-                    description: Whether Lodestone enables etcd's authentication and manages users and roles. The Secret then contains the user root, and is created if it does not exist. Local only.
+                    description: Whether Lodestone enables etcd's authentication and manages users and roles. The Secret then contains the user root, and is created if it does not exist. Local only. Only false turns it off again.
                   users:
                     type: array
                     items:
@@ -242,8 +245,6 @@ spec:
                     x-kubernetes-list-map-keys:
                     - name
                     description: The roles. Local only.
-                required:
-                - secretRef
                 description: The etcd user for requests, and the users and roles of a Local cluster.
               storage:
                 type: object
@@ -369,6 +370,12 @@ spec:
                 additionalProperties:
                   type: string
                 description: "Additional etcd flags by name, without the leading dashes. Local only. Flags that the etcd version does not know are rejected. After a change, the first member gets its former flags back if it does not serve within 90 s, or 15 minutes while it reads a large database. The members of a new cluster have no former flags: they wait for a correction, and keep their data."
+              bootstrap:
+                type: string
+                enum:
+                - RestoreOrEmpty
+                - Empty
+                description: "What a new cluster does if the storage or a copy in spec.backup has backups of its namespace and name. RestoreOrEmpty: it gets their latest state, with the key of spec.backup.encryption, and starts empty if there are none; it waits while the former cluster answers or writes. Empty: it starts empty. If not given, it waits beside backups that this controller never knew. Local only. It has no effect with spec.restore, or once the cluster has members."
               restore:
                 type: object
                 properties:
@@ -467,19 +474,20 @@ spec:
                           lock:
                             type: object
                             properties:
+                              enabled:
+                                type: boolean
+                                description: False turns this off. A manifest that only omits it keeps what the record has.
                               mode:
                                 type: string
                                 enum:
                                 - Governance
                                 - Compliance
-                                description: Governance, which users with the permission s3:BypassGovernanceRetention can remove, or Compliance, which no user can remove.
+                                description: Governance, which users with the permission s3:BypassGovernanceRetention can remove, or Compliance, which no user can remove. A new lock has Governance.
                               duration:
                                 type: string
                                 example: 30s
                                 pattern: ^(0|([0-9.]+(ns|us|ms|s|m|h|d))+)$
                                 description: How long each object is locked after it is written, such as "168h".
-                            required:
-                            - duration
                             description: The object lock for new backups and segments of the change log; the bucket must have object lock enabled. If not given, the default retention of the bucket applies.
                           appendOnly:
                             type: boolean
@@ -537,16 +545,16 @@ spec:
                     format: int64
                     minimum: 0
                     maximum: 1000000000000
-                    description: By how much to increase the revision of the new cluster. All earlier revisions are compacted, so that clients which saw later revisions of the old cluster read everything again. If not given, 1000000000 for the data of Kubernetes and 0 for other data; 0 keeps the revision.
+                    description: By how much to increase the revision of the new cluster. All earlier revisions are compacted, so that clients which saw later revisions of the old cluster read everything again. If not given, 1000000000 for the data of Kubernetes or under the name of the source, and otherwise 0; 0 keeps the revision.
                   inherit:
                     type: boolean
-                    description: Whether the controller fills the fields that the spec leaves open with the settings of the source, from its record or from the backup. Commands and the dashboard set it. It covers tls, auth, storage.quota, resources, tuning, args, placement, backup, inspections, repair, maintenance, deletionProtection and the labels. An Imported source passes on TLS, and the quota and flags that its members show; without a known quota, a database above 1.6 GiB gets twice its size.
+                    description: Whether the controller fills the fields that the spec leaves open with the settings of the source, from its record or from the backup. True if not given. Later manifests that omit such a field keep it. It covers tls, auth, storage.quota, resources, tuning, args, placement, backup, inspections, repair, maintenance, deletionProtection and the labels. An Imported source passes on TLS, and the quota and flags that its members show; without a known quota, a database above 1.6 GiB gets twice its size.
                   without:
                     type: array
                     items:
                       type: string
                     x-kubernetes-list-type: atomic
-                    description: The fields of the spec in which the cluster is meant to have less than its source, such as tls, or args.NAME for one flag. They are not inherited and not reported.
+                    description: The fields of the spec in which the cluster is meant to have less than its source, such as tls, or args.NAME for one flag. They are not inherited and not reported. With tls or backup, the cluster does not get those of a new cluster either.
                   encryption:
                     type: object
                     properties:
@@ -566,11 +574,14 @@ spec:
               backup:
                 type: object
                 properties:
+                  enabled:
+                    type: boolean
+                    description: False turns this off. A manifest that only omits it keeps what the record has.
                   interval:
                     type: string
                     example: 30s
                     pattern: ^(0|([0-9.]+(ns|us|ms|s|m|h|d))+)$
-                    description: The interval between backups, counted from the newest good backup.
+                    description: The interval between backups, counted from the newest good backup; at first 1h.
                   schedule:
                     type: string
                     description: The times of backups, as a cron line of five fields in UTC.
@@ -637,19 +648,20 @@ spec:
                           lock:
                             type: object
                             properties:
+                              enabled:
+                                type: boolean
+                                description: False turns this off. A manifest that only omits it keeps what the record has.
                               mode:
                                 type: string
                                 enum:
                                 - Governance
                                 - Compliance
-                                description: Governance, which users with the permission s3:BypassGovernanceRetention can remove, or Compliance, which no user can remove.
+                                description: Governance, which users with the permission s3:BypassGovernanceRetention can remove, or Compliance, which no user can remove. A new lock has Governance.
                               duration:
                                 type: string
                                 example: 30s
                                 pattern: ^(0|([0-9.]+(ns|us|ms|s|m|h|d))+)$
                                 description: How long each object is locked after it is written, such as "168h".
-                            required:
-                            - duration
                             description: The object lock for new backups and segments of the change log; the bucket must have object lock enabled. If not given, the default retention of the bucket applies.
                           appendOnly:
                             type: boolean
@@ -680,6 +692,9 @@ spec:
                   encryption:
                     type: object
                     properties:
+                      enabled:
+                        type: boolean
+                        description: False turns this off. A manifest that only omits it keeps what the record has.
                       secretRef:
                         type: object
                         properties:
@@ -689,9 +704,10 @@ spec:
                         required:
                         - name
                         description: A Secret with keys of 32 bytes each; its entry "current" names the key for new backups.
-                    required:
-                    - secretRef
-                    description: The encryption of the stored data. If not given, everyone with access to the storage can read it.
+                    description: "The encryption of the stored data. A storage or a copy outside the controller's own directory needs a key, or enabled: false; then everyone with access to the storage can read the data."
+                  copiedKey:
+                    type: string
+                    description: The name of the current key, with which you confirm that you have a copy of it on another machine. Until then, the report warns (BackupKeyNotCopied).
                   retention:
                     type: object
                     properties:
@@ -700,7 +716,7 @@ spec:
                         format: int64
                         minimum: 1
                         maximum: 100000
-                        description: How many of the newest good backups to keep.
+                        description: How many of the newest good backups to keep; at first 24.
                       hourly:
                         type: integer
                         format: int64
@@ -712,7 +728,7 @@ spec:
                         format: int64
                         minimum: 0
                         maximum: 100000
-                        description: For how many days to keep the last backup of each, in UTC.
+                        description: For how many days to keep the last backup of each, in UTC; at first 7.
                       weekly:
                         type: integer
                         format: int64
@@ -737,6 +753,9 @@ spec:
                     items:
                       type: object
                       properties:
+                        enabled:
+                          type: boolean
+                          description: False turns this off. A manifest that only omits it keeps what the record has.
                         name:
                           type: string
                           description: The name of the copy in reports, such as "offsite".
@@ -798,19 +817,20 @@ spec:
                                 lock:
                                   type: object
                                   properties:
+                                    enabled:
+                                      type: boolean
+                                      description: False turns this off. A manifest that only omits it keeps what the record has.
                                     mode:
                                       type: string
                                       enum:
                                       - Governance
                                       - Compliance
-                                      description: Governance, which users with the permission s3:BypassGovernanceRetention can remove, or Compliance, which no user can remove.
+                                      description: Governance, which users with the permission s3:BypassGovernanceRetention can remove, or Compliance, which no user can remove. A new lock has Governance.
                                     duration:
                                       type: string
                                       example: 30s
                                       pattern: ^(0|([0-9.]+(ns|us|ms|s|m|h|d))+)$
                                       description: How long each object is locked after it is written, such as "168h".
-                                  required:
-                                  - duration
                                   description: The object lock for new backups and segments of the change log; the bucket must have object lock enabled. If not given, the default retention of the bucket applies.
                                 appendOnly:
                                   type: boolean
@@ -840,7 +860,7 @@ spec:
                               format: int64
                               minimum: 1
                               maximum: 100000
-                              description: How many of the newest good backups to keep.
+                              description: How many of the newest good backups to keep; at first 24.
                             hourly:
                               type: integer
                               format: int64
@@ -852,7 +872,7 @@ spec:
                               format: int64
                               minimum: 0
                               maximum: 100000
-                              description: For how many days to keep the last backup of each, in UTC.
+                              description: For how many days to keep the last backup of each, in UTC; at first 7.
                             weekly:
                               type: integer
                               format: int64
@@ -872,33 +892,36 @@ spec:
                               maximum: 100000
                               description: For how many years to keep the last backup of each.
                           description: How many backups the copy keeps; as many as the first storage if not given. A backup made on demand is kept as long as its EtcdBackup exists, and then counts like a scheduled one.
-                      required:
-                      - name
-                      - storage
                     x-kubernetes-list-type: atomic
-                    description: Further storages. Each gets the backups and the change log from the first storage, with the same bytes. Restores and reads of the past fall back to them, and trial restores take turns among them.
+                    description: "Further storages. Each gets the backups and the change log from the first storage, with the same bytes. Restores and reads of the past fall back to them, and trial restores take turns among them. To end a copy, list it with its name and enabled: false; an empty list ends all."
                   log:
                     type: object
                     properties:
+                      enabled:
+                        type: boolean
+                        description: False turns this off. A manifest that only omits it keeps what the record has.
                       interval:
                         type: string
                         example: 30s
                         pattern: ^(0|([0-9.]+(ns|us|ms|s|m|h|d))+)$
-                        description: How often changes are stored. Changes of the last interval are lost if all members are lost.
+                        description: How often changes are stored. Changes of the last interval are lost if all members are lost. It is 5s at first.
                       retention:
                         type: string
                         example: 30s
                         pattern: ^(0|([0-9.]+(ns|us|ms|s|m|h|d))+)$
-                        description: How far back any time can be restored. Without it, all changes since the oldest backup are kept.
-                    description: The change log. If given, every change between backups is stored, so that any point in time can be restored.
+                        description: How far back any time can be restored. If it is not given, a new policy gets the time of its daily backups; a stored one without it keeps all changes since the oldest backup.
+                    description: The change log, which stores every change between backups, so that any point in time can be restored.
                   drill:
                     type: object
                     properties:
+                      enabled:
+                        type: boolean
+                        description: False turns this off. A manifest that only omits it keeps what the record has.
                       interval:
                         type: string
                         example: 30s
                         pattern: ^(0|([0-9.]+(ns|us|ms|s|m|h|d))+)$
-                        description: The interval between trial restores, counted from the end of the last one.
+                        description: The interval between trial restores, counted from the end of the last one; at first 24h.
                       schedule:
                         type: string
                         description: The times of trial restores, as a cron line of five fields in UTC.
@@ -909,6 +932,9 @@ spec:
                   nodeFiles:
                     type: object
                     properties:
+                      enabled:
+                        type: boolean
+                        description: False turns this off. A manifest that only omits it keeps what the record has.
                       secretRef:
                         type: object
                         properties:
@@ -918,13 +944,11 @@ spec:
                         required:
                         - name
                         description: The Secret that "lodestone import --keep-node-files" writes, with one entry for each node.
-                    required:
-                    - secretRef
                     description: The certificate authorities, keys, encryption configuration and token of Kubernetes' control-plane nodes. If given, each backup contains them. This needs encryption.
                   suspend:
                     type: boolean
                     description: Whether scheduled backups are suspended.
-                description: When backups are made, where they are stored and how many are kept.
+                description: When backups are made, where they are stored and how many are kept. A new Local cluster gets hourly backups in the controller's own directory, the change log and a daily trial restore.
               inspections:
                 type: object
                 properties:
@@ -1600,19 +1624,20 @@ spec:
                       lock:
                         type: object
                         properties:
+                          enabled:
+                            type: boolean
+                            description: False turns this off. A manifest that only omits it keeps what the record has.
                           mode:
                             type: string
                             enum:
                             - Governance
                             - Compliance
-                            description: Governance, which users with the permission s3:BypassGovernanceRetention can remove, or Compliance, which no user can remove.
+                            description: Governance, which users with the permission s3:BypassGovernanceRetention can remove, or Compliance, which no user can remove. A new lock has Governance.
                           duration:
                             type: string
                             example: 30s
                             pattern: ^(0|([0-9.]+(ns|us|ms|s|m|h|d))+)$
                             description: How long each object is locked after it is written, such as "168h".
-                        required:
-                        - duration
                         description: The object lock for new backups and segments of the change log; the bucket must have object lock enabled. If not given, the default retention of the bucket applies.
                       appendOnly:
                         type: boolean
@@ -1643,6 +1668,9 @@ spec:
               encryption:
                 type: object
                 properties:
+                  enabled:
+                    type: boolean
+                    description: False turns this off. A manifest that only omits it keeps what the record has.
                   secretRef:
                     type: object
                     properties:
@@ -1652,9 +1680,7 @@ spec:
                     required:
                     - name
                     description: A Secret with keys of 32 bytes each; its entry "current" names the key for new backups.
-                required:
-                - secretRef
-                description: The encryption of the stored data; that of the cluster's backups if not given.
+                description: "The encryption of the stored data; that of the cluster's backups if not given. If the cluster has no key, a further storage outside the controller's own directory needs one here, or enabled: false."
               deletionPolicy:
                 type: string
                 enum:
