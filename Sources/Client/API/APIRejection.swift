@@ -75,7 +75,13 @@ extension Manifest {
     /// The problems that the server reported for this manifest, each with the line of its field.
     func problems(_ status: APIRejection) -> [ManifestProblem] {
         guard !status.causes.isEmpty else { return [problem(at: FieldPath(), status.message)] }
-        return status.causes.map { problem(at: FieldPath(parsing: $0.field), $0.message) }
+        return status.causes.map { cause in
+            // The manifest of another operator has no such field.
+            let first: String =
+                isConverted && ClearStorage.lacksKey(cause)
+                ? "; first run \"lodestone convert\", and edit its result" : ""
+            return problem(at: FieldPath(parsing: cause.field), cause.message + first)
+        }
     }
 }
 

@@ -135,9 +135,7 @@ struct ImportCommand: Command {
         // These requests wait for a storage, or for the check of an archive.
         let patient: APIClient = connection.client.waiting(upTo: self.connection.forBackups.requestTimeout)
         var hasNewEtcd: Bool = false
-        let checked: EtcdCluster = try await ClearStorage.naming(
-            "name the place with --to, which creates a key, or add --encryption-secret"
-        ) {
+        let checked: EtcdCluster = try await ClearStorage.naming(ClearStorage.importRemedy) {
             try await writer.check(over: existing, fill)
         }
         let version: String = Self.version(health, of: members.installed?.name)

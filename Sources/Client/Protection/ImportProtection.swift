@@ -57,6 +57,12 @@ struct ImportProtection {
 
     /// Fails if the first backup would fail for its Secrets or its storage; only then it saves the key.
     func prepare(_ policy: BackupPolicy, with client: APIClient) async throws {
+        // A refusal in the record may come from an undone import, and was not given for this place.
+        if policy.encryption == nil, options.encrypts, policy.storage.isOutside,
+            former?.storage.isSamePlace(as: policy.storage) != true
+        {
+            throw ClearStorage.refusal(ClearStorage.importRemedy)
+        }
         let s3: S3StorageSpec? = policy.storage.s3
         let named: [(option: String, name: String?)] = [
             ("--encryption-secret", destination == nil ? policy.encryption?.secretRef.name : nil),

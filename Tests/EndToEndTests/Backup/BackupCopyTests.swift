@@ -13,6 +13,7 @@ struct BackupCopyTests {
             try await fixture.apply(try await fixture.succeed("backup", "key", "new"))
             func manifest(copyIn path: String) -> String {
                 let policy = """
+                      bootstrap: Empty
                       backup:
                         interval: 24h
                         log: {interval: 1s}

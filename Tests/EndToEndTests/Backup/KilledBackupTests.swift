@@ -121,7 +121,7 @@ private struct Scene {
             let directory = "\(place)/\(backup.status.location.split(separator: "/").last ?? "")"
             return ["\(directory)/manifest.json", "\(directory)/snapshot.db.zst", "\(place)/owner.json"]
         }
-        let near = files(below: "\(fixture.data)/backups", "")
+        let near = files(below: "\(fixture.data)/backups", "").filter { $0 != "lodestone-storage.txt" }
         #expect(Set(names.objects + near) == Set(expected), "round \(round)")
         #expect(names.objects.count + near.count == Set(expected).count)
         let scratch = files(below: "\(fixture.data)/scratch", "")

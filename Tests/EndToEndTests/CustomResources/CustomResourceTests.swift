@@ -114,7 +114,9 @@ struct CustomResourceTests {
     /// Kubernetes gets each event of the cluster's record.
     private static func compareEvents(in shop: ResourceRig) async throws {
         func names(_ list: Value) -> Set<String> {
-            let own = (list["items"]?.array ?? []).filter { $0[path: "involvedObject", "kind"] == "EtcdCluster" }
+            let own = (list["items"]?.array ?? []).filter {
+                $0[path: "involvedObject", "kind"] == "EtcdCluster" && $0[path: "involvedObject", "name"] == "cart"
+            }
             return Set(own.compactMap { $0[path: "metadata", "name"]?.string })
         }
         let recorded = names(try await shop.record("events"))

@@ -169,7 +169,8 @@ struct DashboardImportTests {
         let copy: Value = [
             "name": "offsite", "storage": ["type": "Directory", "path": .string(fixture.file("second"))],
         ]
-        try await fixture.patch(EtcdCluster.self, "prod", ["spec": ["backup": ["copies": [copy]]]])
+        try await fixture.patch(
+            EtcdCluster.self, "prod", ["spec": ["backup": ["copies": [copy], "encryption": ["enabled": false]]]])
         try await browser.run("location.hash = '#/backups'")
         try await browser.wait(for: "offsite: Copied", timeout: .seconds(120))
         try await wait(for: "Off", in: ".self", browser)

@@ -54,7 +54,9 @@ struct KubeadmTests {
                 let names = directoryEntries(path).filter { !$0.hasPrefix(".") }
                 return names.isEmpty ? [path] : names.flatMap { files("\(path)/\($0)") }
             }
-            let objects = [first, copy].flatMap(files).filter { !$0.hasSuffix(".json") }
+            let objects = [first, copy].flatMap(files).filter {
+                !$0.hasSuffix(".json") && !$0.hasSuffix("/lodestone-storage.txt")
+            }
             return objects.reduce(into: [:]) { keys, path in
                 guard let bytes = try? readFile(path) else { return }
                 let isSealed = bytes.starts(with: "LODESEA1".utf8)

@@ -33,7 +33,7 @@ struct ImportTests {
                 #expect(try await controller.records(Secret.self).isEmpty)
 
                 try writeTextFile(controller.file("file"), "")
-                let failed = try await run("--storage-path", controller.file("file/backups"))
+                let failed = try await run("--storage-path", controller.file("file/backups"), "--encrypt=false")
                 #expect(failed.status == 1 && failed.errors.contains("cannot use the storage"), "\(failed.errors)")
                 #expect(try await controller.records(Secret.self).isEmpty)
                 #expect(try await controller.records(EtcdCluster.self).isEmpty)
@@ -44,7 +44,7 @@ struct ImportTests {
                 #expect(undone.status == 1 && undone.errors.contains("the import was undone"), "\(undone.errors)")
                 #expect(try await controller.records(Secret.self).map(\.metadata.name) == ["short"])
 
-                let done = try await run("--storage-path", controller.file("backups"))
+                let done = try await run("--storage-path", controller.file("backups"), "--encrypt=false")
                 #expect(done.status == 0, "\(done.errors)")
                 #expect(done.output.contains("secret/shop-import created\netcdcluster/shop created\n"))
                 #expect(done.output.contains("backups are not encrypted"), "\(done.output)")

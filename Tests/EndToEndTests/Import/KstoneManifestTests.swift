@@ -18,8 +18,15 @@ struct KstoneManifestTests {
                 try await etcd.etcdctl("auth", "enable")
                 let manifests = Self.manifests(etcd.endpoints[0], tls.client, server, bucket)
                 try await ControllerFixture.run { fixture, _ in
+                    // Kstone has no key, so the bucket needs a decision, which the fixture adds to the converted record.
                     let applied = try await fixture.apply(manifests)
-                    try #require(applied.status == 0, "\(applied.errors)")
+                    #expect(
+                        applied.status == 1 && applied.errors.contains("first run \"lodestone convert\""),
+                        "\(applied.errors)")
+                    try writeTextFile(fixture.file("kstone.yaml"), manifests)
+                    let converted = try await fixture.apply(
+                        try await fixture.succeed("convert", "-f", fixture.file("kstone.yaml")))
+                    try #require(converted.status == 0, "\(converted.errors)")
                     #expect(applied.errors.contains("spec.diskSize: has no counterpart"), "\(applied.errors)")
                     try await fixture.wait(for: EtcdCluster.self, "shop", until: "has a backup") {
                         $0.status.phase == .running && $0.status.backup?.lastSuccessTime != nil

@@ -13,7 +13,10 @@ struct TwinImportTests {
                 func run(_ place: String) async throws -> ChildProcess.Output {
                     try await ChildProcess.run(
                         ControllerFixture.executable,
-                        ["import", "shop", "--drill=false", "--endpoints", etcd.endpoints[0], "--storage-path", place],
+                        [
+                            "import", "shop", "--drill=false", "--endpoints", etcd.endpoints[0], "--storage-path",
+                            place, "--encrypt=false",
+                        ],
                         environment: ["LODESTONE_KUBECONFIG": "\(controller.data)/kubeconfig"], timeout: .seconds(180))
                 }
                 let vault = controller.file("vault")

@@ -88,7 +88,7 @@ struct MigrationTests {
             spec:
               sourceRef: {name: orders}
               destinationRef: {name: orders2}
-              destination: {size: 1}
+              destination: {size: 1, without: [tls, backup]}
               cutover: {approved: true}
               rollbackWindow: \(text)
             """)

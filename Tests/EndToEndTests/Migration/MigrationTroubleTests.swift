@@ -183,7 +183,7 @@ struct MigrationTroubleTests {
             try await fixture.apply(ControllerFixture.manifest("taken", size: 1))
             let endpoint = try await fixture.waitForCluster("orders").status.members[0].endpoint
             try await fixture.waitForCluster("taken")
-            try await fixture.succeed("migrate", "orders", "taken", "--wait=false")
+            try await fixture.succeed("migrate", "orders", "taken", "--wait=false", "--without", "tls,backup")
             try await expect("DestinationNotNew", "orders-to-taken", fixture)
             try await fixture.succeed("delete", "ec", "taken", "--unprotect")
             try await isReady("orders-to-taken", fixture)

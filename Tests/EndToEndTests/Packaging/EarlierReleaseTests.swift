@@ -73,8 +73,8 @@ struct EarlierReleaseTests {
                 try await fixture.succeed(all: ["apply", "-f", fixture.file("former.json")] + options)
             }
             // The generation rises, because the record gets the defaults of fields that its release did not have.
-            try await fixture.wait(for: EtcdCluster.self, name, until: "has carried out its spec") {
-                $0.status.observedGeneration == $0.metadata.generation
+            try await fixture.wait(for: EtcdCluster.self, name, until: "was judged with its spec") {
+                $0.status.conditions[.ready]?.observedGeneration == $0.metadata.generation
             }
             let after = try await fixture.waitForCluster(name)
             #expect(after.spec == before.spec && after.spec.tls == nil, "\(name)")

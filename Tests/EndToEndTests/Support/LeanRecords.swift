@@ -18,6 +18,9 @@ enum LeanRecords {
             }
             var document = document
             if document["kind"] == "EtcdCluster" { document["spec"] = cluster(spec) }
+            if document["kind"] == "EtcdBackup", spec["storage"] != nil {
+                document["spec"] = spec.adding(["encryption": off])
+            }
             if document["kind"] == "EtcdMigration", !hasTLS { document["spec"] = migration(spec, among: clusters) }
             return document
         }
