@@ -8,11 +8,12 @@ extension BackupPolicy {
 
     /// The retention of a change log whose owner names none; nil if there is no log, or if it has no limit.
     ///
-    /// It removes changes, so only a new policy gets one, or a log whose retention has followed the backups so far.
+    /// It removes changes, so only a new log gets one, or a log whose retention has followed the backups so far.
     package func logRetention(after former: BackupPolicy?, at now: Timestamp) -> Duration? {
         guard let log else { return nil }
         let follows: Bool =
-            former.map { $0.log?.retention == ChangeLogPolicy.usualRetention(under: $0, at: now) } ?? true
+            former.map { $0.$log.isDeclined || $0.log?.retention == ChangeLogPolicy.usualRetention(under: $0, at: now) }
+            ?? true
         return follows ? ChangeLogPolicy.usualRetention(under: self, at: now) : log.retention
     }
 

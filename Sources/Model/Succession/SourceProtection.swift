@@ -96,7 +96,7 @@ public struct SourceProtection: Structure {
         if let isolation = isolation(of: copy) { check("placement", true, isolation) }
         check("backup", backup && spec.backup == nil, "\(name) has a backup policy, but this cluster has none")
         check(
-            "backup", backupOutside && spec.backup?.outsideStorages.isEmpty == true,
+            "backup", backupOutside && backupCopies.isEmpty && spec.backup?.outsideStorages.isEmpty == true,
             "the backups of \(name) outlast the controller, but those of this cluster are in its directory")
         check(
             "backup", backupEncryption && spec.backup?.$encryption.isAbsent == true,

@@ -31,7 +31,8 @@ struct S3BackupTests {
             try await ControllerFixture.run { fixture, _ in
                 func keep(_ count: Int) async throws {
                     let storage = Self.storage(server, bucket)
-                    let policy = "  backup: {interval: 10s, retention: {keepLast: \(count)}, \(storage)}"
+                    let policy =
+                        "  bootstrap: Empty\n  backup: {interval: 10s, retention: {keepLast: \(count)}, \(storage)}"
                     let applied = try await fixture.apply(ControllerFixture.manifest("orders", size: 1, more: policy))
                     try #require(applied.status == 0, "\(applied.errors)")
                 }

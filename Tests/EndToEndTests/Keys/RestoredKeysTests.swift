@@ -50,7 +50,15 @@ struct RestoredKeysTests {
 
             let unsaved = try await fixture.lodestone(all: restore(member, after: 3, "--dry-run"))
             #expect(unsaved.status == 1 && unsaved.errors.contains("has no backups; set spec.backup"), "\(unsaved)")
-            try await fixture.patch(EtcdCluster.self, "prod", ["spec": ["backup": ["interval": "24h"]]])
+            try await fixture.patch(
+                EtcdCluster.self, "prod",
+                [
+                    "spec": [
+                        "backup": [
+                            "enabled": true, "interval": "24h", "log": ["enabled": false], "drill": ["enabled": false],
+                        ]
+                    ]
+                ])
             let none = try await fixture.lodestone(all: restore(member, after: 6, "--yes"))
             #expect(none.status == 1 && none.errors.contains("its last revision is 6"), "\(none)")
             let plain: String = try await fixture.succeed(all: restore("\(member)/snap/db", after: 3, "--dry-run"))

@@ -103,7 +103,9 @@ struct RestoreTests {
                 #expect(fixture.members == running, "\(name)")
                 #expect(directoryEntries(fixture.data + "/members/default/from-\(name)").isEmpty)
             }
-            let changed = try await fixture.apply(ControllerFixture.manifest("from-\(Damage.all[0].0)", size: 1))
+            let other = "  restore: {backupRef: {name: \(Damage.all[1].0)}}"
+            let changed = try await fixture.apply(
+                ControllerFixture.manifest("from-\(Damage.all[0].0)", size: 1, more: other))
             let reason = "cannot change after the cluster was created"
             #expect(changed.status != 0 && changed.errors.contains(reason), "\(changed)")
             let late = try await fixture.apply(

@@ -166,21 +166,24 @@ struct ProtectedCopyTests {
     @Test("A manifest that asks for less gets a warning and a finding, until it names the field")
     func weakerManifest() async throws {
         try await ControllerFixture.run { fixture, _ in
-            try await fixture.apply(ControllerFixture.manifest("orders", size: 1, more: "  tls: {automatic: true}"))
+            let settings = "  tls: {automatic: true}\n  storage: {quota: 4Gi}"
+            try await fixture.apply(ControllerFixture.manifest("orders", size: 1, more: settings))
             try await fixture.waitForCluster("orders")
             try await fixture.succeed("backup", "orders", "--name", "first")
+            // The fixture declines TLS and the inheritance; only what is not declined is reported.
             func apply(_ more: String) async throws -> String {
                 let restore = "  restore: {backupRef: {name: first}\(more)}"
                 let output = try await fixture.apply(ControllerFixture.manifest("open", size: 1, more: restore))
                 #expect(output.status == 0, "\(output)")
                 return output.errors
             }
-            #expect(try await apply("").contains("spec.tls: orders requires TLS"))
+            let warnings = try await apply("")
+            #expect(warnings.contains("spec.storage: orders needs a quota") && !warnings.contains("spec.tls"))
             try await fixture.wait(for: EtcdCluster.self, "open", until: "knows its source") { $0.status.source != nil }
             #expect(try await fixture.succeed("report", "-o", "json").contains("WeakerThanSource"))
             let copy = try await fixture.lodestone("migrate", "orders", "open", "--method", "Copy", "--dry-run")
             #expect(copy.errors.contains("orders requires TLS, but open serves the copied keys without"), "\(copy)")
-            #expect(try await !apply(", without: [tls]").contains("spec.tls"))
+            #expect(try await !apply(", without: [storage]").contains("spec.storage"))
             #expect(try await !fixture.succeed("report", "-o", "json").contains("WeakerThanSource"))
         }
     }

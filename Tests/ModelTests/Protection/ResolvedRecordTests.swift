@@ -131,6 +131,8 @@ struct ResolvedRecordTests {
         #expect(spec.backup?.log?.retention == .seconds(30 * 86_400))
         let named = try Self.applied(["backup": ["log": ["interval": "1s"]]]).cluster.spec
         #expect(named.backup?.log?.retention == .seconds(7 * 86_400))
+        let later = try Self.applied(["backup": ["log": Self.off]], ["backup": ["log": [:]]]).cluster.spec
+        #expect(later.backup?.log?.retention == .seconds(7 * 86_400))
         let own = try Self.applied(["backup": ["log": ["retention": "900h"]]], ["backup": ["log": ["interval": "1s"]]])
         #expect(own.cluster.spec.backup?.log?.retention == .seconds(900 * 3600))
     }

@@ -61,7 +61,7 @@ def story_log_retention(lab):
     units = {'d': DAY, 'h': HOUR, 'm': MINUTE, 's': 1}
     seconds = sum(int(count) * units[unit] for count, unit in re.findall(r'(\d+)([dhms])', default))
     lab.expect(3 * DAY <= seconds <= 8 * DAY, f'an import with 4 daily backups has the log retention "{default}"')
-    lab.patch_backup(log={'retention': None})  # As in a record of an earlier release.
+    lab.remove_stored_field('spec.backup.log.retention')
     lab.require('backup', 'prod', '--name', MANUAL)
     manual = lab.cluster.ledger[-1].revision
     lab.await_log()

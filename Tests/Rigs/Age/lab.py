@@ -6,6 +6,7 @@ import json
 import os
 import random
 import re
+import sqlite3
 import ssl
 import subprocess
 import time
@@ -109,6 +110,14 @@ class Lab:
         self.controller.kill()
         self.clock.skip_to(self.now() + 2)
         self.bucket.is_down = False
+        self.restart_controller()
+
+    def remove_stored_field(self, path):
+        """Makes the cluster a record of an earlier release; no write of the API removes a field that protects."""
+        self.controller.kill()
+        with contextlib.closing(sqlite3.connect('data/store.db')) as store, store:
+            store.execute('UPDATE records SET document = CAST(json_remove(CAST(document AS TEXT), ?) AS BLOB) '
+                          'WHERE instr(document, CAST(? AS BLOB))', (f'$.{path}', '"provider":"Imported"'))
         self.restart_controller()
 
     def restart_controller(self):
