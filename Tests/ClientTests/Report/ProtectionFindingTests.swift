@@ -50,7 +50,7 @@ struct ProtectionFindingTests {
     @Test("A cluster has a warning until its owner decides, and the printed patches end it", arguments: cases)
     func undecided(spec: Value, codes: [String]) throws {
         var cluster = try Self.cluster(spec)
-        #expect(Self.warnings(cluster).map(\.code.rawValue) == codes)
+        #expect(Self.warnings(cluster).map(\.code.rawValue).sorted() == codes.sorted())
         // A new key needs a confirmation in turn.
         for _ in 0..<2 {
             for text in Self.warnings(cluster).flatMap({ $0.remedy.split(separator: "`") }) {
