@@ -64,7 +64,7 @@ def levels(spec: dict) -> dict[str, int]:
     if dig(spec, 'backup.copies') == []:
         found['backup.copies'] = 0
     for copy in dig(spec, 'backup.copies', []):
-        found.update({'backup.copies': 1, f'backup.copies.{copy["name"]}': int(copy.get('enabled', True))})
+        found.update({'backup.copies': 1, f'backup.copies.{copy.get("name")}': int(copy.get('enabled', True))})
     return found
 
 
