@@ -21,7 +21,8 @@ extension AuthState {
             else { continue }
             var role: ProtobufWriter = ProtobufWriter()
             role.string(1, name)
-            for permission in granted { role.message(2, permission) }
+            // From 3.6 on, etcd answers for root with a permission for all keys, which its database does not have.
+            for permission in granted where name != "root" { role.message(2, permission) }
             state.roles[Array(name.utf8)] = role.bytes
         }
         return state
