@@ -26,8 +26,7 @@ struct SpecChange {
     /// Unless `isResolved`, the patch also removes fields that protect.
     private func applied(to spec: Value, isResolved: Bool = true) -> EtcdClusterSpec? {
         var (decoding, cluster) = (Decoding(), EtcdCluster())
-        let resolved: ResolvedRecord = resolved(on: spec)
-        let document: Value = isResolved ? resolved.document["spec"] ?? [:] : spec.merging(patch: patch)
+        let document: Value = isResolved ? resolved(on: spec).document["spec"] ?? [:] : spec.merging(patch: patch)
         guard let patched = EtcdClusterSpec.decode(document, &decoding) else { return nil }
         cluster.spec = patched
         cluster.applyDefaults()
