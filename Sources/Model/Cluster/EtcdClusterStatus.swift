@@ -69,6 +69,7 @@ public struct EtcdClusterStatus: Structure {
     public var downgradingTo: String?
     @Indirect public var recovery: ClusterRecoveryStatus?
     public var hibernation: ClusterHibernationStatus?
+    @Indirect public var retirement: ClusterRetirement?
     public var inspections: [InspectionSummary] = []
     public var conditions: [Condition] = []
     public var lastOperation: LastOperation?
@@ -110,6 +111,9 @@ public struct EtcdClusterStatus: Structure {
             "The restore that created the cluster, if it was created from a backup or by a migration."),
         Field("bootstrap", indirect: \._bootstrap, "The backups of its own name that the new cluster has found."),
         Field("source", indirect: \._source, "What protected the cluster whose data this cluster received."),
+        Field(
+            "retirement", indirect: \._retirement,
+            "The move that has taken the clients to another cluster; missing unless the cluster is retired."),
         Field("drill", indirect: \._drill, "The trial restores of the cluster's backups."),
         Field("action", indirect: \._action, "The change to the members that the controller makes now or next."),
         Field(

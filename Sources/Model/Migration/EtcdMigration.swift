@@ -4,8 +4,7 @@ public struct EtcdMigration: SpecifiedResource {
         "The migration of a live cluster's data to another cluster: source, destination, method, cut-over, and the "
         + "proof that both hold the same data."
     public static let kind = Kind("EtcdMigration", plural: "etcdmigrations", shortNames: ["em"], reportsReady: true)
-    /// The annotation that confirms that a frozen cluster is lost, so that the migration is deleted without lifting the
-    /// freeze.
+    /// The annotation that gives up a cluster and the leases there, so that the migration is deleted without waiting.
     public static let abandonedSource = "lodestone.dev/abandon-source"
 
     /// The finalizer that keeps the record until the freeze is lifted and all jobs have stopped.
@@ -191,7 +190,7 @@ public enum MigrationGoal: String, Choice {
     case migrated = "Migrated"
     /// The migration ends before the cut-over; the source serves as before.
     case cancelled = "Cancelled"
-    /// After the cut-over, the destination is frozen, and the source accepts writes again.
+    /// After the cut-over, the source gets the writes of the destination and serves again; the destination is retired.
     case rolledBack = "RolledBack"
     /// The destination serves now: after a cut-over if the source serves, and otherwise with the data it has.
     case failedOver = "FailedOver"
@@ -213,7 +212,8 @@ public struct EtcdMigrationSpec: Structure {
     public var cutover = MigrationCutover()
     public var verification = MigrationVerification()
     public var rollbackWindow = Duration.seconds(86400)
-    /// Whether the old source follows the destination during the rollback window, so that a rollback keeps all writes.
+    public var acceptedRisks: [MigrationRiskType] = []
+    /// Whether the old source follows the destination during the rollback window, so that a rollback begins at once.
     public var wayBack: Bool = false
     /// The migration whose way back this one is; only the controller sets it.
     public var reverses: LocalReference?
@@ -261,22 +261,26 @@ public struct EtcdMigrationSpec: Structure {
         Field("verification", \.verification, "How source and destination are compared."),
         Field(
             "rollbackWindow", \.rollbackWindow,
-            "How long after the cut-over the goal RolledBack is accepted. Later it is rejected until this period is "
-                + "extended, because a rollback without a way back loses all data written to the destination since the "
-                + "cut-over. The way back ends with this period.",
+            "How long after the cut-over the goal RolledBack is accepted. With methods Exact and Snapshot, the "
+                + "controller records the changes of the destination on its disk for this time, so that a rollback "
+                + "keeps all writes.",
             .between(.zero, .seconds(365 * 86400))),
         Field(
+            "acceptedRisks", \.acceptedRisks,
+            "The types of status.risks for which the cut-over does not wait: LeasesWithoutGateway, SourceWritable, "
+                + "DataNotMoved and NoWayBack. With LostWrites, a rollback does not wait for the way back, and leaves "
+                + "the newer writes in the destination."),
+        Field(
             "wayBack", \.wayBack,
-            "Whether the old source follows the destination during the rollback window, so that a rollback keeps all "
-                + "writes. Only for method Exact. Set it before the cut-over; false ends the way back."),
+            "Whether the old source follows the destination during the rollback window, so that a rollback begins at "
+                + "once. It is then neither frozen nor stopped. Only for method Exact."),
         Field(
             "reverses", \.reverses,
             "The EtcdMigration whose way back this one is. The controller creates, changes and deletes such a record."),
         Field(
             "failoverRevisionBump", \.failoverRevisionBump,
             "By how much a failover with method Exact increases the revision of the destination; all earlier revisions "
-                + "are compacted. If not given, 1000000000 for the data of Kubernetes and behind a gateway, "
-                + "and otherwise 0.",
+                + "are compacted. 1000000000 if not given.",
             .range(0...1_000_000_000_000)),
         Field(
             "failoverLosesWrites", \.failoverLosesWrites,

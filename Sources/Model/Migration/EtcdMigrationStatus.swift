@@ -72,7 +72,13 @@ public struct EtcdMigrationStatus: Structure {
     public var rollbackUntil: Timestamp?
     /// The destination during and after a rollback; missing while a way back looks after it.
     @Indirect public var rollback: MigrationRollback?
-    /// The way back; missing without `spec.wayBack` and before the cut-over.
+    public var rollbackLoss: MigrationRollbackLoss?
+    public var risks: [MigrationRisk] = []
+    /// The name of the cluster that the move has left; empty if both clusters stay in use.
+    public var retiredCluster: String = ""
+    /// The revision that the serving cluster must pass, because clients may have seen it; missing once it has.
+    public var raiseTo: Int64?
+    /// The way back; missing before the cut-over, and if a rollback cannot keep the writes.
     public var wayBack: MigrationWayBack?
     /// When the users and roles of both clusters were last equal; only with method Exact.
     public var users: MigrationUsers?
@@ -144,7 +150,13 @@ public struct EtcdMigrationStatus: Structure {
         Field(
             "rollback", \.rollback,
             "The destination during and after a rollback; missing while a way back looks after it."),
-        Field("wayBack", \.wayBack, "The way back; missing without spec.wayBack and before the cut-over."),
+        Field("rollbackLoss", \.rollbackLoss, "What the requested rollback would lose, if it has no way back."),
+        Field("risks", \.risks, "What the cut-over cannot make safe; it waits until each is gone or accepted."),
+        Field("retiredCluster", \.retiredCluster, "The cluster that the move has left; empty if both stay in use."),
+        Field(
+            "raiseTo", \.raiseTo,
+            "The revision that the serving cluster must pass after a loss of writes; missing once it has."),
+        Field("wayBack", \.wayBack, "The way back; missing before the cut-over, and if the method has none."),
         Field("users", \.users, "When the users and roles of both clusters were last equal; only with method Exact."),
         Field(
             "apiServerFlag", \.apiServerFlag,

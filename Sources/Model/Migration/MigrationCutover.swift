@@ -19,7 +19,7 @@ public enum MigrationFreeze: String, Choice {
 
 /// What happens to the source after the cut-over.
 public enum MigrationSourceAfter: String, Choice {
-    /// It rejects writes, so that no client writes to the old cluster by mistake.
+    /// It is retired, so that no client uses the old cluster by mistake.
     case frozen = "Frozen"
     /// It accepts writes again.
     case released = "Released"
@@ -63,7 +63,7 @@ public struct MigrationCutover: Structure {
                 + "authentication, use Gateway or None. Gateways let writes wait in each case."),
         Field(
             "source", \.source,
-            "What happens to the source after the cut-over. Frozen: it rejects writes, so that no client uses it by "
+            "What happens to the source after the cut-over. Frozen: it is retired, so that no client uses it by "
                 + "mistake. Released: it accepts writes. Removed: it accepts writes, and the moved keys are deleted "
                 + "from it in batches; only with spec.selection."),
     ]
