@@ -44,7 +44,7 @@ extension ClusterPhase {
     var style: Paint.Style {
         switch self {
         case .running: .green
-        case .pending, .deleting, .hibernated, .standby: .dim
+        case .pending, .deleting, .hibernated, .retired, .standby: .dim
         case .creating, .restoring, .degraded: .yellow
         case .quorumLost, .failed: .red
         case .unknown: .magenta

@@ -15,6 +15,8 @@ public enum ClusterPhase: String, Choice {
     case quorumLost = "QuorumLost"
     /// The members are stopped because `spec.hibernated` is set.
     case hibernated = "Hibernated"
+    /// A migration has moved the clients to another cluster; see `status.retirement`.
+    case retired = "Retired"
     /// The state of the cluster could not be determined.
     case unknown = "Unknown"
     /// The cluster cannot run until the user changes its spec or environment.
@@ -23,6 +25,9 @@ public enum ClusterPhase: String, Choice {
 
     /// Whether every voting member does its work: it serves clients, or follows a source.
     public var isWhole: Bool { self == .running || self == .standby }
+
+    /// Whether the cluster serves no clients on purpose, so that it is neither inspected nor expected to answer.
+    public var isAtRest: Bool { self == .hibernated || self == .retired }
 }
 
 /// The observed state of a cluster.

@@ -25,12 +25,27 @@ public struct ClusterRetirement: Structure {
     public var freezeTag: String = ""
     public var freezeState: MigrationFreezeState = .pending
     public var seenRevision: Int64?
+    /// Nil before the first look, and while the members are stopped.
+    public var answers: Bool?
+    public var lookTime: Timestamp?
+    /// Nil unless clients still read or watch there.
+    public var readTime: Timestamp?
+    public var message: String = ""
 
     /// Creates the retirement of a cluster that nothing is known about.
     public init() {}
 
     /// Whether the cluster has changed after the last revision that its successor has.
     public var hasOwnWrites: Bool { revision.flatMap { known in seenRevision.map { $0 > known } } ?? false }
+
+    /// Whether the cluster is out of use; one that returns or is released runs like any other.
+    public var isAtRest: Bool { state == .answering || state == .stopped }
+
+    /// The retirement in one clause.
+    public var summary: String {
+        "its clients were moved to \(successor) by migration \(migration)"
+            + (state == .stopped ? ", and its members are stopped" : "")
+    }
 
     public static let fields: [Field<ClusterRetirement>] = [
         Field("successor", \.successor, "The cluster that serves the clients now."),
@@ -44,5 +59,11 @@ public struct ClusterRetirement: Structure {
             "The member ID of the alarm that freezes the cluster, in hexadecimal; empty if it is not to be frozen."),
         Field("freezeState", \.freezeState, "What the controller has last read about that alarm."),
         Field("seenRevision", \.seenRevision, "The revision that the cluster was last seen at."),
+        Field("answers", \.answers, "Whether the last look has reached the cluster; missing while it is stopped."),
+        Field("lookTime", \.lookTime, "When the controller has looked at the cluster; it is stored every few minutes."),
+        Field(
+            "readTime", \.readTime,
+            "When clients were last seen to read or watch in an Imported cluster; missing after an hour without them."),
+        Field("message", \.message, "Why the cluster is not frozen, stopped or released."),
     ]
 }

@@ -256,6 +256,8 @@ package struct ClusterStatusBuilder {
             return Condition(
                 .ready, .false, reason: "Hibernated", message: "the members are stopped because spec.hibernated is true"
             )
+        case .retired:
+            return Condition(.ready, .false, reason: "Retired", message: cluster.status.retirement?.summary ?? "")
         case .failed: return Condition(.ready, .false, reason: "Failed", message: message)
         case .deleting: return Condition(.ready, .false, reason: "Deleting", message: "the record is being deleted")
         }
