@@ -8,6 +8,9 @@ package import Model
 /// Gateways let writes wait from before the freeze, and are sealed before the last check (``GatewayBallot``). No attempt
 /// releases them: later steps of the migration do, once its end is stored. A failure, a time-out or a cancellation
 /// only lifts the alarm.
+///
+/// With a selection, clients of other keys may write all the time. The replication sees every change, so its progress
+/// shows whether one of those revisions has changed a selected key.
 package struct CutOver {
     package enum Purpose: Sendable {
         /// Freeze the source, copy the last changes, and prove that both clusters are equal.
@@ -35,7 +38,7 @@ package struct CutOver {
         case prepare(EtcdGateway)
         case takeVerification, approach, awaitSmallLag
         case beginPause, awaitRest, hold, confirmRecord, raiseAlarm, readRevision
-        case catchUp, pad, compare, seal, check, liftCopiedAlarm, endWatches
+        case catchUp, pad, compare, seal, check, checkSelection, liftCopiedAlarm, endWatches
         case refuse, liftAlarm
         case pause, requireHistory, release, releaseFormer
     }
@@ -50,7 +53,7 @@ package struct CutOver {
                 .takeVerification, .approach, .awaitSmallLag,
             ]
             // If the source is still at its revision after the seal, no client of a gateway has seen a later one.
-            let proof: [Part] = [.catchUp, .pad, .compare, .seal, .check]
+            let proof: [Part] = [.catchUp, .pad, .compare, .seal, .check, .checkSelection]
             return preparation + [.beginPause, .awaitRest, .hold] + freeze + proof + [.liftCopiedAlarm, .endWatches]
         case .freeze where status.hasFailedOver: return [.findSource, .readAlarm] + freeze
         case .freeze: return (status.phase == .cutOver ? [.findSource, .findGateways, .hold] : [.findSource]) + freeze
@@ -77,7 +80,9 @@ package struct CutOver {
     /// An expiry would end the way back, or fail an attempt whose source is not frozen. Attempts that fail for another
     /// reason must not keep abandoned leases alive.
     package static func renewsLeases(of migration: EtcdMigration) -> Bool {
-        migration.spec.wayBack || migration.spec.cutover.freeze == .gateway && migration.status.cutoverFailures < 3
+        let spec: EtcdMigrationSpec = migration.spec
+        return spec.wayBack
+            || (spec.keepsWayBack || spec.cutover.freeze == .gateway) && migration.status.cutoverFailures < 3
     }
 
     package private(set) var turn: Turn = .call(.findSource)
@@ -106,6 +111,8 @@ package struct CutOver {
     private var rest: SourceRest?
     /// The revision at which the source is frozen.
     private var revision: Int64 = 0
+    /// The revision of the source at the last check.
+    private var checked: Int64 = 0
     private var padded: Int64?
     private var proof: MigrationProof = MigrationProof()
 
@@ -173,6 +180,7 @@ package struct CutOver {
     /// A failover cannot wait for an instance, which may be lost with the source.
     private var needsAllVotes: Bool { purpose != .look && purpose != .lossyFailover }
     private var usesAlarm: Bool { spec.cutover.freeze == .alarm }
+    private var hasSelection: Bool { !spec.selection.isEmpty }
     private var maxPause: Duration { spec.cutover.maxPause ?? MigrationCutover.usualPause }
     /// Whether writes stopped before this attempt: with method Snapshot, or before a restart of the controller.
     private var wasFrozen: Bool { hadAlarm || spec.method == .snapshot }
@@ -223,7 +231,9 @@ package struct CutOver {
         case .beginPause:
             pauseStart = time
             return nil
-        case .awaitRest: return spec.cutover.freeze == MigrationFreeze.none ? .readRevision : nil
+        case .awaitRest:
+            guard spec.cutover.freeze == MigrationFreeze.none else { return nil }
+            return hasSelection ? .readProgress : .readRevision
         case .hold: return ballot.gateways.isEmpty ? nil : hold(at: time)
         case .confirmRecord: return raisesAlarm ? .readRecord : nil
         // An older freeze has a shared tag. It belongs to this migration if the record mentions a freeze without one.
@@ -236,7 +246,9 @@ package struct CutOver {
         case .compare: return .compare(at: revision, until: deadline)
         case .seal: return ballot.gateways.isEmpty ? nil : .seal(GatewayOrder(.seal, id: ballot.id), ballot.gateways)
         // Expiring keys change the index of a v2 store; its comparison distinguishes them from writers.
-        case .check: return spec.method == .v2ToV3 && MigrationPlan.allows(proof, spec) ? nil : .readRevision
+        case .check:
+            return spec.method == .v2ToV3 && !hasSelection && MigrationPlan.allows(proof, spec) ? nil : .readRevision
+        case .checkSelection: return hasSelection ? .readProgress : nil
         case .liftCopiedAlarm: return spec.method == .snapshot ? .liftCopiedAlarm : nil
         case .endWatches: return padded.map { .endWatches(before: $0) }
         case .refuse: throw MigrationFailure("EndsDiffer", proof.message, .again, proof: proof)
@@ -294,6 +306,7 @@ package struct CutOver {
         case (.prepare, .votes(let votes)): try ballot.requirePrepared(votes)
         case (.awaitSmallLag, .progress(let progress)): return try awaitSmallLag(progress, waited: time - partStart)
         case (.awaitRest, .revision(let present)): return try awaitRest(at: present, time)
+        case (.awaitRest, .progress(let progress)): return try awaitRest(at: try lastChange(in: progress), time)
         case (.hold, .votes) where !needsAllVotes, (.seal, .votes) where !needsAllVotes:
             deadline = time + Self.failoverPatience
         // The destination of a rollback may be broken, so its writes under way are waited for, but not required.
@@ -301,11 +314,13 @@ package struct CutOver {
         case (.confirmRecord, .record(let stored)): try migration.requireFreezeWanted(by: stored)
         case (.raiseAlarm, .raised(let request)): pauseStart = min(request, holdStart ?? request)
         case (.readRevision, .revision(let present)): revision = present
-        case (.catchUp, .progress(let progress)): return try catchUp(from: progress?.applied, at: time)
+        case (.catchUp, .progress(let progress)): return try catchUp(from: progress?.applied, to: revision, at: time)
         case (.pad, .revision(let reached)): padded = reached
         case (.compare, .proof(let found)): take(found)
         case (.seal, .votes(let votes)): try ballot.requireSealed(votes)
+        case (.check, .revision(let present)) where hasSelection: checked = present
         case (.check, .revision(let present)): try requireUnchanged(present)
+        case (.checkSelection, .progress(let progress)): return try checkSelection(by: progress, at: time)
         case (.takeVerification, .done), (.approach, .done), (.liftCopiedAlarm, .done), (.endWatches, .done),
             (.liftAlarm, .done), (.release, .done), (.releaseFormer, .done):
             break
@@ -339,23 +354,28 @@ package struct CutOver {
         return .milliseconds(2)
     }
 
-    /// Waits until the source's revision has not changed for a while, which shows that a person has stopped its writers.
+    /// Waits until the moved keys have not changed for a while, which shows that a person has stopped their writers.
     private mutating func awaitRest(at present: Int64, _ time: Duration) throws(MigrationFailure) -> Duration? {
         let needed: Duration = MigrationPlan.rest(within: maxPause)
         var seen: SourceRest = rest ?? SourceRest(first: present, last: present, since: time)
         if present != seen.last { seen = SourceRest(first: seen.first, last: present, since: time) }
         guard rest == nil || seen.since + needed < deadline else {
+            let problem: String =
+                hasSelection
+                ? "the selection still changes, last by revision \(present) of the source; stop all writers of the "
+                    + "selected keys, and wait until the leases of these keys have expired"
+                : "the source still changes: it went from revision \(seen.first) to \(present); stop all its writers, "
+                    + "and wait until its leases have expired"
             throw MigrationFailure(
-                "WritersActive",
-                "the source still changes: it went from revision \(seen.first) to \(present); stop all its writers, and "
-                    + "wait until its leases have expired. The cut-over needs \(needed.goText) without any change",
-                .again)
+                "WritersActive", "\(problem). The cut-over needs \(needed.goText) without any change", .again)
         }
         rest = seen
         return time - seen.since < needed ? .milliseconds(200) : nil
     }
 
-    private func catchUp(from applied: Int64?, at time: Duration) throws(MigrationFailure) -> Duration? {
+    private func catchUp(
+        from applied: Int64?, to revision: Int64, at time: Duration
+    ) throws(MigrationFailure) -> Duration? {
         if let applied, applied >= revision { return nil }
         guard time < deadline else {
             throw MigrationFailure(
@@ -370,8 +390,30 @@ package struct CutOver {
     private mutating func take(_ found: MigrationProof) {
         proof = found
         guard !MigrationPlan.allows(found, spec) else { return }
-        // A difference would block further attempts, but one from a lease that has just expired is no fault.
-        parts = spec.cutover.freeze == .gateway ? [.compare, .check, .refuse] : [.compare, .refuse]
+        // A difference would block further attempts, but one from a key that has just changed is no fault.
+        let mayChange: Bool = spec.cutover.freeze == .gateway || hasSelection
+        parts = mayChange ? [.compare, .check, .checkSelection, .refuse] : [.compare, .refuse]
+    }
+
+    private func lastChange(in progress: MigrationProgress?) throws(MigrationFailure) -> Int64 {
+        guard let progress, progress.isFollowing, let last = progress.lastChange else {
+            throw MigrationFailure("NotFollowing", "the destination does not follow now", .again)
+        }
+        return last
+    }
+
+    /// Requires that no selected key has changed from the rest, or else from the freeze, until the last check.
+    private func checkSelection(
+        by progress: MigrationProgress?, at time: Duration
+    ) throws(MigrationFailure) -> Duration? {
+        let quiet: Int64 = rest?.last ?? revision
+        guard try lastChange(in: progress) <= quiet else {
+            throw MigrationFailure(
+                "WritersActive",
+                "a selected key changed after revision \(quiet) of the source, during the cut-over; stop all writers of "
+                    + "the selected keys", .again)
+        }
+        return try catchUp(from: progress?.applied, to: checked, at: time)
     }
 
     private func requireUnchanged(_ present: Int64) throws(MigrationFailure) {
@@ -386,7 +428,7 @@ package struct CutOver {
     }
 }
 
-/// The revisions that a source had while its writers should be stopped, and since when it has the last one.
+/// The revisions that the moved keys had while their writers should be stopped, and since when they have the last one.
 private struct SourceRest {
     let first: Int64
     let last: Int64

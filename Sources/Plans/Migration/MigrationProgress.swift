@@ -6,6 +6,8 @@ package struct MigrationProgress: Sendable, Equatable {
     package var part = 0.0
     /// The source's revision that the destination has reached.
     package var applied: Int64 = 0
+    /// No selected key has changed after this revision and up to `applied`; nil unless the replication copies keys.
+    package var lastChange: Int64?
     package var sourceRevision: Int64 = 0
     /// Whether the replication reads that revision from the source now.
     package var hearsSource: Bool = false

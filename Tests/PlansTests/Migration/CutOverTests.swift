@@ -20,6 +20,8 @@ struct CutOverTests {
         var verdict = MigrationVerdict.equal
         /// The source's revision by the time, and by the calls so far.
         var revision: (Duration, [String]) -> Int64 = { _, _ in 7 }
+        /// The report of the replication by the time, and by the calls so far; nil for `progress`.
+        var report: ((Duration, [String]) -> MigrationProgress?)?
         /// The calls that are cancelled.
         var cancelled: [String] = []
         /// Until when the source does not answer.
@@ -76,7 +78,7 @@ struct CutOverTests {
             case .findOtherFreeze: return .otherFreeze(nil)
             case .listGateways: return .gateways(hasGateway ? [gateway] : [])
             case .readRecord: return .record(isRecorded ? migration : nil)
-            case .readProgress: return .progress(progress)
+            case .readProgress: return .progress(report.map { $0(time, calls) } ?? progress)
             case .readRevision: return .revision(revision(time, calls))
             case .readAlarm: return .alarm(isActive: hasAlarm)
             case .raiseAlarm: return .raised(at: time)
@@ -239,6 +241,75 @@ struct CutOverTests {
         attempt.revision = { time, _ in min(time.components.seconds, writingSeconds) }
         #expect(attempt.failure()?.reason == reason)
         #expect(attempt.time.components.seconds == seconds)
+    }
+
+    /// An attempt to move one tenant, while another one makes a revision every 10 ms.
+    ///
+    /// The replication is 30 ms late. `lastChange` gives the last revision that has changed a selected key.
+    private static func tenant(
+        _ method: MigrationMethod, _ freeze: MigrationFreeze = .none,
+        lastChange: @escaping (_ applied: Int64, _ calls: [String]) -> Int64?
+    ) -> Attempt {
+        var attempt = Attempt(method, freeze)
+        attempt.hasGateway = false
+        attempt.migration.spec.selection = [MigrationSelection()]
+        attempt.revision = { time, _ in 100 + Int64(time / .milliseconds(10)) }
+        attempt.report = { time, calls in
+            var progress = MigrationProgress()
+            progress.isFollowing = true
+            progress.applied = 97 + Int64(time / .milliseconds(10))
+            progress.lastChange = lastChange(progress.applied, calls)
+            return progress.lastChange == nil ? nil : progress
+        }
+        return attempt
+    }
+
+    @Test(
+        "A selection is cut over while other keys change, once the replication has seen the revision of the last check",
+        arguments: [MigrationMethod.copy, .v2ToV3])
+    func otherTenant(method: MigrationMethod) throws {
+        var attempt = Self.tenant(method) { _, _ in 50 }
+        guard case .cutOver(let revision, _, _) = try attempt.run() else {
+            Issue.record("the attempt has another result")
+            return
+        }
+        #expect(revision > 1300 && attempt.time.components.seconds == 12)
+        #expect(attempt.calls.count { $0 == "readRevision" } == 2)
+        #expect(attempt.order.hasSuffix("compare readRevision readProgress sleep readProgress"))
+    }
+
+    @Test(
+        "A change of a selected key after the rest or the freeze fails the attempt, and is not reported as a difference",
+        arguments: [
+            (.copy, .none, "readRevision", .equal, "WritersActive"), (.copy, .none, "compare", .equal, "WritersActive"),
+            (.v2ToV3, .none, "compare", .equal, "WritersActive"), (.copy, .alarm, "compare", .equal, "WritersActive"),
+            (.copy, .none, "compare", .different, "WritersActive"), (.copy, .none, "", .different, "EndsDiffer"),
+            (.copy, .none, "approach", .equal, "WritersActive"), (.copy, .alarm, "", .equal, nil),
+        ] as [(MigrationMethod, MigrationFreeze, String, MigrationVerdict, String?)])
+    func selectedChange(
+        method: MigrationMethod, freeze: MigrationFreeze, after call: String, verdict: MigrationVerdict, reason: String?
+    ) {
+        var attempt = Self.tenant(method, freeze) { applied, calls in calls.contains(call) ? applied : 50 }
+        attempt.verdict = verdict
+        #expect(attempt.failure()?.reason == reason)
+    }
+
+    @Test("A replication that has stopped does not prove that a selection rests", arguments: ["sleep", "compare"])
+    func stoppedReplication(after call: String) {
+        var attempt = Self.tenant(.copy) { _, calls in calls.contains(call) ? nil : 50 }
+        #expect(attempt.failure()?.reason == "NotFollowing")
+    }
+
+    @Test(
+        "Leases are renewed before the pause if an expiry would harm, but only a way back that follows does so for ever",
+        arguments: [
+            (.exact, false, 2, true), (.exact, false, 3, false), (.exact, true, 3, true), (.copy, false, 0, false),
+        ] as [(MigrationMethod, Bool, Int, Bool)])
+    func renewal(method: MigrationMethod, wayBack: Bool, failures: Int, renews: Bool) {
+        var migration = Attempt(method).migration
+        migration.spec.wayBack = wayBack
+        migration.status.cutoverFailures = failures
+        #expect(CutOver.renewsLeases(of: migration) == renews)
     }
 
     @Test(

@@ -48,7 +48,8 @@ struct ComparisonJob: MigrationJob {
             let replication = try work.v2Replication(source, destination)
             let result =
                 revision == nil ? try await replication.compareLive(catchUp: catchUp) : try await replication.compare()
-            proof = MigrationProof(result, isAtRest: revision != nil)
+            // Clients of other directories move the index too, so the cut-over checks a selection itself.
+            proof = MigrationProof(result, isAtRest: revision != nil && migration.spec.selection.isEmpty)
         } else if migration.spec.method == .copy {
             proof = MigrationProof(try await keys(source, destination).run(sourceRevision: revision))
             if let objects = try await objects(source, destination)?.run(sourceRevision: revision) {

@@ -54,6 +54,7 @@ extension MigrationProgress {
         isFollowing = progress.phase == .tail
         part = progress.keysTotal > 0 ? min(1, Double(progress.keysCopied) / Double(progress.keysTotal)) : 0
         applied = progress.applied
+        lastChange = progress.lastChange
         sourceRevision = progress.sourceRevision
         lag = progress.lag
         rate = Int64(progress.ratePerSecond)
@@ -68,6 +69,7 @@ extension MigrationProgress {
         isFollowing = progress.phase == .tail
         part = progress.keysTotal > 0 ? min(1, Double(progress.keysCopied) / Double(progress.keysTotal)) : 0
         applied = Int64(clamping: progress.applied)
+        lastChange = Int64(clamping: progress.lastChange)
         sourceRevision = Int64(clamping: progress.sourceIndex)
         lag = progress.lag
         failure = progress.waiting?.description

@@ -28,7 +28,8 @@ struct ComparisonWalk: Sendable {
     /// therefore be compared while clients write to the source and the copy continues.
     func pin(_ sourceRevision: Int64?, _ targetRevision: Int64?) async throws -> Pin {
         guard isCopy else { return try await plainPin(sourceRevision, targetRevision) }
-        for _ in 0..<200 {
+        let mayWait: Bool = sourceRevision == nil && targetRevision == nil
+        for attempt in 0..<200 {
             let targetRevision =
                 if let targetRevision { targetRevision } else { try await destination.revision() }
             let found = try await get(destination.state.checkpoint, at: targetRevision)
@@ -51,6 +52,13 @@ struct ComparisonWalk: Sendable {
             let head = try await source.head()
             guard head.clusterID == checkpoint.sourceID else {
                 throw CopyReplication.otherSource(head.clusterID, expected: checkpoint.sourceID)
+            }
+            // Changes of other keys reach the checkpoint only every two seconds, and their clients may compact sooner.
+            if mayWait, attempt < 120, checkpoint.revision < head.revision,
+                try await source.hasCompacted(checkpoint.revision)
+            {
+                try await Task.sleep(for: .milliseconds(25))
+                continue
             }
             return Pin(
                 sourceID: head.clusterID, sourceRevision: sourceRevision ?? checkpoint.revision,

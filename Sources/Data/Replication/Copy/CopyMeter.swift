@@ -49,10 +49,20 @@ final class CopyMeter: Sendable {
         }
     }
 
+    /// Starts the tail after a revision that the destination has.
+    func follow(after revision: Int64) {
+        change { state in
+            if revision > state.progress.applied { state.progress.lastChange = revision }
+        }
+        begin(.tail)
+        applied(revision, changes: 0, bytes: 0)
+    }
+
     /// Records that the destination has all changes up to a revision.
     func applied(_ revision: Int64, changes: Int, bytes: Int) {
         change(isUrgent: true) { state in
             state.progress.applied = revision
+            if changes > 0 { state.progress.lastChange = revision }
             state.progress.sourceRevision = max(state.progress.sourceRevision, revision)
             state.progress.keysCopied += changes
             state.progress.bytes += bytes

@@ -22,6 +22,10 @@ public struct CopyProgress: Sendable, Equatable {
     ///
     /// It also advances with changes that are not selected, so a cut-over can wait for any revision.
     public var applied: Int64 = 0
+    /// No selected key has changed after this revision and up to `applied`.
+    ///
+    /// It can be later than the last such change: revisions that the tail has not seen count as changes.
+    public var lastChange: Int64 = 0
     /// The latest known revision of the source.
     public var sourceRevision: Int64 = 0
     /// The maximum time by which the destination lags behind the source; nil before the tail.

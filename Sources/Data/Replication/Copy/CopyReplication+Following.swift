@@ -5,8 +5,7 @@ extension CopyReplication {
     /// Applies the changes of the source as they arrive, until an error occurs.
     func follow(_ turn: inout Turn, _ carrier: LeaseCarrier, _ meter: CopyMeter, _ history: SourceHistory) async throws
     {
-        meter.begin(.tail)
-        meter.applied(turn.checkpoint.revision, changes: 0, bytes: 0)
+        meter.follow(after: turn.checkpoint.revision)
         var options = WatchStream.Options()
         options.bufferByteCount = 8 << 20
         options.maximumPause = .seconds(2)

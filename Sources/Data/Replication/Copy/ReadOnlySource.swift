@@ -18,6 +18,19 @@ struct ReadOnlySource: Sendable {
         }
     }
 
+    /// Whether a revision can no longer be read.
+    func hasCompacted(_ revision: Int64) async throws(ReplicationError) -> Bool {
+        try await perform { (client) throws(EtcdError) in
+            do throws(EtcdError) {
+                _ = try await client.range(RangeRequest(.key([0]), revision: revision), timeout: timeout)
+                return false
+            } catch {
+                guard error.code == .compacted else { throw error }
+                return true
+            }
+        }
+    }
+
     /// The IDs of all current leases.
     func leases() async throws(ReplicationError) -> [Int64] {
         try await perform { (client) throws(EtcdError) in try await client.leases(timeout: timeout) }

@@ -18,6 +18,10 @@ public struct EtcdV2Progress: Sendable, Equatable {
     ///
     /// It also advances with changes that are not selected, so a cut-over can wait for any index.
     public var applied: UInt64 = 0
+    /// No selected key has changed after this index and up to `applied`.
+    ///
+    /// A renewed time to live has no event, so it counts only when the replication finds it.
+    public var lastChange: UInt64 = 0
     /// The latest known index of the source.
     public var sourceIndex: UInt64 = 0
     /// The maximum time by which the destination lags behind the source; nil before the tail.

@@ -18,6 +18,7 @@ extension EtcdV2Session {
             case .change(let event):
                 note(head: event.index)
                 let (changes, toWalk) = try await effects(of: event)
+                if !changes.isEmpty || !toWalk.isEmpty { progress.lastChange = max(progress.lastChange, event.index) }
                 for change in changes {
                     if case .deleteRange(let range) = change, checkpoint.policy == .overwrite {
                         try await commit(batch, upTo: reached)
@@ -51,6 +52,7 @@ extension EtcdV2Session {
             return
         }
         checkpoint.index = max(checkpoint.index, index)
+        if !changes.isEmpty || progress.phase == .walk { progress.lastChange = max(progress.lastChange, index) }
         for attempt in 1... {
             var operations: [Transaction.Operation] = []
             for change in changes { operations.append(try await operation(change)) }
