@@ -10,10 +10,14 @@ public struct MigrationLateWrites: Structure {
 
     public static let fields: [Field<MigrationLateWrites>] = [
         Field("revision", \.revision, "The revision of the source up to which all changes were handled."),
-        Field("carried", \.carried, "How many writes were copied to the destination."),
+        Field(
+            "carried", \.carried,
+            "How many writes and deletions were copied to the destination. A deletion is copied if it is the only one "
+                + "of its revision, and the key has no lease. Deletions take at most half of the moved keys, at least 1 "
+                + "and at most 100; more count as a clean-up, after which none is copied."),
         Field(
             "conflicts", \.conflicts,
-            "Up to 100 keys of the source that changed at both clusters, or that were deleted only at the source. A "
+            "Up to 100 keys of the source that changed at both clusters, or whose deletion was not copied. A "
                 + "conflict ends when both clusters have the same value, or when both have no such key."),
         Field("conflictCount", \.conflictCount, "The number of all keys in conflict."),
     ]

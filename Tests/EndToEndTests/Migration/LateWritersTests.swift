@@ -15,6 +15,7 @@ struct LateWritersTests {
             let source = try await fixture.waitForCluster("kube").status.members[0].endpoint
             let destination = try await fixture.waitForCluster("part").status.members[0].endpoint
             _ = try await Etcdctl.run(source, ["put", "/other/x", "stays"])
+            for key in ["/part/old/1", "/part/old/2"] { _ = try await Etcdctl.run(source, ["put", key, "moved"]) }
             let ledger = Ledger()
             let writers = (0..<4).map { LateWriter(number: $0, ledger: ledger) }
             try await withThrowingTaskGroup(of: Void.self) { group in
@@ -37,12 +38,13 @@ struct LateWritersTests {
                 try await group.waitForAll()
             }
 
+            _ = try await Etcdctl.run(source, ["del", "/part/old/", "--prefix"])
             let status = try await settled(fixture, at: source)
             let late = try #require(status.lateWrites)
             #expect(late.carried > 50 && late.conflictCount == Int64(late.conflicts.count), "\(late)")
             try await ledger.check(destination, except: late.conflicts)
 
-            // The last writer deleted keys at the source, so there are conflicts.
+            // The deletion of a range is not copied, so there are conflicts.
             #expect(!late.conflicts.isEmpty)
             let refusal = try await fixture.lodestone("migrate", "remove", "kube-to-part", "--yes")
             #expect(refusal.status == 1 && refusal.errors.contains("spec.cutover.source"), "\(refusal.errors)")

@@ -11,6 +11,34 @@ struct CopyPolicyTests {
         return options
     }
 
+    @Test("The last change of a selection is reported, whatever other clients write, revoke and compact")
+    func lastChange() async throws {
+        try await CopyEnds.with { ends in
+            let source = try ends.from().preferred
+            let start = try await source.put("/one/a", "x").header.revision
+            let selection = try KeySelection([.init("/one/")])
+            let copy = CopyReplication(
+                source: try ends.from(), destination: try ends.to(), name: "m", selection: selection)
+            try await whileCopying(copy) { witness in
+                try await witness.waitUntilEqual(ends)
+                let lease = try await source.leaseGrant(timeToLive: .seconds(60)).id
+                _ = try await source.put(PutRequest(text("/two/lock"), [], lease: .id(lease)))
+                _ = try await source.leaseRevoke(lease)
+                let head = try await source.put("/two/a", "x").header.revision
+                try await witness.waitUntilEqual(ends)
+                try await source.compact(at: head)
+                #expect(witness.progress.lastChange == start)
+                let comparison = KeyspaceComparison(
+                    source: try ends.from(), destination: try ends.to(), name: "m", selection: selection)
+                #expect(try await comparison.run().isEqual)
+
+                try await source.deleteRange(DeleteRangeRequest(.key("/one/a")))
+                try await witness.waitUntilEqual(ends)
+                #expect(witness.progress.lastChange == head + 1)
+            }
+        }
+    }
+
     @Test("A destination that holds keys is refused by default, with the first key and the count")
     func refusal() async throws {
         try await CopyEnds.with { ends in

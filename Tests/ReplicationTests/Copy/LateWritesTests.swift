@@ -34,17 +34,94 @@ struct LateWritesTests {
             (key(5, 101, "new", lease: 7), nil, nil, .carry),
             // Not changed since the cut-over.
             (key(5, 100, "old"), key(20, 51, "other"), nil, .same),
-            // Deletions are never copied.
+            // A deletion that may be a clean-up is not copied.
             (nil, key(20, 20, "old"), nil, .conflict), (nil, key(20, 51, "other"), nil, .conflict),
             (nil, nil, nil, .same), (nil, key(20, 20, "old", lease: 7), nil, .same),
             (nil, key(60, 60, "new"), .init(revision: 101, position: 60), .conflict),
             // The source never had these.
+            (nil, key(61, 61, "own"), .init(revision: 101, position: 60), .same),
             (nil, key(51, 51, "own"), nil, .same), (nil, key(9, 9, "own"), nil, .same),
         ] as [(KeyValue?, KeyValue?, LateWriteRule.Copied?, LateWriteRule.Decision)])
     func decision(
         source: KeyValue?, present: KeyValue?, copied: LateWriteRule.Copied?, decision: LateWriteRule.Decision
     ) {
         #expect(Self.rule.decide(source, present, copied) == decision)
+    }
+
+    @Test(
+        "The deletion of a client is copied only if no client of the destination has changed the key",
+        arguments: [
+            (key(20, 20, "old"), nil, .carry), (key(20, 51, "other"), nil, .conflict), (nil, nil, .same),
+            (key(60, 60, "late"), .init(revision: 101, position: 60), .carry),
+            (key(60, 61, "other"), .init(revision: 101, position: 60), .conflict),
+            // The holder of a lease may have moved, and the destination has keys of its own.
+            (key(20, 20, "old", lease: 7), nil, .same), (key(9, 9, "own"), nil, .same),
+            (key(51, 51, "own"), nil, .same),
+            // A repeated run finds a deletion after which the key was written again.
+            (key(62, 62, "again"), .init(revision: 103, position: 62), .same),
+        ] as [(KeyValue?, LateWriteRule.Copied?, LateWriteRule.Decision)])
+    func deletion(present: KeyValue?, copied: LateWriteRule.Copied?, decision: LateWriteRule.Decision) {
+        #expect(Self.rule.decide(nil, present, copied, deletion: 102) == decision)
+    }
+
+    @Test(
+        "Deletions take at most half of the moved keys",
+        arguments: [(0, 1), (1, 1), (7, 3), (200, 100), (1_000_000, 100)] as [(Int64, Int)])
+    func limit(movedKeys: Int64, limit: Int) {
+        #expect(LateWriteRule.mostDeletions(of: movedKeys) == limit)
+    }
+
+    @Test("Only the single deletion of a revision, of a key without a lease, looks like that of a client")
+    func changes() {
+        var changes = LateChanges()
+        changes.put(Self.key(5, 101, "leased", lease: 7))
+        changes.delete([1], at: 102)
+        changes.delete([2], at: 103)
+        for key: UInt8 in [3, 4, 5] { changes.delete([key], at: 104) }
+        changes.delete([6], at: 105)
+        changes.delete(nil, at: 105)
+        changes.delete([7], at: 106)
+        changes.put(KeyValue(key: [7], value: [], createRevision: 107, modRevision: 107, lease: 0))
+        #expect(changes.deletions == [[2]: 103])
+        #expect(changes.states.count == 7)
+    }
+
+    @Test("Single deletions are copied, but no deletion of a range, and no clean-up key by key")
+    func deletions() async throws {
+        try await CopyEnds.with { ends in
+            let (source, target) = (try ends.from().preferred, try ends.to().preferred)
+            var start: Int64 = 0
+            // Both clusters have the same history, as after an exact migration.
+            for key in ["/a", "/b", "/c", "/range/1", "/range/2"] + (0..<5).map({ "/rest/\($0)" }) {
+                try await target.put(key, "first")
+                start = try await source.put(key, "first").header.revision
+            }
+            let late = LateWrites(
+                source: try ends.from(), destination: try ends.to(), name: "move", selection: .everything,
+                frozen: start, isCopy: false, movedKeys: 10)
+            try await target.put("/b", "other")
+            for key in ["/a", "/b", "/c"] { try await source.deleteRange(DeleteRangeRequest(.key(key))) }
+            try await source.deleteRange(DeleteRangeRequest(.prefix("/range/")))
+            let first = try await late.run(after: start)
+            #expect(first.carried == 2 && first.conflicts == ["/b", "/range/1", "/range/2"].map(text))
+            #expect(try await target.count(.prefix("/")) == 8)
+            #expect(try await target.get(CopyState("move").deleted + text("/a"))?.valueText == "first")
+
+            // A run is repeated after the key was made again.
+            try await source.put("/c", "again")
+            #expect(try await late.run(after: first.revision).carried == 1)
+            let again = try await late.run(after: start)
+            #expect(again.carried == 0 && again.conflicts == first.conflicts)
+            #expect(try await target.get("/c")?.valueText == "again")
+
+            for index in 0..<5 { try await source.deleteRange(DeleteRangeRequest(.key("/rest/\(index)"))) }
+            let cleaned = try await late.run(after: again.revision)
+            #expect(cleaned.carried == 0 && cleaned.conflictCount == 8)
+            // The last key of a clean-up is not copied either.
+            try await source.deleteRange(DeleteRangeRequest(.key("/c")))
+            #expect(try await late.run(after: cleaned.revision).conflictCount == 9)
+            #expect(try await target.count(.prefix("/")) == 9)
+        }
     }
 
     @Test("Keys that the destination had before the migration win with the policy Keep")
@@ -89,7 +166,8 @@ struct LateWritesTests {
             try await source.put("/a/both", "late")
             for value in ["second", "third"] { try await source.put("/a/changed", value) }
             try await source.put("/a/made", "late")
-            try await source.deleteRange(DeleteRangeRequest(.key("/a/deleted")))
+            try await source.put("/a/deleted-too", "late")
+            try await source.deleteRange(DeleteRangeRequest(.prefix("/a/deleted")))
             let last = try await source.put("/else", "y").header.revision
             let first = try await late.run(after: start)
             #expect(first.revision == last && first.carried == 2 && first.conflictCount == 2)

@@ -28,6 +28,25 @@ struct EtcdV2LiveComparisonTests {
         #expect(result.differenceCount == count)
     }
 
+    @Test("Only a change in a selected directory is reported as the last change")
+    func lastChange() async throws {
+        try await EtcdV2Fixture.with { fixture in
+            fixture.mapping = try EtcdV2Mapping([.init(from: EtcdV2Path("/one"), to: "/one/")])
+            let fixture = fixture
+            try await fixture.store.put("/one/a", "x")
+            try await fixture.running {
+                try await fixture.caughtUp()
+                let start = fixture.progress.value.lastChange
+                try await fixture.store.put("/two/a", "x")
+                try await fixture.caughtUp()
+                #expect(start > 0 && fixture.progress.value.lastChange == start)
+                try await fixture.store.put("/one/a", "y")
+                try await fixture.caughtUp()
+                #expect(fixture.progress.value.lastChange == start + 2)
+            }
+        }
+    }
+
     @Test("A key that the destination gets late is no difference, and one that it never gets is")
     func late() async throws {
         try await EtcdV2Fixture.with { fixture in

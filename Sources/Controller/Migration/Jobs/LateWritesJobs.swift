@@ -60,7 +60,8 @@ struct LateWritesJob: MigrationJob {
         LateWrites(
             source: source.endpoints, destination: try await work.destination().endpoints, name: work.copyName,
             selection: try work.selection(), frozen: migration.status.frozenRevision ?? 0,
-            isCopy: migration.spec.method == .copy, care: work.care(of: source))
+            isCopy: migration.spec.method == .copy, movedKeys: migration.status.proof?.keys ?? 0,
+            care: work.care(of: source))
     }
 
     fileprivate func note(_ found: LateWrites.Report) -> MigrationLateWrites {

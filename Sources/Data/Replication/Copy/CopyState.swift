@@ -22,6 +22,10 @@ public struct CopyState: Sendable, Hashable {
     var conflicts: [UInt8] { key("conflicts/") }
     /// The key that exists from the moment when moved keys are removed from the source.
     var removal: [UInt8] { key("removal") }
+    /// The prefix of the keys that keep the values which late deletions have taken from the destination.
+    var deleted: [UInt8] { key("deleted/") }
+    /// The key that exists once late deletions have exceeded their limit; no later one is copied.
+    var cleanUp: [UInt8] { key("clean-up") }
     /// The prefix of the keys that represent copied leases.
     var leases: [UInt8] { key("leases/") }
     var range: KeyRange { .prefix(key("")) }

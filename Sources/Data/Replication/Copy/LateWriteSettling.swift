@@ -16,18 +16,23 @@ struct LateWriteSettling: Sendable {
 
     /// Settles the present state of a key of the source, which is nil if the key is deleted.
     ///
+    /// `deletion` is the revision of a deletion that may be copied.
+    ///
     /// - Returns: whether the write was copied.
-    func settle(_ key: [UInt8], _ state: KeyValue?) async throws -> Bool {
+    func settle(_ key: [UInt8], _ state: KeyValue?, deletion: Int64? = nil) async throws -> Bool {
         guard let target = selection.target(of: key), state != nil || !ignoresDeletions else { return false }
         for _ in 0..<5 {
             let (present, copied) = try await read(target, destination.state.late(key))
-            switch rule.decide(state, present, copied) {
+            switch rule.decide(state, present, copied, deletion: deletion) {
             case .same: return false
             case .conflict:
                 try await note(key, isLeased: state.map { $0.lease != 0 } ?? false)
                 return false
             case .carry:
-                guard let state else { return false }
+                guard let state else {
+                    guard let present, let deletion, try await delete(present, key, at: deletion) else { continue }
+                    return true
+                }
                 // A key whose lease has ended is about to be deleted.
                 guard let lease = try await lease(state.lease) else { return false }
                 guard try await write(state, lease, to: target, key, over: present) else { continue }
@@ -37,6 +42,55 @@ struct LateWriteSettling: Sendable {
         // Clients of the destination write the key all the time.
         try await note(key, isLeased: false)
         return false
+    }
+
+    /// Whether the deletion of a client can be copied; if not, it is settled.
+    func admits(deletionOf key: [UInt8], at revision: Int64) async throws -> Bool {
+        guard let target = selection.target(of: key), !ignoresDeletions else { return false }
+        let (present, copied) = try await read(target, destination.state.late(key))
+        let decision: LateWriteRule.Decision = rule.decide(nil, present, copied, deletion: revision)
+        if decision == .conflict { try await note(key, isLeased: false) }
+        return decision == .carry
+    }
+
+    /// Copies all these deletions, or none if more than `limit` keys would then be missing at the destination.
+    ///
+    /// - Returns: how many were copied.
+    func settle(deletions: [[UInt8]: Int64], limit: Int) async throws -> Int {
+        guard !deletions.isEmpty else { return 0 }
+        let state: CopyState = destination.state
+        let earlier: Int64 = try await destination.perform { (client) throws(EtcdError) in
+            try await client.range(
+                RangeRequest(.prefix(state.deleted), content: .countOnly), timeout: destination.timeout)
+        }.count
+        let wasCleanUp: Bool = try await destination.get(state.cleanUp) != nil
+        let isCleanUp: Bool = wasCleanUp || Int(earlier) + deletions.count > limit
+        if isCleanUp, !wasCleanUp {
+            try await destination.perform { (client) throws(EtcdError) in
+                _ = try await client.put(PutRequest(state.cleanUp, []), isIdempotent: true)
+            }
+        }
+        return try await Self.forEach(Array(deletions)) { deletion in
+            try await settle(deletion.key, nil, deletion: isCleanUp ? nil : deletion.value)
+        }.count { $0 }
+    }
+
+    /// Deletes a key of the destination and keeps its value; false if it has changed.
+    private func delete(
+        _ present: KeyValue, _ key: [UInt8], at revision: Int64
+    ) async throws(ReplicationError) -> Bool {
+        let state: CopyState = destination.state
+        // The removal of the moved keys may have begun during this run, and its last batch can be one key.
+        let transaction: Transaction = Transaction(
+            if: [.isUnchanged(present.key, since: present.modRevision), .isAbsent(state.removal)],
+            then: [
+                .deleteRange(DeleteRangeRequest(.key(present.key))),
+                .put(PutRequest(state.deleted + key, present.value)),
+                .put(PutRequest(state.late(key), Array("\(revision)".utf8))),
+            ])
+        return try await destination.perform { (client) throws(EtcdError) in
+            try await client.commit(transaction, isIdempotent: true, timeout: destination.timeout)
+        }.succeeded
     }
 
     /// Reads a key of the destination and the note about its last copy, at the same revision.
@@ -68,6 +122,7 @@ struct LateWriteSettling: Sendable {
             then: [
                 .put(PutRequest(target, state.value, lease: lease)),
                 .put(PutRequest(destination.state.late(key), Array("\(state.modRevision)".utf8))),
+                .deleteRange(DeleteRangeRequest(.key(destination.state.deleted + key))),
             ])
         // If an earlier attempt was applied, the next reading finds the same value.
         return try await destination.perform { (client) throws(EtcdError) in

@@ -14,7 +14,7 @@ public struct LateWrites: Sendable {
     public struct Report: Sendable, Hashable {
         /// All changes of the source up to this revision were handled.
         public var revision: Int64
-        /// How many writes were copied.
+        /// How many writes and deletions were copied.
         public var carried = 0
         /// The first keys of the source on which both clusters do not agree.
         public var conflicts: [[UInt8]] = []
@@ -26,12 +26,15 @@ public struct LateWrites: Sendable {
     static let (mostNamed, mostChecked) = (100, 2000)
     /// How long a run continues after the first late write, so that its result is soon known.
     private static let haste = Duration.seconds(1)
+    /// How long a run continues after the first deletion that it can copy, so that it sees a clean-up as a whole.
+    private static let deletionDelay: Duration = .seconds(3)
 
     let source: ReadOnlySource
     let destination: CopyDestination
     let selection: KeySelection
     private let frozen: Int64
     private let isCopy: Bool
+    private let mostDeletions: Int
 
     /// Creates the check of a source that takes writes after the cut-over.
     ///
@@ -42,17 +45,19 @@ public struct LateWrites: Sendable {
     ///   - selection: the migrated keys.
     ///   - frozen: the revision of the source at the cut-over.
     ///   - isCopy: whether a `CopyReplication` filled the destination; otherwise both clusters have the same revisions.
+    ///   - movedKeys: how many keys were moved, which limits the deletions that are copied.
     ///   - timeout: the time limit of one request.
     ///   - care: what may be asked of the source.
     public init(
         source: EtcdEndpoints, destination: EtcdEndpoints, name: String, selection: KeySelection, frozen: Int64,
-        isCopy: Bool, timeout: Duration = .seconds(15), care: MemberCare = MemberCare()
+        isCopy: Bool, movedKeys: Int64 = 0, timeout: Duration = .seconds(15), care: MemberCare = MemberCare()
     ) {
         self.source = ReadOnlySource(endpoints: source, timeout: timeout, care: care)
         self.destination = CopyDestination(endpoints: destination, state: CopyState(name), timeout: timeout)
         self.selection = selection
         self.frozen = frozen
         self.isCopy = isCopy
+        mostDeletions = LateWriteRule.mostDeletions(of: movedKeys)
     }
 
     /// Handles all changes of the source after a revision, and waits for more.
@@ -112,6 +117,9 @@ public struct LateWrites: Sendable {
     ) async throws {
         guard head > report.revision || span > .zero else { return }
         var end = ContinuousClock.now + span
+        // The deletions that can be copied, with their revisions.
+        var held: [[UInt8]: Int64] = [:]
+        var heldUntil: ContinuousClock.Instant?
         try await ChangeFeed.with(source.endpoints, after: report.revision, care: source.care) { watch in
             while report.revision < head || ContinuousClock.now < end {
                 let limit = report.revision < head ? source.timeout : end - .now
@@ -122,21 +130,43 @@ public struct LateWrites: Sendable {
                         .unavailable, ReadOnlySource.subject, "its watch sent nothing for \(limit)",
                         remedy: "the operation is retried")
                 }
-                var changes: [[UInt8]: KeyValue?] = [:]
+                var changes: LateChanges = LateChanges()
                 while true {
                     batch.forEachEvent { event in
                         let key = [UInt8](event.keyValue.key)
-                        guard selection.target(of: key) != nil else { return }
-                        changes[key] = .some(event.kind == .put ? KeyValue(event.keyValue) : nil)
+                        let isSelected: Bool = selection.target(of: key) != nil
+                        if event.kind == .delete {
+                            changes.delete(isSelected ? key : nil, at: event.keyValue.modRevision)
+                        } else if isSelected {
+                            changes.put(KeyValue(event.keyValue))
+                        }
                     }
-                    guard changes.count < 1000, let next = watch.nextIfHere() else { break }
+                    guard changes.states.count < 1000, let next = watch.nextIfHere() else { break }
                     batch = next
                 }
-                report.carried += try await settle(changes, settling)
+                report.carried += try await settle(changes, holding: &held, settling)
                 report.revision = max(report.revision, batch.revision)
-                if !changes.isEmpty { end = min(end, .now + Self.haste) }
+                if !held.isEmpty, heldUntil == nil { heldUntil = .now + min(span, Self.deletionDelay) }
+                if !changes.states.isEmpty { end = heldUntil ?? min(end, .now + Self.haste) }
             }
         }
+        report.carried += try await settling.settle(deletions: held, limit: mostDeletions)
+    }
+
+    /// Settles changes, except the deletions that can be copied, which are added to `held`; returns how many were copied.
+    private func settle(
+        _ changes: LateChanges, holding held: inout [[UInt8]: Int64], _ settling: LateWriteSettling
+    ) async throws -> Int {
+        held = held.filter { changes.states[$0.key] == nil }
+        let carried: Int = try await settle(changes.states.filter { changes.deletions[$0.key] == nil }, settling)
+        let admitted: [[UInt8]?] = try await LateWriteSettling.forEach(Array(changes.deletions)) { deletion in
+            try await settling.admits(deletionOf: deletion.key, at: deletion.value) ? deletion.key : nil
+        }
+        for case let key? in admitted { held[key] = changes.deletions[key] }
+        guard held.count > mostDeletions else { return carried }
+        // They are conflicts whatever follows, so they need no memory.
+        defer { held = [:] }
+        return carried + (try await settling.settle(deletions: held, limit: mostDeletions))
     }
 
     /// Finds late writes without the history, which the source has compacted.
