@@ -105,7 +105,7 @@ struct MigrationEnds: Sendable {
 
     /// The source.
     ///
-    /// - Throws: `MigrationFailure` if its record is missing, or if another cluster or no member answers.
+    /// - Throws: `MigrationFailure` if its record is missing, if it is stopped, or if another cluster or no member answers.
     func source(of migration: EtcdMigration) async throws -> MigrationEnd {
         let cluster = try await record(migration.spec.sourceRef.name, "spec.sourceRef", of: migration)
         // A cut-over would freeze it, and stop the migration that fills it.
@@ -187,7 +187,20 @@ struct MigrationEnds: Sendable {
                 .again
             )
         }
+        if let retirement = record.status.retirement, retirement.state == .stopped {
+            throw MigrationFailure(
+                MigrationFailure.clusterUnavailable,
+                "EtcdCluster \"\(name)\" is retired, and its members are stopped; \(retirement.successor) serves its "
+                    + "clients", .again)
+        }
         return record
+    }
+
+    /// How the controller gets the rights of root in a cluster that requires users.
+    static func loginRemedy(for cluster: EtcdCluster) -> String {
+        let hasCertificate: Bool = cluster.spec.provider == .imported && cluster.spec.tls != nil
+        return "store a user with the role root in a Secret, and name it in spec.auth.secretRef of the EtcdCluster"
+            + (hasCertificate && cluster.spec.auth == nil ? ", or such a user's certificate in spec.tls.secretRef" : "")
     }
 
     /// A cluster whose data `isRead` leaves out its doubted members.
@@ -201,8 +214,7 @@ struct MigrationEnds: Sendable {
         if serving.isEmpty, health.members.contains(where: { $0.linearizableRead.failure?.failureClass == .refused }) {
             throw MigrationFailure(
                 MigrationFailure.userMissing,
-                "EtcdCluster \"\(cluster.metadata.name)\" requires a user; store one with the role root in a Secret, "
-                    + "and name it in spec.auth.secretRef of the EtcdCluster",
+                "EtcdCluster \"\(cluster.metadata.name)\" requires a user; \(Self.loginRemedy(for: cluster))",
                 .again)
         }
         guard !serving.isEmpty else {

@@ -19,10 +19,11 @@ struct MigrationPreflight: MigrationJob {
     ///
     /// - Throws: `MigrationFailure`.
     func run() async throws -> MigrationResult {
+        try await requireNoRetirement()
         let source = try await work.source()
         try requireHealth(of: source, "the source")
         try requireNoAlarm(at: source)
-        if migration.spec.method != .v2ToV3 { try await requireFreeze(at: source) }
+        if migration.spec.method != .v2ToV3 { try await checkUsers(of: source) }
         if migration.spec.cutover.mode != .never,
             let failure = GatewayHandover.objection(migration, try await work.gateways.moving(with: migration))
         {
@@ -54,9 +55,9 @@ struct MigrationPreflight: MigrationJob {
         switch migration.spec.method {
         case .exact, .snapshot:
             try requireNew(record)
-            try await requireVersion(record.spec.version, from: source)
+            try await requireVersion(record.spec.version, from: source, in: record)
             try await requireRoom(source, in: record)
-            try requireQuota(record.appliedSpec.storage.quota, source)
+            try requireQuota(record.appliedSpec.storage.quota, source, in: record)
             warnOfLimits(await source.flags().args, record.spec.args, Self.changeFlags(of: record))
             return .fit(source: source.clusterID, destination: "")
         case .copy, .v2ToV3:
@@ -107,6 +108,53 @@ struct MigrationPreflight: MigrationJob {
         MigrationFailure(reason, text, course)
     }
 
+    /// The place of a setting of the destination; `spec.destination` has no effect once its record exists.
+    private static func setting(_ wish: String, or field: String, of record: EtcdCluster?) -> String {
+        record.map { "spec.\(field) of EtcdCluster \"\($0.metadata.name)\"" } ?? "spec.destination.\(wish)"
+    }
+
+    /// A retired cluster has old data, and stays frozen; only its own way back may use it.
+    func requireNoRetirement() async throws {
+        guard migration.spec.reverses == nil else { return }
+        for name in [migration.spec.sourceRef.name, migration.spec.destinationRef.name] {
+            guard let cluster = try await work.ends.find(name, of: migration),
+                let retirement = cluster.status.retirement
+            else { continue }
+            let owner: EtcdMigration? = try await work.ends.store.find(
+                EtcdMigration.self, named: retirement.migration, in: migration.metadata.namespace)
+            let release: String = Self.release(of: cluster, retirement, owner: owner)
+            let isSource: Bool = name == migration.spec.sourceRef.name
+            let remedy: String =
+                isSource
+                ? "create a migration from \(retirement.successor), or release \(name)"
+                : migration.spec.method.restoresDestination
+                    ? "method \(migration.spec.method.rawValue) needs a new cluster, so create a migration to another "
+                        + "name. To release \(name) for other uses"
+                    : "create a migration to another cluster, or release \(name)"
+            throw refusal(
+                "ClusterRetired",
+                retirement.state == .releasing
+                    ? "EtcdCluster \"\(name)\" is being released; the migration waits until its retirement has ended"
+                    : "EtcdCluster \"\(name)\" is retired, and \(retirement.successor) serves its clients; \(remedy): "
+                        + release)
+        }
+    }
+
+    /// The steps that end a retirement; `owner` is the stored migration with the name in it.
+    private static func release(
+        of cluster: EtcdCluster, _ retirement: ClusterRetirement, owner: EtcdMigration?
+    ) -> String {
+        let annotation: String = "\(ClusterRetirement.release)=\(retirement.successor)"
+        let annotate: String = cluster.metadata.command("annotate ec \(cluster.metadata.name) \(annotation)")
+            .description
+        guard let owner, owner.metadata.uid == retirement.migrationUID else { return "run \(annotate)" }
+        // Admission refuses Released beside spec.wayBack.
+        guard owner.status.phase == .completed, !owner.spec.wayBack else {
+            return "run \(owner.metadata.command("delete em \(owner.metadata.name)")), and then \(annotate)"
+        }
+        return "set spec.cutover.source of EtcdMigration \"\(owner.metadata.name)\" to Released"
+    }
+
     /// Requires that all voting members serve, and that none is known to hold other data.
     private func requireHealth(of end: MigrationEnd, _ which: String) throws(MigrationFailure) {
         let voters = end.health.members.filter { !$0.isLearner }
@@ -142,8 +190,8 @@ struct MigrationPreflight: MigrationJob {
                 + "\(end.cluster.metadata.command("describe ec \(name)")) and follow the remedy of the finding")
     }
 
-    /// If requests need a user, an alarm would weaken the permission checks.
-    private func requireFreeze(at source: MigrationEnd) async throws {
+    /// If requests need a user, the controller needs rights, and an alarm would weaken the permission checks.
+    private func checkUsers(of source: MigrationEnd) async throws {
         let isEnabled: Bool
         do {
             isEnabled = try await SourceFreeze(source.endpoints).hasAuthentication()
@@ -153,16 +201,65 @@ struct MigrationPreflight: MigrationJob {
                 "the controller cannot find out whether the source requires users: \(error)")
         }
         guard isEnabled else { return }
-        guard source.cluster.spec.auth != nil else {
-            throw refusal(
-                MigrationFailure.userMissing,
-                "the source requires a user; store one with the role root in a Secret, and name it in "
-                    + "spec.auth.secretRef of EtcdCluster \"\(source.cluster.metadata.name)\"")
+        try await requireRights(at: source)
+        if migration.spec.method.restoresDestination, source.cluster.spec.auth == nil {
+            try requireLogin(at: try await work.ends.destinationRecord(of: migration))
         }
         guard migration.spec.cutover.freeze != .alarm || migration.spec.cutover.mode == .never else {
-            throw refusal(
-                "FreezeUnsafe", "\(SourceFreeze.unsafeWithUsers.cause); \(SourceFreeze.unsafeWithUsers.remedy)")
+            let (cause, remedy) = SourceFreeze.unsafeWithUsers(movesGateways: migration.spec.movesGateways)
+            throw refusal("FreezeUnsafe", "\(cause); \(remedy)")
         }
+    }
+
+    /// Asks etcd whether the controller may do what the method needs, be its login a password or a certificate.
+    func requireRights(at source: MigrationEnd) async throws {
+        let needsRoot: Bool = migration.spec.method.restoresDestination
+        let isAllowed: Bool = try await source.endpoints.perform { (client) async throws(EtcdError) in
+            do throws(EtcdError) {
+                if needsRoot {
+                    // Like a snapshot, the list of users is only for the role root.
+                    _ = try await client.users()
+                } else {
+                    // etcd checks the permission before the revision, and then reads no key.
+                    _ = try await client.range(RangeRequest(.all, content: .countOnly, revision: .max))
+                }
+                return true
+            } catch {
+                switch error.code {
+                case .futureRevision: return true
+                case .unauthenticated, .permissionDenied, .authPrecondition: return false
+                default: throw error
+                }
+            }
+        }
+        guard !isAllowed else { return }
+        throw refusal(
+            MigrationFailure.userMissing,
+            "method \(migration.spec.method.rawValue) needs a user of EtcdCluster \"\(source.cluster.metadata.name)\" "
+                + "that \(needsRoot ? "has the role root" : "may read all keys"); "
+                + MigrationEnds.loginRemedy(for: source.cluster))
+    }
+
+    /// Requires that the controller can log in at a destination that gets the users of a source without a password.
+    ///
+    /// It does so with a certificate (`CertificateStep.clients`), which needs TLS.
+    func requireLogin(at record: EtcdCluster?) throws(MigrationFailure) {
+        let wish: MigrationDestination = migration.spec.destination ?? MigrationDestination()
+        let remedy: String
+        if let record {
+            let inherits: Bool = record.spec.restore.map { $0.inherit == true && !$0.without.contains("tls") } ?? true
+            guard record.spec.auth == nil, record.spec.tls == nil, !inherits else { return }
+            remedy = "set spec.tls or spec.auth.secretRef of EtcdCluster \"\(record.metadata.name)\""
+        } else {
+            guard wish.authSecretRef == nil, wish.without.contains("tls") else { return }
+            remedy =
+                "remove tls from spec.destination.without, or name a Secret with the password of a user that has the "
+                + "role root in spec.destination.authSecretRef"
+        }
+        throw refusal(
+            MigrationFailure.userMissing,
+            "the destination gets the users of the source, and the controller logs in with a certificate, which needs "
+                + "TLS; \(remedy)")
     }
 
     private func requireNew(_ record: EtcdCluster) throws(MigrationFailure) {
@@ -196,7 +293,10 @@ struct MigrationPreflight: MigrationJob {
     }
 
     /// A member with an older minor version cannot read the data of a newer one, and some versions lose leases.
-    private func requireVersion(_ wanted: String?, from source: MigrationEnd) async throws {
+    private func requireVersion(
+        _ wanted: String?, from source: MigrationEnd, in record: EtcdCluster? = nil
+    ) async throws {
+        let field: String = Self.setting("version", or: "version", of: record)
         let versions = source.samples.compactMap { EtcdVersion($0.version) }
         guard let newest = versions.max() else {
             throw refusal("VersionUnknown", "no member of the source reported its version")
@@ -205,7 +305,7 @@ struct MigrationPreflight: MigrationJob {
         guard migration.spec.method == .copy || (version.major, version.minor) >= (newest.major, newest.minor) else {
             throw refusal(
                 "VersionTooOld",
-                "the source runs etcd \(newest), whose data etcd \(version) cannot read; set spec.destination.version "
+                "the source runs etcd \(newest), whose data etcd \(version) cannot read; set \(field) "
                     + "to \(newest.major).\(newest.minor) or newer, or create a migration with method Copy")
         }
         // The Pods of a pool do not exist yet; the destination shows a version that they lack.
@@ -226,7 +326,7 @@ struct MigrationPreflight: MigrationJob {
             throw refusal(
                 "LeasesAtRisk",
                 "\(negative.counted("lease of the source has", "leases of the source have")) a negative ID, which etcd \(version) loses at a restart; set "
-                    + "spec.destination.version to 3.4.20, 3.5.3 or newer")
+                    + "\(field) to \(version.minor < 5 ? "3.4.20" : "3.5.3") or newer")
         }
     }
 
@@ -256,7 +356,9 @@ struct MigrationPreflight: MigrationJob {
     }
 
     /// A destination at its quota rejects writes and never reaches the source's revision.
-    private func requireQuota(_ quota: ByteCount?, _ source: MigrationEnd) throws(MigrationFailure) {
+    private func requireQuota(
+        _ quota: ByteCount?, _ source: MigrationEnd, in record: EtcdCluster? = nil
+    ) throws(MigrationFailure) {
         // etcd's own default, 2 GiB (`DefaultQuotaBytes`).
         let quota = quota?.bytes ?? 2 << 30
         let size = source.health.members.compactMap { $0.status.answer?.answer.dbSize }.max() ?? 0
@@ -264,7 +366,7 @@ struct MigrationPreflight: MigrationJob {
             throw refusal(
                 "QuotaTooSmall",
                 "the source's database has \(ByteCount(size).rounded), but the quota of the destination is "
-                    + "\(ByteCount(quota).rounded); increase spec.destination.quota")
+                    + "\(ByteCount(quota).rounded); increase \(Self.setting("quota", or: "storage.quota", of: record))")
         }
     }
 

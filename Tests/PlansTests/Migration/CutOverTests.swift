@@ -304,8 +304,8 @@ struct CutOverTests {
         "Leases are renewed before the pause if an expiry would harm, but only a way back that follows does so for ever",
         arguments: [
             (.exact, false, 2, true), (.exact, false, 3, false), (.exact, true, 3, true), (.copy, false, 0, false),
-        ] as [(MigrationMethod, Bool, Int, Bool)])
-    func renewal(method: MigrationMethod, wayBack: Bool, failures: Int, renews: Bool) {
+        ] as [(MigrationMethod, Bool, Int64, Bool)])
+    func renewal(method: MigrationMethod, wayBack: Bool, failures: Int64, renews: Bool) {
         var migration = Attempt(method).migration
         migration.spec.wayBack = wayBack
         migration.status.cutoverFailures = failures

@@ -77,7 +77,9 @@ struct MigrationWork: Sendable {
     func source() async throws -> MigrationEnd { try await ends.source(of: migration) }
     func destination() async throws -> MigrationEnd { try await ends.destination(of: migration) }
     func revision(of end: MigrationEnd) async throws -> Int64 { try await ends.revision(of: end, in: migration) }
-    func freeze(of source: MigrationEnd) -> SourceFreeze { SourceFreeze(source.endpoints, tag: migration.freezeTag) }
+    func freeze(of source: MigrationEnd) -> SourceFreeze {
+        SourceFreeze(source.endpoints, tag: migration.freezeTag, movesGateways: migration.spec.movesGateways)
+    }
 
     /// The record of this name as it is stored now.
     func storedMigration() async throws -> EtcdMigration? {

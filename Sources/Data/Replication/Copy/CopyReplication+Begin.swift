@@ -38,7 +38,7 @@ extension CopyReplication {
             throw ReplicationError(
                 .diverged, CopyDestination.subject,
                 "the copy named \(destination.state.name) was started with another selection or conflict policy",
-                remedy: "use the original selection and policy, or create another migration")
+                remedy: "create another migration")
         }
         var checkpoint = found
         checkpoint.session = CopyCheckpoint.newSession()
@@ -82,6 +82,6 @@ extension CopyReplication {
         throw ReplicationError(
             .conflict, CopyDestination.subject,
             "it holds \(count) \(count == 1 ? "key" : "keys") in the copied key ranges, the first is \(first.keyText)",
-            remedy: "delete these keys, or set the conflict policy to Overwrite or Keep")
+            remedy: "delete these keys, or create the migration again with --conflict-policy Overwrite or Keep")
     }
 }

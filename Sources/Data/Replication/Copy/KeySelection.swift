@@ -114,7 +114,7 @@ public struct KeySelection: Sendable, Hashable, CustomStringConvertible {
         guard !narrowed.isEmpty else {
             throw ReplicationError(
                 .unsupported, "the selection of keys", "no selected key starts with \(Self.text(prefix))",
-                remedy: "set spec.verification.kubernetesPrefix to a selected prefix")
+                remedy: "create the migration again with a selected prefix in spec.verification.kubernetesPrefix")
         }
         return try KeySelection(narrowed)
     }
@@ -147,6 +147,8 @@ public struct KeySelection: Sendable, Hashable, CustomStringConvertible {
     private static func text(_ bytes: [UInt8]) -> String { String(decoding: bytes, as: UTF8.self) }
 
     private static func refusal(_ detail: String) -> ReplicationError {
-        ReplicationError(.unsupported, "the selection of keys", detail, remedy: "use prefixes that do not overlap")
+        ReplicationError(
+            .unsupported, "the selection of keys", detail,
+            remedy: "create the migration again with prefixes that do not overlap")
     }
 }

@@ -46,18 +46,19 @@ public struct EtcdV2Mapping: Sendable, Hashable {
             let name = String(decoding: rule.prefix, as: UTF8.self)
             guard !rule.prefix.starts(with: CopyState.reserved) else {
                 throw Self.invalid(
-                    "the prefix \"\(name)\" is reserved for the state of migrations", remedy: "use another prefix")
+                    "the prefix \"\(name)\" is reserved for the state of migrations",
+                    remedy: "create the migration again with another prefix")
             }
             for other in rules.dropFirst(index + 1) {
                 guard !rule.source.contains(other.source), !other.source.contains(rule.source) else {
                     throw Self.invalid(
                         "the directories \(rule.source) and \(other.source) overlap",
-                        remedy: "list only directories that do not contain each other")
+                        remedy: "create the migration again with directories that do not contain each other")
                 }
                 guard !rule.prefix.starts(with: other.prefix), !other.prefix.starts(with: rule.prefix) else {
                     throw Self.invalid(
                         "the prefixes \"\(name)\" and \"\(String(decoding: other.prefix, as: UTF8.self))\" overlap",
-                        remedy: "use a separate prefix for each directory")
+                        remedy: "create the migration again with a separate prefix for each directory")
                 }
             }
         }

@@ -25,7 +25,7 @@ extension EtcdV2Session {
             guard node.isDirectory else {
                 throw ReplicationError(
                     .unsupported, "the v2 store", "\(path) is a key, not a directory",
-                    remedy: "use a directory in the mapping")
+                    remedy: "create the migration again with a directory in spec.selection")
             }
             leases.note(path, isDirectory: true, ends: node.expiration)
         }

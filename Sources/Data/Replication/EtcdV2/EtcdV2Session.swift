@@ -42,7 +42,7 @@ final class EtcdV2Session {
         guard options.conflictPolicy != .keep else {
             throw ReplicationError(
                 .unsupported, "a migration from the v2 store", "the conflict policy Keep is not supported",
-                remedy: "set the conflict policy to Refuse or Overwrite")
+                remedy: "create the migration again with --conflict-policy Refuse or Overwrite")
         }
         let sourceID = try await replication.source.index(isQuorum: true).clusterID
         self.sourceID = sourceID
@@ -102,13 +102,13 @@ final class EtcdV2Session {
                 .diverged, EtcdV2Destination.subject,
                 "the migration named \(replication.name) was started with the cluster "
                     + "\(found.sourceID), but the source is \(sourceID)",
-                remedy: "use another name, or the original source")
+                remedy: "use the endpoints of the original source, or create another migration")
         }
         guard found.mapping == replication.mapping.digest else {
             throw ReplicationError(
                 .conflict, EtcdV2Destination.subject,
                 "the migration named \(replication.name) was started with another mapping",
-                remedy: "use another name, or the original mapping")
+                remedy: "create another migration")
         }
     }
 
@@ -124,7 +124,9 @@ final class EtcdV2Session {
                 .conflict, EtcdV2Destination.subject,
                 "it holds \(found.count) \(found.count == 1 ? "key" : "keys") in the mapped prefixes, the first "
                     + "is \(first.keyText)",
-                remedy: "use another prefix, or set the conflict policy to Overwrite")
+                remedy:
+                    "delete these keys, or create the migration again with another prefix or --conflict-policy Overwrite"
+            )
         }
     }
 

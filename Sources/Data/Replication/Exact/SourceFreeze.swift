@@ -14,25 +14,34 @@ public import Model
 /// freeze without a migration record stays, because another Lodestone may need it.
 public struct SourceFreeze: Sendable {
     /// Why a source that requires users is not frozen, and what to do instead.
-    package static let unsafeWithUsers: (cause: String, remedy: String) = (
-        "the source requires users, and etcd skips some permission checks while an alarm is active",
-        "if all clients use a gateway, set spec.cutover.freeze to Gateway; otherwise set spec.cutover.freeze to None, "
-            + "and stop all writers yourself before the cut-over, which begins at once if it is approved"
-    )
+    ///
+    /// Gateways can freeze it only if they move with the keys.
+    package static func unsafeWithUsers(movesGateways: Bool) -> (cause: String, remedy: String) {
+        let gateway: String =
+            movesGateways ? "if all clients use a gateway, set spec.cutover.freeze to Gateway; otherwise " : ""
+        return (
+            "the source requires users, and etcd skips some permission checks while an alarm is active",
+            "\(gateway)set spec.cutover.freeze to None, and stop all writers of the moved keys yourself before the "
+                + "cut-over, which begins at once if it is approved"
+        )
+    }
 
     /// The default tag, for a freeze without a specific owner: the letters `lodest` and two bytes.
     public static let commonTag: MemberID = RaisedAlarm.commonFreezeTag
 
     private let source: EtcdEndpoints
     private let alarm: EtcdAlarm
+    private let movesGateways: Bool
 
     /// Creates the freeze of a source, without activating it.
     ///
     /// - Parameters:
     ///   - source: the members of the source.
     ///   - tag: the member ID of the alarm, which identifies the owner of the freeze. No member may have this ID.
-    public init(_ source: EtcdEndpoints, tag: MemberID = commonTag) {
+    ///   - movesGateways: whether a refusal may advise a freeze by gateways.
+    public init(_ source: EtcdEndpoints, tag: MemberID = commonTag, movesGateways: Bool = false) {
         self.source = source
+        self.movesGateways = movesGateways
         alarm = EtcdAlarm(memberID: tag, kind: .corrupt)
     }
 
@@ -56,9 +65,8 @@ public struct SourceFreeze: Sendable {
     @discardableResult
     public func activate(insteadOf former: MemberID? = nil) async throws -> ContinuousClock.Instant {
         guard try await !hasAuthentication() else {
-            throw ReplicationError(
-                .unsupported, ClusterHead.name(source),
-                Self.unsafeWithUsers.cause, remedy: Self.unsafeWithUsers.remedy)
+            let (cause, remedy) = Self.unsafeWithUsers(movesGateways: movesGateways)
+            throw ReplicationError(.unsupported, ClusterHead.name(source), cause, remedy: remedy)
         }
         let raised = try await ask { (client) throws(EtcdError) in try await client.alarms() }
         let replaced = raised.filter { $0.kind == .corrupt && $0.memberID == former && $0 != alarm }
@@ -67,7 +75,7 @@ public struct SourceFreeze: Sendable {
         guard !others.contains(where: { $0.kind == .corrupt && RaisedAlarm.isFreezeTag($0.memberID) }) else {
             throw ReplicationError(
                 .unsupported, ClusterHead.name(source), "another migration has frozen it",
-                remedy: "roll back or delete the other migration first")
+                remedy: "wait for the end of its cut-over; if it has moved all clients, migrate their new cluster")
         }
         guard others.isEmpty else {
             throw ReplicationError(
