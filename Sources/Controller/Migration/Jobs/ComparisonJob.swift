@@ -70,7 +70,7 @@ struct ComparisonJob: MigrationJob {
             let evidence =
                 revision == nil
                 ? try await exact.proveKeyspace(at: reached) : try await exact.prove(at: reached)
-            proof = MigrationProof(evidence)
+            proof = MigrationProof(evidence, of: migration)
         }
         proof.time = clock.now
         proof.duration = (clock.instant - start).wholeMilliseconds

@@ -63,7 +63,7 @@ struct CutOverCheck {
                 throw MigrationFailure("UsersChanged", "users or roles changed during the cut-over", .again)
             }
             evidence.differences += differences
-            proof = MigrationProof(evidence)
+            proof = MigrationProof(evidence, of: work.migration)
         case .keys(let verification, let objects):
             proof = MigrationProof(try await verification.compareChanges(at: revision, until: deadline))
             // Objects whose bytes differ may differ in ways that are not accepted.

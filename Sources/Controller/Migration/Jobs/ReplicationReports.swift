@@ -83,7 +83,7 @@ extension MigrationProof {
     private static let listed = 100
 
     /// The result of an exact comparison.
-    init(_ evidence: ExactEvidence) {
+    init(_ evidence: ExactEvidence, of migration: EtcdMigration) {
         self.init()
         verdict = evidence.isEqual ? .equal : evidence.differences.isEmpty ? .unknown : .different
         revision = evidence.revision
@@ -100,11 +100,17 @@ extension MigrationProof {
             verdict = .unknown
         }
         let base = evidence.hashRevision ?? evidence.revision
+        // Only one member of a standby's source is compared each time.
+        let single: String = migration.spec.cutover.mode == .never ? "one member" : "the member"
+        let source: String = evidence.source.count == 1 ? single : "the \(evidence.source.count) members"
+        let destination: String =
+            evidence.destination.count == 1 ? "the member" : "the \(evidence.destination.count) members"
         message =
             switch verdict {
             case .equal:
-                "\(evidence.source.count) and \(evidence.destination.count) members have "
-                    + "\(hashKV.map { "the HashKV \($0)" } ?? "no keys") at revision \(base)"
+                "\(source) of \(migration.spec.sourceRef.name) and \(destination) of "
+                    + "\(migration.spec.destinationRef.name) have \(hashKV == nil ? "no keys" : "the same hash") "
+                    + "at revision \(base)"
                     + (base < evidence.revision ? ", and the same changes up to revision \(evidence.revision)" : "")
             case .different, .unknown:
                 "\(differenceCount.counted("difference")) at revision \(evidence.revision): "

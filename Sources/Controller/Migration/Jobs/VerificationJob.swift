@@ -74,7 +74,7 @@ struct VerificationJob: MigrationJob {
         let verification = ExactVerification(
             source: source.endpoints, destination: destination.endpoints, leases: work.board.leases(of: migration))
         return try await verification.run(after: earlier, options: work.proofOptions(source, destination)) { bulk in
-            var proof = MigrationProof(bulk)
+            var proof = MigrationProof(bulk, of: migration)
             proof.time = clock.now
             guard MigrationPlan.allows(proof, migration.spec) else { return .proof(proof) }
             try await work.users().settle(until: clock.instant + .seconds(3600))
