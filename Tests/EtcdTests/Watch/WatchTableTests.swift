@@ -64,6 +64,17 @@ struct WatchTableTests {
         #expect(table.beat().isEmpty)
     }
 
+    @Test("Watches can continue without fragments")
+    func wholeMessages() {
+        var table = connected()
+        table.disconnect()
+        table.asksForFragments = false
+        let request = table.connect(hasOrderedProgress: false, doubtsToken: false).first
+        #expect(
+            request == WatchRequest.create(.prefix("a"), number: 3, revision: 5, WatchOptions(), inFragments: false))
+        #expect(request != WatchRequest.create(.prefix("a"), number: 3, revision: 5, WatchOptions()))
+    }
+
     @Test("After a broken stream every watch gets a new number and starts after its last delivered revision")
     func resumption() throws {
         var table = connected()

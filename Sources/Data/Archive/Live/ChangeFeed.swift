@@ -271,6 +271,7 @@ public final class ChangeFeed: Sendable {
     /// Reads a watch until it fails, is too far behind, or has filled the backlog.
     private func watch(after revision: Int64, into backlog: ChangeBacklog) async {
         var options: WatchStream.Options = options
+        options.avoidsFragmentsAfterSilence = true
         options.mayConnect = { (member) async throws(EtcdError) in try await self.mayWatch(member) }
         do {
             try await members.withWatchStream(options: options) { stream in

@@ -1,7 +1,9 @@
 /// The encoded messages that a client sends on a watch stream.
 enum WatchRequest {
     /// Creates a watch with a number that the client chose.
-    static func create(_ range: KeyRange, number: Int64, revision: Int64, _ options: WatchOptions) -> [UInt8] {
+    static func create(
+        _ range: KeyRange, number: Int64, revision: Int64, _ options: WatchOptions, inFragments: Bool = true
+    ) -> [UInt8] {
         var writer = ProtobufWriter()
         writer.message(1) { create in
             create.bytes(1, range.start)
@@ -15,7 +17,7 @@ enum WatchRequest {
             create.bool(6, options.includesPrevious)
             create.int64(7, number)
             // Without this option, one message can have 100 MiB or more when a watch catches up.
-            create.bool(8, true)
+            create.bool(8, inFragments)
         }
         return writer.bytes
     }

@@ -16,6 +16,11 @@ public final class WatchStream: Sendable {
         public var bufferByteCount = 4 << 20
         /// The longest pause between two attempts to connect.
         public var maximumPause: Duration = .seconds(5)
+        /// Whether the connection after a silent one asks for whole messages; the reader must limit how far it is behind.
+        ///
+        /// The time for a fragment grows with the square of its events (`sendFragments`), and the member answers nothing
+        /// meanwhile. The deletion of 150,000 short keys would never arrive.
+        package var avoidsFragmentsAfterSilence: Bool = false
         /// Is asked before each connection to a member; with the answer false, all watches end as `cancelled`.
         package var mayConnect: (@Sendable (EtcdClient) async throws(EtcdError) -> Bool)?
 
@@ -108,6 +113,9 @@ public final class WatchStream: Sendable {
                 continue
             }
             disconnect(connection.failure)
+            if options.avoidsFragmentsAfterSilence, connection.brought {
+                state.withLock { $0.table.asksForFragments = connection.failure.code != .timeout }
+            }
             // A member forgets its tokens when it restarts, so the same member is tried again with a new token.
             let renewsToken = connection.failure.code == .unauthenticated && connection.doubtsToken
             refused = renewsToken ? connection.token : nil

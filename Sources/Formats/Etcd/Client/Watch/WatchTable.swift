@@ -42,6 +42,9 @@ struct WatchTable: Sendable {
     /// Whether the server may reject a watch because it has forgotten the token.
     private var doubtsToken = false
 
+    /// Whether new watches let the server split large messages.
+    var asksForFragments: Bool = true
+
     var count: Int { entries.count }
 
     /// Whether the server confirmed a watch on the current connection.
@@ -200,7 +203,8 @@ struct WatchTable: Sendable {
         keys[number] = key
         unanswered.append(number)
         return WatchRequest.create(
-            entry.range, number: number, revision: entry.assembler?.nextRevision ?? 0, entry.options)
+            entry.range, number: number, revision: entry.assembler?.nextRevision ?? 0, entry.options,
+            inFragments: asksForFragments)
     }
 
     private mutating func cancel(_ key: Int) -> [UInt8]? {
