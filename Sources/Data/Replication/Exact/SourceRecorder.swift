@@ -38,6 +38,11 @@ public struct SourceRecorder: Sendable {
         public init() {}
     }
 
+    /// How many bytes are recorded between two checks of the free disk space.
+    private static let bytesPerCheck: Int = 256 << 10
+    /// The largest batch whose memory is kept for the next one.
+    private static let keptBytes: Int = 4 << 20
+
     private let source: EtcdEndpoints
     private let spool: RevisionSpool
     private let options: Options
@@ -132,6 +137,7 @@ public struct SourceRecorder: Sendable {
         _ watch: ChangeFeed, _ history: SourceHistory, _ update: @Sendable ((inout Progress) -> Void) -> Void
     ) async throws {
         var encoder = SpoolFrame.Encoder()
+        var unchecked: Int = Self.bytesPerCheck
         while true {
             let batch = try await watch.next()
             if batch.header.clusterID != 0 { try check(batch.header.clusterID) }
@@ -156,7 +162,13 @@ public struct SourceRecorder: Sendable {
                 encoder.add(event.kind, event.keyValue)
             }
             encoder.end()
+            unchecked += encoder.bytes.count
+            if unchecked >= Self.bytesPerCheck {
+                try SpoolFile.requireRoom(for: encoder.bytes.count, in: spool.directory)
+                unchecked = 0
+            }
             try spool.append(encoder.bytes, first: first, last: current)
+            if encoder.bytes.count > Self.keptBytes { encoder = SpoolFrame.Encoder() }
             history.note(newest, at: current)
             update { $0.sourceRevision = max($0.sourceRevision, batch.header.revision) }
         }

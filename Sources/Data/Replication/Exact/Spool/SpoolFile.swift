@@ -27,6 +27,20 @@ enum SpoolFile {
         }
     }
 
+    /// How many bytes of a disk stay free for the store and the members that share it.
+    static func reserve(ofDisk size: Int) -> Int { min(size / 20, 1 << 30) }
+
+    /// Fails if so many more bytes would use the reserve; a disk that shows no figures fails at the write.
+    static func requireRoom(for byteCount: Int, in directory: String) throws(ReplicationError) {
+        var figures: statvfs = statvfs()
+        guard statvfs(directory, &figures) == 0, figures.f_blocks > 0 else { return }
+        let kept: Int = reserve(ofDisk: Int(clamping: figures.f_blocks &* figures.f_frsize))
+        guard Int(clamping: figures.f_bavail &* figures.f_frsize) - byteCount < kept else { return }
+        throw ReplicationError(
+            .spool, directory, "its disk is full, except for \(kept >> 20) MiB that stay free for other files",
+            remedy: "free some space on that disk")
+    }
+
     static func size(of descriptor: Int32) -> Int { Int(max(lseek(descriptor, 0, SEEK_END), 0)) }
 
     /// The names in a directory that end with `suffix`, sorted.
