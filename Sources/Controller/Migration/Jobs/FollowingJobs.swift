@@ -40,7 +40,7 @@ struct FollowingJob: MigrationJob {
     let work: MigrationWork
     let events: EventRecorder
 
-    /// How long a full standby waits for its source to compact, before it removes its own old revisions.
+    /// How long a full standby or old source waits for its source to compact, before it removes its old revisions.
     private static let patience: Duration = .seconds(20)
 
     func run() async throws -> MigrationResult {
@@ -126,9 +126,10 @@ struct FollowingJob: MigrationJob {
         var options = ExactReplication.Options()
         options.care = work.care(of: source)
         options.claims = work.claims
-        // After a cut-over, clients continue their watches in the history of the destination.
-        options.space = ExactReplication.Space(
-            patience: migration.spec.cutover.mode == .never ? Self.patience : nil)
+        // After a cut-over, clients continue their watches in the history of the destination. But an old source cannot
+        // be refilled, and a rollback needs the writes more than that history.
+        let mayLoseHistory: Bool = migration.spec.cutover.mode == .never || migration.spec.reverses != nil
+        options.space = ExactReplication.Space(patience: mayLoseHistory ? Self.patience : nil)
         let replication = ExactReplication(
             source: source.endpoints, destination: roomy, spool: try await work.spool(), options: options)
         try await withThrowingTaskGroup(of: Void.self) { group in
