@@ -31,20 +31,16 @@ struct TransactionSafetyTests {
         (0..<Int.random(in: 1...3, using: &random)).map { _ in [0, 97, 98, 255].randomElement(using: &random) ?? 0 }
     }
 
-    @Test("A replayed revision deletes single keys, or one range and nothing else", arguments: [false, true])
-    func replay(deletesRange: Bool) {
+    @Test("A replayed revision deletes single keys")
+    func replay() {
         var random = TestSeed.generator()
         for _ in 0..<2000 {
-            let isMass = Bool.random(using: &random)
-            var keys = (0..<Int.random(in: 1...40, using: &random)).map { _ in Self.key(&random) }
-            if isMass { keys = Set(keys).sorted { $0.lexicographicallyPrecedes($1) } }
-            let events = keys.map { key in
+            let events = (0..<Int.random(in: 1...40, using: &random)).map { _ in
                 WatchEvent(
-                    kind: isMass || Bool.random(using: &random) ? .delete : .put,
-                    keyValue: KeyValue(key: key, modRevision: 9))
+                    kind: Bool.random(using: &random) ? .delete : .put,
+                    keyValue: KeyValue(key: Self.key(&random), modRevision: 9))
             }
-            let transaction = RevisionTransaction.make(
-                RevisionChanges(revision: 9, events: events), if: [], deletesRange: deletesRange, width: 4)
+            let transaction = RevisionTransaction.make(RevisionChanges(revision: 9, events: events), if: [], limit: 16)
             #expect(Self.isSafe(transaction), "\(events)")
         }
     }

@@ -26,22 +26,27 @@ struct RevisionTransactionTests {
 
     /// Whether etcd 3.4 to 3.6 would accept the transaction.
     ///
-    /// Each level has a limited number of operations, and nested and plain operations are not mixed.
-    private static func isAcceptable(_ operations: [Transaction.Operation], width: Int) -> Bool {
+    /// The levels share a limit of operations, and nested and plain operations are not mixed.
+    private static func isAcceptable(_ operations: [Transaction.Operation], limit: Int) -> Bool {
         let inner = operations.compactMap { operation in
             if case .transaction(let inner) = operation { inner } else { nil }
         }
-        return operations.count <= width && (inner.isEmpty || inner.count == operations.count)
-            && inner.allSatisfy { isAcceptable($0.success, width: width) }
+        return operations.count <= limit && (inner.isEmpty || inner.count == operations.count)
+            && inner.allSatisfy { isAcceptable($0.success, limit: limit - operations.count) }
     }
 
-    @Test("Any number of changes is divided into levels, in order", arguments: [1, 2, 4, 5, 16, 17, 64, 65, 300])
-    func levels(count: Int) {
+    @Test(
+        "Changes are divided into levels, in order, up to the most that a limit permits",
+        arguments: [
+            (1, 8, true), (8, 8, true), (9, 8, true), (16, 8, true), (18, 8, true), (19, 8, false), (65, 16, true),
+            (324, 16, true), (325, 16, false), (4097, 128, true),
+        ])
+    func levels(count: Int, limit: Int, fits: Bool) {
         let events = (0..<count).map { $0 % 3 == 0 ? Self.delete("k\($0)") : Self.put("k\($0)") }
         let transaction = RevisionTransaction.make(
-            RevisionChanges(revision: 9, events: events), if: [.exists([1])], width: 4)
+            RevisionChanges(revision: 9, events: events), if: [.exists([1])], limit: limit)
         #expect(transaction.conditions.count == 1)
-        #expect(Self.isAcceptable(transaction.success, width: 4))
+        #expect(Self.isAcceptable(transaction.success, limit: limit) == fits)
         #expect(
             Self.changes(transaction.success) == (0..<count).map { $0 % 3 == 0 ? "-k\($0)" : "+k\($0)" })
     }
@@ -66,8 +71,6 @@ struct RevisionTransactionTests {
     func range() {
         let ordered = RevisionChanges(revision: 9, events: ["a", "b", "ba"].map(Self.delete))
         #expect(RevisionTransaction.deletedRange(ordered) == .range([97], before: [98, 97, 0]))
-        let transaction = RevisionTransaction.make(ordered, if: [], deletesRange: true)
-        #expect(transaction.success.count == 1)
         for events in [
             ["b", "a"].map(Self.delete), [Self.delete("a"), Self.put("b")], [Self.delete("a")],
             ["a", "a"].map(Self.delete),

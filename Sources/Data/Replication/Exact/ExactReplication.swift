@@ -16,7 +16,7 @@ public struct ExactReplication: Sendable {
     public struct Options: Sendable {
         /// The maximum number of pending transactions, from 1 to 256.
         public var window = 128
-        /// The minimum number of deleted keys for which one range deletion is tried.
+        /// The minimum number of deleted keys for which one range deletion, or the end of a lease, is tried first.
         ///
         /// The revision must not contain other changes.
         public var massDeletion = 1000
@@ -91,7 +91,8 @@ public struct ExactReplication: Sendable {
     ///   - leases: is connected to this replication while it runs.
     ///   - report: receives changes of the progress, at most once in `reportInterval`.
     /// - Throws: `ReplicationError` with `diverged` if the content of the destination is unexpected, which is
-    ///   permanent: refill the destination. Also the errors of `SourceRecorder.run`; `CancellationError`.
+    ///   permanent: refill the destination. With `unrepeatable` if a revision exceeds the limits of the destination.
+    ///   Also the errors of `SourceRecorder.run`; `CancellationError`.
     public func run(
         recordsElsewhere: Bool = false, leases: LeaseSynchronizer? = nil,
         report: @escaping @Sendable (ReplicationProgress) -> Void = { _ in }
@@ -225,8 +226,14 @@ public struct ExactReplication: Sendable {
     private func record(_ recorder: SourceRecorder, _ board: ReplayBoard) async throws {
         while true {
             do {
+                let before: Int64 = spool.last
                 try await recorder.run { progress in
-                    board.change { ($0.recorder, $0.recordingFailure) = (progress, nil) }
+                    board.change { state in
+                        state.recorder = progress
+                        // Each attempt reports before it writes, and may then fail as the last one did.
+                        let isWorking: Bool = progress.spooled > before || progress.spooled >= progress.sourceRevision
+                        if isWorking { state.recordingFailure = nil }
+                    }
                 }
             } catch let error as ReplicationError {
                 guard error.isRetryable else { throw error }
@@ -256,6 +263,7 @@ public struct ExactReplication: Sendable {
         var meter = RateMeter()
         /// Since when the destination has been behind without any progress, in nanoseconds since 1970.
         var stuckSince: Int64?
+        var isFollowing: Bool = false
         while true {
             let state = board.now
             var progress = ReplicationProgress()
@@ -269,7 +277,11 @@ public struct ExactReplication: Sendable {
             progress.isFull = state.isFull
             progress.failure = state.isFull ? Self.fullText : state.failure ?? silence
             progress.ratePerSecond = meter.rate(at: state.applied)
-            if progress.sourceRevision > 0, state.applied > 0 {
+            // A new attempt that is about to fail as the last one did must not look like a recovery.
+            let hasOutcome: Bool = state.hasAdvanced || state.applied >= progress.spooled || progress.failure != nil
+            isFollowing = isFollowing || state.applied > 0 && hasOutcome
+            if !isFollowing { progress.applied = 0 }
+            if progress.sourceRevision > 0, isFollowing {
                 let now = Timestamp.now.nanosecondsSinceEpoch
                 if progress.revisionsBehind == 0 || progress.applied != last.applied { stuckSince = nil }
                 stuckSince = progress.revisionsBehind == 0 ? nil : stuckSince ?? now

@@ -1,5 +1,7 @@
 public struct ReplicationProgress: Sendable, Hashable {
     /// The destination has every revision of the source up to this one.
+    ///
+    /// It is 0 until the destination has taken a revision, lacks none that is recorded, or `failure` says why not.
     public var applied: Int64 = 0
     /// The last revision that is recorded on the local disk.
     public var spooled: Int64 = 0

@@ -143,28 +143,15 @@ extension ExactReplay {
         }
         let changes = try repeatable(recorded)
         try await leases.grant(leases.missing(for: changes))
-        let transaction = try await transaction(of: changes, if: [])
-        lastSent = max(lastSent, changes.revision)
-        let answer: TransactionResponse
-        do throws(EtcdError) {
-            answer = try await destination.preferred.commit(transaction, timeout: options.silence)
-        } catch {
-            if error.code == .leaseNotFound {
-                leases.forget(changes)
-                return position
-            }
-            guard error.isPassing else { throw error }
+        do {
+            return try await applyAlone(changes) ? changes.revision : position
+        } catch let error as EtcdError where error.isPassing {
             board.change { $0.failure = error.description }
             let present = try await settled(for: options.quiescence * 3)
             try checkReach(present, from: position)
             try await verifyEvent(at: present)
             return present
         }
-        guard answer.header.revision == changes.revision else {
-            throw diverged(
-                "revision \(changes.revision) of the source became \(answer.header.revision) at the destination")
-        }
-        return changes.revision
     }
 
     /// The permanent error for a wrong destination, because a revision cannot be undone.

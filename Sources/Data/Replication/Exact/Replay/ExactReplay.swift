@@ -23,6 +23,8 @@ final class ExactReplay {
     ///
     /// The destination cannot have a higher revision from this replay.
     var lastSent: Int64 = 0
+    /// The `--max-txn-ops` of the destination, or etcd's default if that is lower.
+    private(set) var operationLimit: Int = RevisionTransaction.width
     private let bell: GRPCPipeline.Bell
     private var mustRenewToken = false
     /// The start and the end of the last connection, until the destination has shown what was applied after it.
@@ -94,7 +96,9 @@ final class ExactReplay {
     }
 
     private func round(from position: Int64) async throws -> Int64 {
-        board.change { $0.applied = position }
+        // The lag counts from the recording of the first missing revision, whatever happens to this attempt.
+        let oldest: Int64? = position < spool.last ? try spool.reader(after: position).read()?.seenAt : nil
+        board.change { $0.reach(position, waitingSince: oldest) }
         let reached = try await carry(on: position)
         unsettled = (position, reached)
         return try await settle(position, reached)
@@ -116,6 +120,7 @@ final class ExactReplay {
     private func carry(on position: Int64) async throws -> Int64 {
         var window = ReplayWindow(width: options.window, acknowledged: position)
         do {
+            operationLimit = try await readOperationLimit()
             let pipeline = try await destination.preferred.transactionPipeline(
                 bell: bell, renewsToken: mustRenewToken)
             mustRenewToken = true  // Until the connection works: the member may have forgotten the last token.
@@ -137,7 +142,12 @@ final class ExactReplay {
         var (lastAnswer, lastCheck) = (clock.now, clock.now)
         while !Task.isCancelled {
             try await prepare(&window, reader, &guarding)
-            try await decideMass(&window)
+            if let changes = window.nextAlone {
+                guard try await applyAlone(changes) else { return }
+                window.acknowledgeAlone()
+                note(window)
+                continue
+            }
             let bytes = window.take(firstNumber: pipeline.nextNumber)
             if window.underWay.count == bytes.count { lastAnswer = clock.now }
             lastSent = max(lastSent, window.lastSent)
@@ -159,7 +169,7 @@ final class ExactReplay {
                 try checkReach(head, from: window.acknowledged)
                 // A late request of an earlier connection may have been applied. The caller checks the content.
                 if head > window.acknowledged { return }
-                board.change { $0.failure = nil }
+                if window.ready.isEmpty { board.change { $0.failure = nil } }
                 if pipeline.isWornOut { return }
             } else if !window.underWay.isEmpty, clock.now - lastAnswer > options.silence {
                 board.change { $0.failure = "no answer from \(name) for \(options.silence)" }
@@ -170,9 +180,7 @@ final class ExactReplay {
 
     private func note(_ window: ReplayWindow) {
         board.change { state in
-            if state.applied != window.acknowledged { state.failure = nil }
-            state.applied = window.acknowledged
-            state.waitingSince = window.oldest
+            state.reach(window.acknowledged, waitingSince: window.oldest)
             state.repeats += window.repeats - state.repeatsOfWindow
             state.repeatsOfWindow = window.repeats
         }

@@ -19,7 +19,7 @@ final class LeaseKeeper: Sendable {
         var renewals: [Int64: ContinuousClock.Instant] = [:]
         /// The last revision that needs each lease.
         var needed: [Int64: Int64] = [:]
-        /// The leases that the source no longer has, with the revision of the first list that lacked them.
+        /// The leases that the source no longer has, with the revision from which their revocation is tried.
         var gone: [Int64: Int64] = [:]
         /// The leases that are being revoked.
         var condemned: Set<Int64> = []
@@ -45,6 +45,10 @@ final class LeaseKeeper: Sendable {
     /// deleted soon, or the source is lost.
     private static let forgotten = Duration.seconds(3600)
     private static let concurrency: Int = 64
+    /// After how many revisions of a long backlog an ended lease is revoked, if it has no keys by then.
+    ///
+    /// Otherwise the destination would collect all leases of the backlog. A later change that needs one grants it again.
+    private static let stride: Int64 = 20_000
 
     /// The source; nil if it does not answer.
     private let source: EtcdEndpoints?
@@ -185,7 +189,7 @@ final class LeaseKeeper: Sendable {
             state.listed = (before, present)
             let earlier: [Int64: Int64] = state.gone
             state.gone = granted.filter { !present.contains($0) }.reduce(into: [:]) {
-                $0[$1] = earlier[$1] ?? header.revision
+                $0[$1] = earlier[$1] ?? min(header.revision, applied + Self.stride)
             }
             let unknown: [Int64] = ids.filter { state.known[$0] == nil }
             return isUrgent || unknown.count <= 16 ? unknown : unknown.filter(passed.contains)
@@ -202,6 +206,8 @@ final class LeaseKeeper: Sendable {
         let old: [Int64] = state.withLock { Array($0.gone.filter { $0.value <= reached }.keys) }
         try await LeaseCalls.each(old, concurrency: isUrgent ? Self.concurrency : 16) { [self] (id) throws(EtcdError) in
             try await revoke(id)
+            // A lease that still has keys is tried again later.
+            state.withLock { $0.gone[id] = $0.gone[id].map { _ in min(header.revision, reached + Self.stride) } }
         }
     }
 
@@ -234,8 +240,14 @@ final class LeaseKeeper: Sendable {
         } catch {
             guard error.code == .leaseNotFound else { throw error }
         }
+        forget(revoked: id)
+    }
+
+    /// Forgets a lease that was revoked at the destination.
+    func forget(revoked id: Int64) {
         let count = state.withLock { state in
             (state.known[id], state.renewals[id], state.needed[id]) = (nil, nil, nil)
+            state.gone[id] = nil
             return state.known.count
         }
         board.change { $0.leases = count }

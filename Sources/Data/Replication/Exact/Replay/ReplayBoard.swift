@@ -20,6 +20,19 @@ final class ReplayBoard: Sendable {
         var recordingFailure: String?
         /// Whether the destination has reached its quota and has made no progress since.
         var isFull: Bool = false
+        /// Whether the destination has taken a revision from this replay.
+        var hasAdvanced: Bool = false
+
+        /// Notes the revision of the destination; only a new one ends a failure or a wait.
+        mutating func reach(_ revision: Int64, waitingSince since: Int64?) {
+            if revision != applied {
+                hasAdvanced = hasAdvanced || applied > 0
+                applied = revision
+                failure = nil
+                waitingSince = nil
+            }
+            waitingSince = since ?? waitingSince
+        }
     }
 
     private let state = Mutex(State())

@@ -18,8 +18,8 @@ struct ReplayChain {
     private var answers: Int = 0
 
     /// Whether a transaction can be part of a chain, whose levels share etcd's limit of operations.
-    static func admits(_ transaction: Transaction) -> Bool {
-        transaction.success.count <= RevisionTransaction.width / longest
+    static func admits(_ transaction: Transaction, limit: Int = RevisionTransaction.width) -> Bool {
+        max(transaction.success.count, transaction.conditions.count) <= limit / longest
             && !transaction.success.contains { if case .transaction = $0 { true } else { false } }
     }
 

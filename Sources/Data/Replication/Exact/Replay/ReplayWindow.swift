@@ -13,8 +13,8 @@ struct ReplayWindow {
         let bytes: [UInt8]
         /// The revision that must be acknowledged before this transaction is sent.
         let barrier: Int64
-        /// The changes of a mass deletion, whose transaction is created when it is next.
-        var mass: RevisionChanges?
+        /// The changes of a revision that is sent alone, whose request is created when it is next.
+        let alone: RevisionChanges?
         /// Whether the transaction can be part of a `ReplayChain`.
         let isChainable: Bool
         fileprivate var number = 0
@@ -22,15 +22,15 @@ struct ReplayWindow {
         fileprivate var outcome: TransactionPipeline.Outcome?
 
         init(
-            revision: Int64, seenAt: Int64, bytes: [UInt8], barrier: Int64, mass: RevisionChanges? = nil,
+            revision: Int64, seenAt: Int64, bytes: [UInt8], barrier: Int64, alone: RevisionChanges? = nil,
             isChainable: Bool = false
         ) {
-            self.isChainable = isChainable && mass == nil
+            self.isChainable = isChainable && alone == nil
             self.revision = revision
             self.seenAt = seenAt
             self.bytes = bytes
             self.barrier = barrier
-            self.mass = mass
+            self.alone = alone
         }
     }
 
@@ -76,14 +76,11 @@ struct ReplayWindow {
 
     mutating func prepare(_ item: Item) { ready.append(item) }
 
-    /// The mass deletion that is next, if no transaction is pending.
-    var massFirst: RevisionChanges? { underWay.isEmpty ? ready.first?.mass : nil }
+    /// The next revision, if it is sent alone and no transaction is pending.
+    var nextAlone: RevisionChanges? { underWay.isEmpty ? ready.first?.alone : nil }
 
-    /// Replaces the first ready transaction.
-    mutating func decideFirst(_ item: Item) {
-        guard !ready.isEmpty else { return }
-        ready[0] = item
-    }
+    /// Notes that `nextAlone` was applied.
+    mutating func acknowledgeAlone() { acknowledged = ready.removeFirst().revision }
 
     /// Takes the transactions to send now, in order.
     ///
@@ -101,7 +98,7 @@ struct ReplayWindow {
         var bytes: [[UInt8]] = []
         while bytes.count < free, bytes.count < ready.count {
             var item = ready[bytes.count]
-            guard item.barrier <= acknowledged, item.mass == nil else { break }
+            guard item.barrier <= acknowledged, item.alone == nil else { break }
             item.number = firstNumber + bytes.count
             item.acknowledgedWhenSent = acknowledged
             bytes.append(item.bytes)

@@ -7,39 +7,34 @@ import Etcd
 /// write in one nested transaction and a deletion in a later one. Each repeated key therefore starts another nested
 /// transaction, and nested transactions are never mixed with plain operations (etcd 3.4 to 3.6, `checkIntervals`).
 enum RevisionTransaction {
-    /// The maximum number of operations at each level (`--max-txn-ops`).
+    /// etcd's default for `--max-txn-ops`.
     static let width = 128
+    /// A limit with which only repeated keys cause nested transactions.
+    static let noLimit: Int = 1 << 30
+    /// The deepest nesting that is tried.
+    private static let mostLevels: Int = 16
 
-    /// Creates the transaction of a revision.
-    ///
-    /// - Parameters:
-    ///   - changes: the changes of the source.
-    ///   - conditions: the conditions for applying the revision at the destination.
-    ///   - deletesRange: whether one range deletion replaces the deletions. This is correct only if the range contains
-    ///     exactly these keys.
-    ///   - width: the maximum number of operations at each level; nil for one that etcd's default limit permits.
-    /// - Returns: the transaction.
-    static func make(
-        _ changes: RevisionChanges, if conditions: [Compare], deletesRange: Bool = false, width: Int? = nil
-    ) -> Transaction {
-        if deletesRange, let range = deletedRange(changes) {
-            return Transaction(if: conditions, then: [.deleteRange(DeleteRangeRequest(range))])
-        }
-        var leaves = runs(changes.events, width: width ?? Self.width)
-        var levels = 1
+    /// Creates the transaction of a revision, with one operation for each change.
+    static func make(_ changes: RevisionChanges, if conditions: [Compare], limit: Int = width) -> Transaction {
+        make(changes.events.map(operation), if: conditions, limit: limit)
+    }
+
+    /// Puts operations into as few levels as the `--max-txn-ops` in `limit` permits; if none do, etcd rejects the result.
+    static func make(_ operations: [Transaction.Operation], if conditions: [Compare], limit: Int) -> Transaction {
+        guard operations.count > 1 else { return Transaction(if: conditions, then: operations) }
         // etcd subtracts the operations of each level from the limit of the next one (`checkTxnRequest`).
-        while width == nil, levels < 8, !fits(leaves.count, levels: levels) {
-            levels += 1
-            leaves = runs(changes.events, width: Self.width / levels)
-        }
-        let width = width ?? Self.width / levels
-        if leaves.count == 1 { return Transaction(if: conditions, then: leaves[0]) }
-        while leaves.count > width {
-            leaves = stride(from: 0, to: leaves.count, by: width).map { start in
-                leaves[start..<min(start + width, leaves.count)].map { .transaction(Transaction(then: $0)) }
+        for levels in 1...max(min(limit / 2, mostLevels), 1) {
+            let widths: [Int] = (0..<levels).map { (limit + $0) / levels }
+            var groups: [[Transaction.Operation]] = runs(operations, width: widths[0])
+            for width in widths.dropFirst() where groups.count > 1 {
+                groups = stride(from: 0, to: groups.count, by: width).map { start in
+                    groups[start..<min(start + width, groups.count)].map { .transaction(Transaction(then: $0)) }
+                }
             }
+            if groups.count == 1 { return Transaction(if: conditions, then: groups[0]) }
         }
-        return Transaction(if: conditions, then: leaves.map { .transaction(Transaction(then: $0)) })
+        let nested: [Transaction.Operation] = runs(operations, width: limit).map { .transaction(Transaction(then: $0)) }
+        return Transaction(if: conditions, then: nested)
     }
 
     /// The range from the first to the last key, if the revision only deletes keys in order, as one `DeleteRange` does.
@@ -56,30 +51,26 @@ enum RevisionTransaction {
         return .range(first.keyValue.key, before: last.keyValue.key + [0])
     }
 
-    /// Whether so many transactions of the lowest level fit into so many levels.
-    private static func fits(_ leaves: Int, levels: Int) -> Bool {
-        leaves <= (1..<levels).reduce(1) { room, _ in room * (width / levels) }
-    }
-
-    /// Splits the events where a key repeats and where a level is full.
-    private static func runs(_ events: [WatchEvent], width: Int) -> [[Transaction.Operation]] {
-        guard events.count > 1 else { return [events.map(operation)] }
+    /// Splits the operations where a key repeats and where a level is full; no range contains a written key.
+    private static func runs(_ operations: [Transaction.Operation], width: Int) -> [[Transaction.Operation]] {
         var runs: [[Transaction.Operation]] = []
         var run: [Transaction.Operation] = []
-        var keys: Set<[UInt8]> = []
-        for event in events {
-            let repeats = !keys.insert(event.keyValue.key).inserted
+        var written: Set<[UInt8]> = []
+        for operation in operations {
+            var repeats: Bool = false
+            if case .put(let put) = operation { written.insert(put.key) }
+            if case .deleteRange(let request) = operation { repeats = written.contains(request.range.start) }
             if repeats || run.count == width {
                 runs.append(run)
                 run = []
             }
-            if repeats { keys = [event.keyValue.key] }
-            run.append(operation(event))
+            if repeats { written = [] }
+            run.append(operation)
         }
         return runs + [run]
     }
 
-    private static func operation(_ event: WatchEvent) -> Transaction.Operation {
+    static func operation(_ event: WatchEvent) -> Transaction.Operation {
         let pair = event.keyValue
         return switch event.kind {
         case .put: .put(PutRequest(pair.key, pair.value, lease: pair.lease == 0 ? .none : .id(pair.lease)))
