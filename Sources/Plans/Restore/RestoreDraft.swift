@@ -93,6 +93,10 @@ struct RestoreDraft {
             + "\((restore.keys ?? 0).counted("key")), \((restore.leases ?? 0).counted("lease")), HashKV \(restore.hashKV ?? 0) "
             + "on \(cluster.plannedMembers.count.counted("member")), in \(took)"
         cluster.status.phase = .creating
+        // Otherwise the last progress would stand there until the members are observed.
+        set(
+            Condition(
+                .ready, .false, reason: "Creating", message: "the data is complete; the members are being checked"))
         set(Condition(.restored, .true, reason: "Proven", message: restore.message))
         step.normal("Restored", restore.message)
         if !restore.copy.isEmpty, cluster.spec.restore?.latest ?? false {

@@ -16,17 +16,24 @@ enum StandbyReport {
         return cluster
     }
 
-    /// The report of a cluster; it is unchanged unless the cluster is a standby.
+    /// The report of a cluster; it is unchanged unless a migration still fills the cluster.
     static func correct(
         _ base: ClusterReport, of cluster: EtcdCluster, _ migrations: [EtcdMigration], at now: Timestamp
     ) -> ClusterReport {
-        guard cluster.status.isFollowing, base.phase != .deleting else { return base }
+        guard cluster.status.isFollowing || base.phase == .restoring, base.phase != .deleting else { return base }
         var report = base
-        if report.phase == .restoring { report.phase = .standby }
         let migration = migrations.first {
             $0.metadata.namespace == cluster.metadata.namespace
                 && $0.metadata.name == cluster.spec.restore?.migrationRef?.name
         }
+        // The cluster learns of the cut-over only in its next pass.
+        if migration?.status.phase == .completed, cluster.status.restore?.phase == .opening,
+            cluster.status.restore?.isOpen == true
+        {
+            report.message = "the migration is completed; the members are being checked"
+        }
+        guard cluster.status.isFollowing else { return report }
+        if report.phase == .restoring { report.phase = .standby }
         report.backup.standbyOf = migration?.spec.sourceRef.name ?? cluster.status.source?.name ?? ""
         guard let migration else {
             if report.state == .ok { report.state = .unknown }

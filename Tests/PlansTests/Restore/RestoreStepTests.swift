@@ -67,6 +67,18 @@ import Testing
         #expect(rest.contains { if case .start(job: "refill-2", _) = $0 { true } else { false } } == areJobsGone)
     }
 
+    @Test("After the cut-over, the destination no longer says that it waits for it")
+    func afterCutOver() {
+        var cluster = Self.destination(.opening)
+        cluster.status.restore?.isOpen = true
+        cluster = Self.rounds(cluster, Self.facts(.cutOver, areJobsGone: true)).1
+        #expect(cluster.status.conditions[.ready]?.message.hasSuffix("waiting for the cut-over") == true)
+        var facts = Self.facts(.completed, areJobsGone: true)
+        facts.migration?.status.frozenRevision = 7
+        let ready = Self.rounds(cluster, facts).1.status.conditions[.ready]
+        #expect(ready?.reason == "Creating" && ready?.message.contains("cut-over") == false)
+    }
+
     @Test("A restore has failed only after its members are stopped and its snapshot and ports are released")
     func givingUp() {
         let (effects, cluster) = Self.rounds(Self.destination(.starting), Self.facts(.cancelled, areJobsGone: true))
