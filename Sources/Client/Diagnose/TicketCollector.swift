@@ -62,6 +62,16 @@ struct TicketCollector: Sendable {
         let inspections: [EtcdInspection]? = await list { $0.spec.clusterRef.name == name }
         let backups: [EtcdBackup]? = await list { $0.spec.clusterRef.name == name }
         let migrations: [EtcdMigration]? = await list { !FleetRecords.between([cluster], [$0]).isEmpty }
+        // Lists leave out the record of a way back.
+        for back in (migrations ?? []).compactMap({ $0.status.wayBack?.migration }) where !back.isEmpty {
+            let query: RecordQuery = RecordQuery(EtcdMigration.kind, namespace: namespace, name: back)
+            subjects.insert([EtcdMigration.kind.name, back])
+            entries.append(
+                await Entry("way-back-\(MemberPageSource.fileName(of: back)).yaml", "the way back of a migration") {
+                    let record: Value? = try await client.find(query)
+                    return Self.yaml(.list(of: record.map { [Redaction.record($0)] } ?? []))
+                })
+        }
         // Most clusters have no gateway, and older controllers and roles do not know the kind.
         let hasGateway = (try? await client.gateways(in: namespace))?.contains { $0.clusterName == name } ?? false
         let gateways: [EtcdGateway]? = hasGateway ? await list { $0.clusterName == name } : []

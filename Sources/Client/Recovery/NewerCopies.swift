@@ -12,20 +12,35 @@ enum NewerCopies {
     static func warnings(for cluster: EtcdCluster, at revision: Int64?, among migrations: [EtcdMigration]) -> [String] {
         migrations.compactMap { (migration: EtcdMigration) -> String? in
             let (spec, status): (EtcdMigrationSpec, EtcdMigrationStatus) = (migration.spec, migration.status)
+            if spec.destinationRef.name == cluster.metadata.name {
+                return warning(aboutWayBackOf: migration, from: cluster, at: revision)
+            }
             let isOfCluster: Bool =
                 spec.sourceRef.name == cluster.metadata.name && status.sourceClusterID == cluster.status.clusterID
             let followsRevisions: Bool = [.exact, .copy].contains(spec.method) && !status.phase.isOver
             guard isOfCluster, followsRevisions, let applied = status.applied, applied > revision ?? 0 else {
                 return nil
             }
-            let command: ShellCommand =
-                spec.reverses.map { migration.metadata.command("migrate rollback \($0.name)") }
-                ?? migration.metadata.command("migrate failover \(migration.metadata.name)")
+            let command: ShellCommand = migration.metadata.command("migrate failover \(migration.metadata.name)")
             let keys: String = spec.selection.isEmpty ? "" : " for the selected keys"
             let loss: String = revision.map { ", but the recovery has only revision \($0)" } ?? ""
             return "etcdcluster/\(spec.destinationRef.name) has revision \(applied) of \(cluster.metadata.name)"
                 + "\(keys)\(loss); to keep these writes, do not recover, and run \(command)"
         }
+    }
+
+    /// The warning if the way back from a cluster has writes that its recovery lacks.
+    private static func warning(
+        aboutWayBackOf migration: EtcdMigration, from cluster: EtcdCluster, at revision: Int64?
+    ) -> String? {
+        guard migration.status.phase == .completed, migration.status.destinationUID == cluster.metadata.uid,
+            let wayBack = migration.status.wayBack, wayBack.isActive,
+            let kept = [wayBack.applied, wayBack.recorded].compactMap(\.self).max(), kept > revision ?? 0
+        else { return nil }
+        let command: ShellCommand = migration.metadata.command("migrate rollback \(migration.metadata.name)")
+        let loss: String = revision.map { ", but the recovery has only revision \($0)" } ?? ""
+        return "the way back to etcdcluster/\(migration.spec.sourceRef.name) has revision \(kept) of "
+            + "\(cluster.metadata.name)\(loss); to keep these writes, do not recover, and run \(command)"
     }
 
     /// Reads the migrations and prints the warnings; returns whether a destination is known to be newer.

@@ -9,7 +9,12 @@ enum MigrationMetrics {
     }
 
     /// The families, with one sample for each migration that has a value.
-    static func families(_ migrations: [EtcdMigration]) -> [MetricFamily] {
+    ///
+    /// A way back has samples once the old source follows; while it only records, it is no migration under way.
+    static func families(_ all: [EtcdMigration]) -> [MetricFamily] {
+        let migrations: [EtcdMigration] = all.filter {
+            $0.spec.reverses == nil || ![.preflight, .seeding].contains($0.status.phase)
+        }
         func family(
             _ name: String, _ help: String, _ value: (EtcdMigration) -> Double?
         ) -> MetricFamily {

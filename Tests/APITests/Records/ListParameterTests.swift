@@ -27,6 +27,25 @@ struct ListParameterTests {
         return (api, middle, Self.version(try await api.call("GET", Sample.secrets)))
     }
 
+    @Test("A list has the way back of a migration only if it asks for its name")
+    func wayBack() async throws {
+        let api = try await APIFixture()
+        for name in ["move", "move-back"] {
+            var migration = EtcdMigration()
+            migration.metadata = ObjectMeta(name: name, namespace: "default")
+            migration.spec.sourceRef = LocalReference(name: "a")
+            migration.spec.destinationRef = LocalReference(name: "b")
+            migration.spec.reverses = name == "move" ? nil : LocalReference(name: "move")
+            _ = try await api.store.create(migration)
+        }
+        let path = "\(Sample.group)/namespaces/default/etcdmigrations"
+        #expect(Self.names(try await api.call("GET", path)) == ["move"])
+        #expect(Self.names(try await api.call("GET", "\(path)?fieldSelector=metadata.name=move-back")) == ["move-back"])
+        #expect(try await api.call("DELETE", path).status == 200)
+        #expect(try await api.call("GET", "\(path)/move").status == 404)
+        #expect(try await api.call("GET", "\(path)/move-back").status == 200)
+    }
+
     @Test(
         "A list has the revision that its parameters request",
         arguments: [

@@ -28,8 +28,25 @@ struct NewerCopiesTests {
             "etcdcluster/standby has revision 21 of orders, but the recovery has only revision 1; to keep these "
             + "writes, do not recover, and run `lodestone migrate failover spare -n shop`"
         #expect(warnings(at: 1) == [expected])
-        let wayBack = warnings(at: 1) { $0.spec.reverses = LocalReference(name: "move") }
-        #expect(wayBack.first?.hasSuffix("run `lodestone migrate rollback move -n shop`") == true)
+    }
+
+    @Test(
+        "The way back from the cluster is named if it has more than the chosen data",
+        arguments: [(.inStep, 20, 1), (.recording, 29, 1), (.recording, 30, 0), (.broken, 1, 0)]
+            as [(MigrationWayBackState, Int64, Int)])
+    func wayBack(state: MigrationWayBackState, revision: Int64, count: Int) {
+        let found = warnings(at: revision) { migration in
+            var wayBack = MigrationWayBack()
+            wayBack.state = state
+            wayBack.applied = 21
+            wayBack.recorded = state == .recording ? 30 : nil
+            migration.spec.sourceRef = LocalReference(name: "old")
+            migration.spec.destinationRef = LocalReference(name: "orders")
+            migration.status.phase = .completed
+            migration.status.wayBack = wayBack
+        }
+        #expect(found.count == count)
+        #expect(found.allSatisfy { $0.hasSuffix("run `lodestone migrate rollback spare -n shop`") })
     }
 
     @Test("A destination that does not follow this history is not named")

@@ -18,6 +18,14 @@ struct MigrationMetricsTests {
         #expect(families.map(\.samples.count) == (failure == nil ? [1, 1] : [0, 0]))
     }
 
+    @Test("A way back that only records has no samples", arguments: [MigrationPhase.seeding, .cutOver])
+    func wayBack(phase: MigrationPhase) {
+        var migration = EtcdMigration()
+        migration.spec.reverses = LocalReference(name: "move")
+        migration.status.phase = phase
+        #expect(MigrationMetrics.families([migration]).flatMap(\.samples).isEmpty == (phase == .seeding))
+    }
+
     @Test("Differences have no value once they are accepted")
     func differences() {
         func values(_ accepted: [String]) -> [Double]? {

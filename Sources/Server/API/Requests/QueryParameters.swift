@@ -74,6 +74,10 @@ extension StoreQuery {
         {
             self.name = name.value
         }
+        // A way back is a part of its migration, so only its name selects it.
+        if kind == EtcdMigration.kind, self.name == nil {
+            fields.requirements += FieldSelector(["spec.reverses.name": ""]).requirements
+        }
     }
 
     /// Returns the fields that selectors of a kind can use, as in Kubernetes.
