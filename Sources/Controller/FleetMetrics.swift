@@ -51,15 +51,18 @@ public enum FleetMetrics {
 
     private struct Fleet {
         let all: [MeasuredCluster]
-        /// Nothing about clusters that are hibernated or being deleted is missing or overdue, so alerts must not find them.
+        /// Nothing about clusters that are at rest or being deleted is missing or overdue, so alerts must not find them.
         let awake: [MeasuredCluster]
         private var byName: [FleetProblems.Cluster: MeasuredCluster] = [:]
 
         init(_ clusters: [EtcdCluster], _ inspections: [EtcdInspection]) {
             all = clusters.map { MeasuredCluster($0) }
-            awake = all.filter { $0.record.status.phase != .hibernated && $0.record.metadata.deletionTimestamp == nil }
-            byName.reserveCapacity(awake.count)
-            for cluster in awake {
+            let judged: [MeasuredCluster] = all.filter {
+                $0.record.status.phase != .hibernated && $0.record.metadata.deletionTimestamp == nil
+            }
+            awake = judged.filter { !$0.record.status.phase.isAtRest }
+            byName.reserveCapacity(judged.count)
+            for cluster in judged {
                 byName[.init(namespace: cluster.record.metadata.namespace, name: cluster.record.metadata.name)] =
                     cluster
             }
@@ -70,7 +73,7 @@ public enum FleetMetrics {
             }
         }
 
-        /// Nil unless the cluster is awake.
+        /// Nil unless the cluster can have findings: it is awake or retired.
         subscript(namespace: String, name: String) -> MeasuredCluster? {
             byName[.init(namespace: namespace, name: name)]
         }

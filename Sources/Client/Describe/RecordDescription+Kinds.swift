@@ -18,6 +18,7 @@ extension RecordDescription {
             ("Provider", report.provider.rawValue + (report.paused ? ", paused" : "")),
         ]
         let optional: [(String, String?)] = [
+            ("Successor", report.successor),
             ("Version", status.version), ("Leader", status.leader), ("Revision", status.revision.map { String($0) }),
             ("Cluster ID", status.clusterID), ("Incarnation", status.incarnation),
             ("Alarms", status.alarms.map { "\($0.type) \($0.member)" }.joined(separator: ", ")),

@@ -38,15 +38,12 @@ extension RecordDescription {
             ("Reverses", migration.spec.reverses.map { "EtcdMigration \($0.name), whose way back this is" }),
             ("Leases", status.leases.map(leases)),
             ("Way back", migration.wayBackSummary),
-            (
-                "Rollback",
-                status.rollbackUntil.map { rollback(until: $0, keepsWrites: status.wayBack?.isActive == true) }
-            ),
+            ("Retired", status.retiredCluster), ("Rollback", rollback(of: migration)),
             ("Cut-overs", status.cutoverFailures > 0 ? "\(status.cutoverFailures) failed and were undone" : nil),
             ("Started", status.startTime.map { moment($0) }), ("Finished", status.completionTime.map { moment($0) }),
         ]
         rows += optional.compactMap { name, value in value.flatMap { $0.isEmpty ? nil : (name, $0) } }
-        return facts(rows) + section("Comparison", proof(status.proof))
+        return facts(rows) + section("Risks", risks(of: migration)) + section("Comparison", proof(status.proof))
     }
 
     /// The revision of the source; without a lag, it is not read any more and only a lower bound.
@@ -61,11 +58,35 @@ extension RecordDescription {
             + "ended by the move: \(leases.ended)"
     }
 
-    private func rollback(until end: Timestamp, keepsWrites: Bool) -> String {
-        end < now
-            ? "rejected since \(moment(end)); spec.rollbackWindow sets this time"
-            : "possible until \(moment(end)); "
-                + (keepsWrites ? "it keeps all writes" : "it loses the writes that only the destination has")
+    private func rollback(of migration: EtcdMigration) -> String? {
+        let destination: String = migration.spec.destinationRef.name
+        if migration.isRollbackRefused {
+            let writes: String =
+                migration.status.rollbackLoss?.writes?.counted("write") ?? "an unknown number of writes"
+            return "refused, because it would lose \(writes) to \(destination); to accept that, "
+                + migration.acceptance(of: [.lostWrites])
+        }
+        guard let end = migration.status.rollbackUntil else { return nil }
+        guard end >= now else { return "rejected since \(moment(end)); spec.rollbackWindow sets this time" }
+        let result: String =
+            if migration.acceptsLostWrites {
+                "it loses the writes that only \(destination) has, because spec.acceptedRisks has LostWrites"
+            } else if migration.status.wayBack?.isActive == true {
+                "it keeps all writes"
+            } else {
+                "it is refused if it would lose writes to \(destination)"
+            }
+        return "possible until \(moment(end)); \(result)"
+    }
+
+    /// Each risk with the way to remove it, and the step that accepts the open ones.
+    private func risks(of migration: EtcdMigration) -> [String] {
+        let open: [MigrationRiskType] = migration.openRisks.map(\.type)
+        let lines: [String] = migration.status.risks.flatMap { (risk: MigrationRisk) -> [String] in
+            guard open.contains(risk.type) else { return ["\(risk.type.rawValue) (accepted): \(risk.message)"] }
+            return ["\(paint(.yellow, risk.type.rawValue)): \(risk.message)", "  To remove it: \(risk.remedy)"]
+        }
+        return open.isEmpty ? lines : lines + ["To continue anyway, \(migration.acceptance(of: open))"]
     }
 
     private func proof(_ proof: MigrationProof?) -> [String] {
@@ -100,9 +121,13 @@ extension EtcdMigration {
     /// The state of the way back in one line; nil if there is none and none is planned.
     var wayBackSummary: String? {
         guard let wayBack = status.wayBack else {
-            return spec.wayBack && !status.phase.isOver ? "begins at the cut-over" : nil
+            return spec.keepsWayBack && spec.cutover.mode != .never && !status.phase.isOver
+                ? "begins at the cut-over" : nil
         }
-        let lag = wayBack.lagRevisions.map { " (\($0.counted("revision")) behind)" } ?? ""
+        let lag: String =
+            wayBack.state == .recording
+            ? wayBack.recorded.map { " (up to revision \($0))" } ?? ""
+            : wayBack.lagRevisions.map { " (\($0.counted("revision")) behind)" } ?? ""
         return wayBack.state.rawValue + lag + (wayBack.message.isEmpty ? "" : ": \(wayBack.message)")
     }
 }

@@ -32,12 +32,14 @@ struct ClusterText {
     }
 
     private func headline(_ cluster: ClusterReport) -> String {
-        var facts = [cluster.phase.rawValue]
+        var facts: [String] = cluster.state == .retired && cluster.phase == .retired ? [] : [cluster.phase.rawValue]
         if !cluster.version.isEmpty { facts.append("etcd \(cluster.version)") }
         facts.append(cluster.provider.rawValue)
         if let revision = revision(of: cluster) { facts.append(revision) }
         if cluster.paused { facts.append("paused") }
-        if cluster.phase != .running, !cluster.message.isEmpty, cluster.findings.isEmpty {
+        if !cluster.successor.isEmpty {
+            facts.append("its successor is \(cluster.successor.printable)")
+        } else if cluster.phase != .running, !cluster.message.isEmpty, cluster.findings.isEmpty {
             facts.append(cluster.message.printable)
         }
         let state = paint(cluster.state.style, cluster.state.rawValue)
@@ -45,7 +47,8 @@ struct ClusterText {
     }
 
     func members(_ cluster: ClusterReport) -> [String] {
-        MemberTable(
+        if cluster.phase == .retired, cluster.members.isEmpty { return ["its members are not inspected"] }
+        return MemberTable(
             members: cluster.members + cluster.learners, version: cluster.version,
             comparison: cluster.inspections.compactMap(\.comparison).max { $0.time < $1.time }, paint: paint, now: now
         ).lines

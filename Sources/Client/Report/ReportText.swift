@@ -94,6 +94,7 @@ struct ReportText {
             (summary.critical, .critical, "critical"), (summary.unknown, .unknown, "unknown"),
             (summary.attention, .attention, summary.attention == 1 ? "needs attention" : "need attention"),
             (summary.ok, .ok, "OK"), (summary.hibernated, .hibernated, "hibernated"),
+            (summary.retired, .retired, "retired"),
         ]
         let counts = states.filter { $0.0 > 0 }.map { paint($0.1.style, "\($0.0) \($0.2)") }.joined(separator: ", ")
         let findings: [(Int, Severity, String)] = [
@@ -117,7 +118,7 @@ extension ReportState {
         case .unknown: .magenta
         case .attention: .yellow
         case .ok: .green
-        case .hibernated: .dim
+        case .hibernated, .retired: .dim
         }
     }
 }

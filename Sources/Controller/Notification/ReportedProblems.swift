@@ -47,7 +47,7 @@ enum ReportedProblems {
             }
         }
         let explained = Set(report.migrations.filter { $0.finding?.cause != nil }.map { [$0.namespace, $0.name] })
-        for migration in records.migrations {
+        for migration in records.migrations where migration.spec.reverses == nil {
             guard !explained.contains([migration.metadata.namespace, migration.metadata.name]) else {
                 fleet.explained.insert(Problem.ID(of: migration))
                 continue

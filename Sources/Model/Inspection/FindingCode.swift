@@ -79,7 +79,15 @@ public struct FindingCode: OpenName {
     public static let frozenByMigration: FindingCode = "FrozenByMigration"
     /// A migration that has no record froze the cluster.
     public static let freezeUnaccounted: FindingCode = "FreezeUnaccounted"
-    /// A migration fails or is behind, or its destination lacks data of the source.
+    /// A retired cluster has writes that its successor lacks.
+    public static let retiredClusterChanged: FindingCode = "RetiredClusterChanged"
+    /// Clients still read or watch at a retired cluster, and get old values.
+    public static let retiredClusterRead: FindingCode = "RetiredClusterRead"
+    /// The members of a retired Imported cluster still run, so a forgotten client would get old values.
+    public static let retiredClusterAnswers: FindingCode = "RetiredClusterAnswers"
+    /// The controller cannot freeze, stop or release a retired cluster.
+    public static let retirementIncomplete: FindingCode = "RetirementIncomplete"
+    /// A migration or its way back fails, is behind or waits for a person, or its destination lacks data of the source.
     public static let migrationProblem: FindingCode = "MigrationProblem"
     /// A database is close to its quota.
     public static let quotaNearlyUsed: FindingCode = "QuotaNearlyUsed"

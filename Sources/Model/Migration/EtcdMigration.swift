@@ -57,6 +57,13 @@ public struct EtcdMigration: SpecifiedResource {
         Column("Pause", "How long neither cluster accepted writes during the cut-over.") { record in
             record.status.pause.map { .string($0.goText) } ?? .null
         },
+        Column("Way-Back", "The state of the way back, by which a rollback keeps all writes.") { record in
+            record.status.wayBack.map { .string($0.state.rawValue) } ?? .null
+        },
+        Column("Risks", "What the cut-over or the rollback waits for, until it is gone or accepted.") { record in
+            let open: [MigrationRiskType] = record.isRollbackRefused ? [.lostWrites] : record.openRisks.map(\.type)
+            return open.isEmpty ? .null : .string(open.map(\.rawValue).joined(separator: ","))
+        },
         .age,
         Column("Applied", "The revision of the source that the destination has reached.", type: .integer, wide: true) {
             record, _ in record.status.applied.map { .integer($0) } ?? .null

@@ -47,10 +47,10 @@ package struct DeclaredWork: Sendable, Equatable {
         } else if let migration = freezes.first(where: {
             isRecent($0.status.conditions[.sourceFrozen]?.lastTransitionTime)
         }) {
-            name = "the cut-over of \(migration.metadata.name)"
+            name = "the \(migration.spec.reverses == nil ? "cut-over" : "rollback") of \(migration.moveName)"
         } else if let migration = freezes.first(where: { $0.status.phase == .completed }) {
             // The source stays frozen on purpose, so that no client writes to it by mistake.
-            name = "the cut-over of \(migration.metadata.name)"
+            name = "the \(migration.spec.reverses == nil ? "cut-over" : "rollback") of \(migration.moveName)"
             explained = [.frozenByMigration]
         } else if let migration = migrations.first(where: {
             $0.keepsFrozen(afterRollback: cluster.metadata.name, in: cluster.metadata.namespace)

@@ -7,6 +7,11 @@ package struct FleetInventory: Sendable, Equatable {
         let name: String
     }
 
+    /// The problems that are still seen at a retired cluster.
+    private static let ofRetired: Set<FindingCode> = [
+        .retiredClusterChanged, .retiredClusterRead, .retiredClusterAnswers, .retirementIncomplete, .statusStale,
+    ]
+
     /// The phase of each cluster, by namespace and name.
     private var clusters: [Name: ClusterPhase] = [:]
     /// The checks that each inspection leaves out, by namespace and name.
@@ -47,6 +52,7 @@ package struct FleetInventory: Sendable, Equatable {
         switch clusters[Name(namespace: alert.namespace, name: alert.cluster)] {
         case nil, .deleting: return "the cluster was deleted"
         case .hibernated: return "the cluster was hibernated"
+        case .retired where !Self.ofRetired.contains(alert.code): return "the cluster was retired"
         default: break
         }
         guard !alert.inspection.isEmpty else { return nil }

@@ -9,6 +9,7 @@ extension ReportState {
         case .attention: 2
         case .ok: 3
         case .hibernated: 4
+        case .retired: 5
         }
     }
 }

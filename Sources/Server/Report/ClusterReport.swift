@@ -9,6 +9,8 @@ public struct ClusterReport: Structure {
     /// The phase from the cluster's status; `Unknown` if the status is stale.
     public var phase = ClusterPhase.unknown
     public var message = ""
+    /// Empty unless the cluster is retired.
+    public var successor: String = ""
     /// Whether Lodestone runs the members (`Local`) or only observes them (`Imported`).
     public var provider = Provider.local
     /// Whether `spec.paused` is set: the controller makes no changes to the cluster.
@@ -42,9 +44,10 @@ public struct ClusterReport: Structure {
         Field("namespace", \.namespace, "The cluster's namespace."),
         Field("name", \.name, "The cluster's name."),
         Field("labels", \.labels, "The cluster's labels."),
-        Field("state", \.state, "The overall state: Critical, Unknown, Attention or OK."),
+        Field("state", \.state, "The overall state: Critical, Unknown, Attention, OK, Hibernated or Retired."),
         Field("phase", \.phase, "The phase from the cluster's status; Unknown if the status is stale."),
         Field("message", \.message, "The message of the condition Ready."),
+        Field("successor", \.successor, "The cluster that serves the clients now; missing unless this one is retired."),
         Field("provider", \.provider, "Whether Lodestone runs the members (Local) or only observes them (Imported)."),
         Field("paused", \.paused, "Whether spec.paused is set: the controller makes no changes to the cluster."),
         Field("version", \.version, "The etcd version."),

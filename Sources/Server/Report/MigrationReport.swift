@@ -33,17 +33,18 @@ public struct MigrationReport: Structure {
         // While the destination is refilled repeatedly, the phase alone looks like normal progress.
         let steady = status.conditions[.steady]
         message = steady?.status == .false ? steady?.message ?? "" : status.message
-        if let wayBack = Self.troubledWayBack(migration) { message = "the way back is not in step: \(wayBack.message)" }
+        if let trouble = Self.troubleOfWayBack(migration, at: now) { message = trouble }
         if let leases = status.conditions[.leasesKept], leases.status == .false { message = leases.message }
         if let late = Self.lateWrites(migration) { message = late.message }
         if let trouble = Self.troubleAfterEnd(migration) { message = trouble }
-        state = Self.state(migration)
+        if let refusal = Self.refusal(migration) { message = refusal.message }
+        state = Self.state(migration, at: now)
         finding = MigrationFinding.finding(of: migration, self, at: now).map { ReportedFinding($0) }
     }
 
     /// The overall state: different data is critical unless the spec accepts it; a migration that is neither proven nor
     /// failing is unknown.
-    private static func state(_ migration: EtcdMigration) -> ReportState {
+    private static func state(_ migration: EtcdMigration, at now: Timestamp) -> ReportState {
         let status = migration.status
         let isProven = status.proof?.verdict == .equal || migration.hasAcceptedDifferences
         if status.proof?.verdict == .different, !isProven, ![.cancelled, .rolledBack].contains(status.phase) {
@@ -53,6 +54,7 @@ public struct MigrationReport: Structure {
         if leases?.reason == "LeasesSplit" { return .critical }
         let synced = status.conditions[.synced]
         if synced?.status == .false, synced?.reason == "SourceHistoryChanged" { return .critical }
+        if let late = lateWrites(migration), late.reason != "FreezeLifted" { return .critical }
         if status.conditions[.steady]?.status == .false { return .attention }
         if status.conditions[.catchingUp]?.status == .false { return .attention }
         if status.conditions[.cutOver]?.status == .false { return .attention }
@@ -63,10 +65,9 @@ public struct MigrationReport: Structure {
         }
         switch status.phase {
         case .failed: return .attention
-        case .completed where lateWrites(migration) != nil:
-            return lateWrites(migration)?.reason == "FreezeLifted" ? .attention : .critical
-        case _ where troubleAfterEnd(migration) != nil: return .attention
-        case .completed where troubledWayBack(migration) != nil: return .attention
+        case .completed where lateWrites(migration) != nil: return .attention
+        case _ where troubleAfterEnd(migration) != nil || refusal(migration) != nil: return .attention
+        case .completed where troubleOfWayBack(migration, at: now) != nil: return .attention
         case .completed, .cancelled, .rolledBack: return leases?.status == .false ? .attention : .ok
         case .ready where synced?.status == .true && isProven: return .ok
         // After the first comparison, a destination that is far behind is a problem and not the normal start.
@@ -78,15 +79,31 @@ public struct MigrationReport: Structure {
         }
     }
 
-    /// The way back if it is wanted, but would not keep all writes now.
-    private static func troubledWayBack(_ migration: EtcdMigration) -> MigrationWayBack? {
-        guard migration.status.phase == .completed, migration.spec.wayBack, let wayBack = migration.status.wayBack
-        else { return nil }
-        return [.notInStep, .broken].contains(wayBack.state) ? wayBack : nil
+    /// Why a rollback would not keep all writes now; nil if it would, or if the time for a rollback is over.
+    static func troubleOfWayBack(_ migration: EtcdMigration, at now: Timestamp) -> String? {
+        let isOver: Bool = migration.spec.goal != .rolledBack && migration.wayBackEnds.map { now > $0 } ?? false
+        guard migration.status.phase == .completed, !isOver, let wayBack = migration.status.wayBack else { return nil }
+        switch wayBack.state {
+        case .broken: return "the way back is broken: \(wayBack.message)"
+        case .notInStep: return "the way back is not in step: \(wayBack.message)"
+        case .recording:
+            guard let condition = migration.status.conditions[.wayBack], condition.status == .false,
+                let since = condition.lastTransitionTime, now - since > MigrationFinding.patience
+            else { return nil }
+            return "the way back does not record: \(condition.message)"
+        case .waiting, .inStep, .returning, .returned, .ended: return nil
+        }
+    }
+
+    /// The condition Ready if a cut-over or a rollback waits until a person accepts its risks.
+    static func refusal(_ migration: EtcdMigration) -> Condition? {
+        migration.status.conditions[.ready].flatMap {
+            $0.status == .false && ["RisksNotAccepted", "RollbackRefused"].contains($0.reason) ? $0 : nil
+        }
     }
 
     /// The condition that says that the source takes or has writes which the destination lacks; nil if there is none.
-    private static func lateWrites(_ migration: EtcdMigration) -> Condition? {
+    static func lateWrites(_ migration: EtcdMigration) -> Condition? {
         migration.status.phase == .completed ? migration.status.conditions.twoWritableEnds.first : nil
     }
 

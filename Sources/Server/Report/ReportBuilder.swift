@@ -30,6 +30,8 @@ public struct ReportBuilder: Sendable {
         let inspections = Dictionary(grouping: inspections) { key($0.metadata, $0.spec.clusterRef.name) }
         let backups = Dictionary(grouping: backups) { key($0.metadata, $0.spec.clusterRef.name) }
         let gateways = Dictionary(grouping: gateways) { key($0.metadata, $0.clusterName) }
+        // A way back is a part of its migration.
+        let moves: [EtcdMigration] = migrations.filter { $0.spec.reverses == nil }
         let held = FleetRolloutFindings.byCluster(rollouts, at: now)
         var report = StatusReport()
         report.time = now.wholeSeconds
@@ -40,16 +42,19 @@ public struct ReportBuilder: Sendable {
                 cluster, inspections[name] ?? [], backups[name] ?? [], gateways[name] ?? [],
                 held.isEmpty ? [] : held["\(name.namespace)/\(name.name)"] ?? [],
                 migrations)
+            if let retired = RetiredReport(of: cluster, moves, at: now) { plain = retired.correct(plain) }
             if isBehind { plain.findings = plain.findings.map(Symptoms.blamingController) }
-            return StandbyReport.correct(FreezeRemedy.naming(migrations, in: plain), of: cluster, migrations, at: now)
+            return StandbyReport.correct(FreezeRemedy.naming(moves, in: plain), of: cluster, moves, at: now)
         }
         // A report is too large to be moved for each comparison.
         let order: [(Int, String, String, Int)] = reports.indices.map {
             (reports[$0].state.rank, reports[$0].namespace, reports[$0].name, $0)
         }
         report.clusters = order.sorted { $0 < $1 }.map { reports[$0.3] }
-        let news = migrations.map { MigrationReport($0, at: now) }.filter(\.isNews)
-        report.migrations = news.map { MigrationFinding.explaining($0, by: report.clusters) }.sorted { left, right in
+        let news: [MigrationReport] = moves.map {
+            MigrationFinding.explaining(MigrationReport($0, at: now), of: $0, by: report.clusters)
+        }.filter(\.isNews)
+        report.migrations = news.sorted { left, right in
             (left.state.rank, left.namespace, left.name) < (right.state.rank, right.namespace, right.name)
         }
         report.findings = findings
@@ -77,7 +82,16 @@ public struct ReportBuilder: Sendable {
         report.readyMembers = status.readyMembers
         report.observedTime = status.observedTime
         report.gateways = gateways.map { GatewaySummary($0, at: now) }
-        if status.phase == .hibernated { return hibernated(report, cluster, backups) }
+        if status.retirement?.isAtRest == true {
+            report = atRest(report, cluster, backups)
+            let isDeleting: Bool = cluster.metadata.deletionTimestamp != nil
+            let found: [Finding] =
+                (isDeleting ? StoppedWork.findings(of: cluster, backups, migrations, at: now) : [])
+                + gateways.flatMap { GatewaySummary.findings(of: $0, at: now) }
+            report.findings = found.map { ReportedFinding($0) }
+            return report
+        }
+        if status.phase == .hibernated { return atRest(report, cluster, backups) }
         report.isStale = cluster.isStale(at: now)
         report.phase = report.isStale ? .unknown : status.phase
         // The status follows only after the members have stopped.
@@ -113,8 +127,8 @@ public struct ReportBuilder: Sendable {
         return report
     }
 
-    /// Reports a cluster whose members are stopped on request: nothing about it is overdue or missing.
-    private func hibernated(
+    /// Reports a cluster that serves no clients on purpose: nothing about it is overdue or missing.
+    private func atRest(
         _ base: ClusterReport, _ cluster: EtcdCluster, _ backups: [EtcdBackup]
     ) -> ClusterReport {
         var report = base
@@ -284,7 +298,7 @@ public struct ReportBuilder: Sendable {
 
 extension ReportBuilder {
     /// The remedy for records that the controller no longer updates.
-    fileprivate static let controllerRemedy: Remedy =
+    static let controllerRemedy: Remedy =
         "Run `lodestone wait --for ready`. If the controller is not ready, read its log."
 }
 

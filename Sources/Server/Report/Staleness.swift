@@ -8,7 +8,7 @@ extension EtcdCluster {
     ///
     /// While nothing else changes, the status shows an observation that is up to one interval and 20 seconds old.
     public func isStale(at now: Timestamp) -> Bool {
-        guard status.phase != .hibernated, !hasFailedToStop else { return false }
+        guard !status.phase.isAtRest, !hasFailedToStop else { return false }
         guard let observed = status.observedTime else {
             // A new cluster has no observation yet. Its phase, Pending or Creating, already shows that.
             return [.running, .standby, .degraded].contains(status.phase)

@@ -12,13 +12,15 @@ public enum ReportState: String, Choice {
     case ok = "OK"
     /// The members are stopped on request, so nothing is checked.
     case hibernated = "Hibernated"
+    /// A migration has moved the clients to another cluster.
+    case retired = "Retired"
 
     /// The severity that the state counts as for `--fail-on`.
     public var severity: Severity? {
         switch self {
         case .critical: .critical
         case .unknown, .attention: .warning
-        case .ok, .hibernated: nil
+        case .ok, .hibernated, .retired: nil
         }
     }
 }
@@ -65,6 +67,7 @@ public struct FleetSummary: Structure {
     /// The number of clusters in state Unknown.
     public var unknown = 0
     public var hibernated = 0
+    public var retired: Int = 0
     public var members = 0
     /// The number of voting members that serve requests; members with a stale status do not count.
     public var serving = 0
@@ -86,9 +89,12 @@ public struct FleetSummary: Structure {
             case .critical: critical += 1
             case .unknown: unknown += 1
             case .hibernated: hibernated += 1
+            case .retired: retired += 1
             }
-            if report.state != .hibernated { members += report.votingMembers }
-            if !report.isStale { serving += report.readyMembers }
+            if report.state != .hibernated, report.successor.isEmpty {
+                members += report.votingMembers
+                if !report.isStale { serving += report.readyMembers }
+            }
             for finding in report.findings where finding.cause == nil { count(finding.severity) }
         }
         for finding in migrations.compactMap(\.finding) where finding.cause == nil { count(finding.severity) }
@@ -110,7 +116,8 @@ public struct FleetSummary: Structure {
         Field("critical", \.critical, "The number of clusters in state Critical."),
         Field("unknown", \.unknown, "The number of clusters in state Unknown."),
         Field("hibernated", \.hibernated, "The number of clusters in state Hibernated."),
-        Field("members", \.members, "The number of voting members."),
+        Field("retired", \.retired, "The number of clusters in state Retired."),
+        Field("members", \.members, "The number of voting members, without those of hibernated and retired clusters."),
         Field(
             "serving", \.serving,
             "The number of voting members that serve requests; members with a stale status do not count."),

@@ -87,6 +87,59 @@ struct MigrationReportTests {
         #expect(remedy.hasPrefix(offer) == isOffered, "\(remedy)")
     }
 
+    @Test(
+        "A way back needs attention if a rollback would not keep all writes, also without spec.wayBack",
+        arguments: [
+            (.recording, .true, 99, .ok), (.recording, .false, 30, .ok), (.recording, .false, 31, .attention),
+            (.waiting, .false, 99, .ok), (.inStep, .true, 99, .ok), (.notInStep, .false, 0, .attention),
+            (.broken, .false, 0, .attention), (.broken, .false, 86401, .ok), (.ended, .false, 99, .ok),
+        ] as [(MigrationWayBackState, ConditionStatus, Int64, ReportState)])
+    func wayBack(way: MigrationWayBackState, status: ConditionStatus, seconds: Int64, state: ReportState) {
+        var migration = migration(.completed, [Condition(.wayBack, status, reason: way.rawValue, message: "no space")])
+        migration.status.completionTime = Self.now
+        migration.status.wayBack = MigrationWayBack()
+        migration.status.wayBack?.state = way
+        migration.status.wayBack?.message = "no space"
+        let report = MigrationReport(migration, at: Self.now + .seconds(seconds))
+        #expect(report.state == state)
+        #expect((report.finding?.finding.message.hasSuffix(": no space") == true) == (state == .attention))
+    }
+
+    @Test("The record of a way back has no row")
+    func oneRow() {
+        var first = migration(.failed, [])
+        first.metadata.name = "move"
+        var second = first
+        second.metadata.name = "move-back"
+        second.spec.reverses = LocalReference(name: "move")
+        let report = ReportBuilder(at: Self.now).report([], inspections: [], backups: [], migrations: [first, second])
+        #expect(report.migrations.map(\.name) == ["move"] && report.summary.warningFindings == 1)
+    }
+
+    @Test(
+        "What waits for a person needs attention, with the command that accepts it",
+        arguments: [
+            (MigrationPhase.ready, "RisksNotAccepted", "approve move --accept SourceWritable"),
+            (.completed, "RollbackRefused", "rollback move --accept LostWrites"),
+        ])
+    func refusal(phase: MigrationPhase, reason: String, command: String) throws {
+        var migration = migration(
+            phase,
+            [
+                Condition(.synced, .true, reason: "CaughtUp", message: "0 behind"),
+                Condition(.ready, .false, reason: reason, message: "it waits"),
+            ])
+        migration.metadata = ObjectMeta(name: "move")
+        var risk = MigrationRisk()
+        risk.remedy = "stop the writers"
+        migration.status.risks = phase == .ready ? [risk] : []
+        let report = MigrationReport(migration, at: Self.now)
+        let finding = try #require(report.finding?.finding)
+        #expect(report.state == .attention && finding.message.hasSuffix(": it waits"))
+        #expect(finding.remedySteps.commands.map(\.line) == ["lodestone migrate \(command)"])
+        #expect(finding.remedy.contains("stop the writers") == (phase == .ready))
+    }
+
     @Test("A migration whose cut-over has failed is not OK while it follows, and its finding has the cause")
     func failedCutOver() {
         let synced = Condition(.synced, .true, reason: "CaughtUp", message: "0 behind")

@@ -73,7 +73,7 @@ struct RemedyCommandTests {
         var migration = EtcdMigration()
         (migration.metadata.name, migration.status.phase) = ("move", .failed)
         take([MigrationReport(migration, at: ReportFixtures.now).finding?.finding].compactMap(\.self))
-        for report in Self.reports + Self.rolloutReports + Self.storageReports {
+        for report in Self.reports + Self.rolloutReports + Self.storageReports + RetiredReportTests.reports {
             take(report.clusters.flatMap { $0.findings.map(\.finding) })
         }
 

@@ -79,6 +79,7 @@ struct MessageTruthTests {
         #expect(subject([Self.cluster()], [Self.checkup()]) == "[Resolved] orders: QuorumLost")
         #expect(subject([], []) == "\(closed) cluster was deleted")
         #expect(subject([Self.cluster(.hibernated)], []) == "\(closed) cluster was hibernated")
+        #expect(subject([Self.cluster(.retired)], []) == "\(closed) cluster was retired")
         #expect(subject([Self.cluster()], []) == "\(closed) inspection was deleted")
         #expect(subject([Self.cluster()], [disabled]) == "\(closed) check quota was disabled")
         #expect(subject([Self.cluster()], [], codes: ["Other"]) == "\(closed) notifier no longer selects it")

@@ -87,6 +87,14 @@ struct NotificationTests {
         return migration
     }
 
+    @Test("The record of a way back is no problem of its own", arguments: [false, true])
+    func wayBack(isWayBack: Bool) {
+        var migration = Self.migration(.failed, [])
+        migration.spec.reverses = isWayBack ? LocalReference(name: "first") : nil
+        let problems = ReportedProblems.collect(FleetRecords(migrations: [migration]), at: Self.now).problems
+        #expect(problems.map(\.id.code) == (isWayBack ? [] : [.migrationProblem]))
+    }
+
     @Test("A completed migration explains without a limit that its source is frozen, and nothing else")
     func frozenSource() {
         func work(_ phase: MigrationPhase, _ code: FindingCode) -> String? {

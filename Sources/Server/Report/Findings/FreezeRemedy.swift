@@ -2,38 +2,35 @@ import Model
 
 /// Writes the remedy for a frozen cluster with the name of the migration, which the health inspection does not know.
 enum FreezeRemedy {
-    /// The report of a cluster with the command that ends its freeze.
+    /// The report of a cluster with the step for its freeze.
     static func naming(_ migrations: [EtcdMigration], in report: ClusterReport) -> ClusterReport {
         guard let index = report.findings.firstIndex(where: { $0.finding.code == .frozenByMigration }),
-            let migration = migrations.first(where: {
-                $0.metadata.namespace == report.namespace && $0.spec.sourceRef.name == report.name
-                    && $0.status.freezeTime != nil || $0.keepsFrozen(afterRollback: report.name, in: report.namespace)
-            })
+            let remedy = migrations.filter({ $0.metadata.namespace == report.namespace })
+                .compactMap({ Self.remedy(for: $0, at: report.name) }).first
         else { return report }
         var report = report
-        report.findings[index].finding.remedySteps = remedy(for: migration)
+        report.findings[index].finding.remedySteps = remedy
         return report
     }
 
-    private static func remedy(for migration: EtcdMigration) -> Remedy {
-        let (metadata, name) = (migration.metadata, migration.metadata.name)
-        guard !migration.isDestinationFrozen else {
-            return
-                "Connect the clients to \(migration.spec.sourceRef.name). To lift the freeze, run \(metadata.command("delete em \(name)"))."
+    /// Nil unless the migration may have frozen that cluster.
+    private static func remedy(for migration: EtcdMigration, at cluster: String) -> Remedy? {
+        let spec: EtcdMigrationSpec = migration.spec
+        let metadata: ObjectMeta = migration.metadata
+        let isRollingBack: Bool = spec.goal == .rolledBack && migration.status.phase == .completed
+        if spec.destinationRef.name == cluster {
+            if migration.status.phase == .rolledBack { return "Connect the clients to \(spec.sourceRef.name)." }
+            guard isRollingBack else { return nil }
+            let wait: ShellCommand = metadata.command("wait em/\(metadata.name)")
+            return "Wait for the end of the rollback with \(wait). Then connect the clients to \(spec.sourceRef.name)."
         }
+        guard spec.sourceRef.name == cluster, migration.status.freezeTime != nil else { return nil }
         guard migration.status.phase == .completed else {
-            return "Wait for the end of the cut-over. To stop it, run \(metadata.command("migrate cancel \(name)"))."
+            let cancel: ShellCommand = metadata.command("migrate cancel \(metadata.name)")
+            return "Wait for the end of the cut-over. To stop it, run \(cancel)."
         }
-        let clients = migration.status.gateways == nil ? "the clients" : "clients that use no gateway"
-        if let original = migration.spec.reverses?.name {
-            return
-                "Connect \(clients) to \(migration.spec.destinationRef.name). To lift the freeze, run \(metadata.command("delete em \(original)"))."
-        }
-        guard migration.status.wayBack?.isActive != true else {
-            return "Connect \(clients) to \(migration.spec.destinationRef.name). This cluster then follows it."
-        }
-        return
-            "Connect \(clients) to \(migration.spec.destinationRef.name). To return to this cluster without the later "
-            + "writes, run \(metadata.command("migrate rollback \(name)"))."
+        let clients: String = migration.status.gateways == nil ? "the clients" : "clients that use no gateway"
+        let rollback: ShellCommand = metadata.command("migrate rollback \(metadata.name)")
+        return "Connect \(clients) to \(spec.destinationRef.name). To return to this cluster, run \(rollback)."
     }
 }

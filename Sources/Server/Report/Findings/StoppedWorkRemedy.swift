@@ -177,12 +177,16 @@ struct StoppedWorkRemedy {
     func deletion(_ message: String, among migrations: [EtcdMigration]) -> Remedy {
         let metadata: ObjectMeta = cluster.metadata
         if let remedy = awaitedHosts(in: message) { return remedy }
-        guard let holder = migrations.first(where: { metadata.finalizers.contains($0.sourceHold) })?.metadata else {
+        guard let holder = migrations.first(where: { metadata.finalizers.contains($0.sourceHold) }) else {
             return Self.deletion(of: EtcdCluster.kind, metadata, status: [:])
         }
+        let delete: ShellCommand = holder.metadata.command("delete em \(holder.moveName)")
+        guard cluster.status.retirement?.isAtRest != true else {
+            return "The migration \(holder.moveName) still holds the cluster. Run \(delete); the cluster stays frozen."
+        }
         return
-            "The migration \(holder.name) keeps the cluster frozen. Make sure that no client uses the cluster, because "
-            + "it will accept writes again. Then run \(holder.command("delete em \(holder.name)"))."
+            "The migration \(holder.moveName) keeps the cluster frozen. Make sure that no client uses the cluster, "
+            + "because it may accept writes again. Then run \(delete)."
     }
 
     /// The remedy for the deletion of any record.
@@ -197,10 +201,13 @@ struct StoppedWorkRemedy {
         guard kind == EtcdMigration.kind else {
             return "Correct the error that the message names on the machine of the member. The controller retries."
         }
+        let abandon: ShellCommand = metadata.command("annotate \(record) \(EtcdMigration.abandonedSource)=true")
+        if let retired = status["retiredCluster"]?.string, !retired.isEmpty {
+            return "Move the clients that still use \(retired). To give up their leases instead, run \(abandon)."
+        }
         guard status["freezeTime"] != nil else {
             return "Start the destination of the migration; the deletion waits for it."
         }
-        let abandon: ShellCommand = metadata.command("annotate \(record) \(EtcdMigration.abandonedSource)=true")
         return
             "Start the source, so that the controller can lift its freeze. If the source no longer exists, run \(abandon)."
     }
