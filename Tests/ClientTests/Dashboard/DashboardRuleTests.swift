@@ -92,6 +92,27 @@ struct DashboardRuleTests {
         #expect(active == ways.map(\.isActive.encoded))
     }
 
+    @Test("The same risks are open, and the same rollbacks are refused")
+    func risks() async throws {
+        let table: [(accepted: Value, loss: Value, open: Int, isRefused: Bool)] = [
+            ([], ["writes": 3], 1, true), ([], ["cause": "no answer"], 1, true), ([], ["writes": 0], 1, false),
+            (["LostWrites"], ["writes": 3], 1, false), (["NoWayBack"], ["writes": 3], 0, true),
+        ]
+        let migrations = try table.map { row in
+            var migration = EtcdMigration()
+            migration.spec.goal = .rolledBack
+            migration.spec.acceptedRisks = try decoded(row.accepted)
+            migration.status = try decoded(
+                ["phase": "Completed", "risks": [["type": "NoWayBack"]], "rollbackLoss": row.loss])
+            return migration
+        }
+        #expect(migrations.map(\.openRisks.count) == table.map(\.open))
+        #expect(migrations.map(\.isRollbackRefused) == table.map(\.isRefused))
+        let documents = migrations.map(\.document)
+        #expect(try await rules.map(documents, "page.openRisks").map(\.array?.count) == table.map(\.open))
+        #expect(try await rules.map(documents, "page.isRollbackRefused") == table.map(\.isRefused.encoded))
+    }
+
     @Test("A gateway serves the cluster of its route, and its status is stale after three minutes")
     func gateways() async throws {
         let now = Timestamp(secondsSinceEpoch: 1000)

@@ -1,7 +1,7 @@
 // What a user can do with a cluster: the same records, fields and annotations as the commands of `lodestone` write.
 import { recordPath, records } from "./api.js";
 import { now, span, stamp } from "./time.js";
-import { bytes, count, num, quoted, size } from "./parts.js";
+import { bytes, count, isAtRest, num, quoted, size } from "./parts.js";
 import { choice, entry, propose } from "./propose.js";
 import { acceptedIncarnation, backupPolicy } from "./rules.js";
 
@@ -43,7 +43,7 @@ export function changeOf(command, name, code) {
 export function actions({ report, record, backups, inspections, notifiers, versions, scope, done }) {
   if (!record) return [];
   const { namespace, name } = report, { spec, status = {} } = record, members = report.members ?? [];
-  const isLocal = report.provider === "Local", isFormed = Boolean(status.clusterID), rests = spec.hibernated || report.phase === "Hibernated";
+  const isLocal = report.provider === "Local", isFormed = Boolean(status.clusterID), rests = spec.hibernated || isAtRest(report);
   const runs = isFormed && !rests && !spec.paused;
   const isWithdrawn = ({ status }) => status.conditions?.some((one) => one.reason === "Withdrawn");
   const good = backups.filter((backup) => backup.status?.phase === "Succeeded" && !isWithdrawn(backup))
@@ -124,7 +124,7 @@ export function actions({ report, record, backups, inspections, notifiers, versi
     ["Pause", "Resume"].map((label) => [label, "patch", "etcdclusters", changing(`${label} the work of the controller on ${name}`, label, () => ({ paused: !spec.paused }),
       () => [spec.paused ? "The controller restarts members that are down, and makes scheduled backups again." : "The members keep serving. The controller does not restart, change or back them up until you resume."],
       () => `lodestone edit ec ${name}${scope}`)])[spec.paused ? 1 : 0],
-    isLocal && isFormed && !spec.paused && (spec.hibernated
+    isLocal && isFormed && !spec.paused && !report.successor && (spec.hibernated
       ? ["Wake", "patch", "etcdclusters", changing(`Start the members of ${name}`, "Wake", () => ({ hibernated: false }), () => ["The members start with the same addresses and data."], () => `lodestone edit ec ${name}${scope}`)]
       : ["Hibernate", "patch", "etcdclusters", changing(`Stop the members of ${name}`, "Hibernate", () => ({ hibernated: true }),
         () => [`The controller makes a backup, verifies it, and stops ${count(members.length, "member")}.`, "The cluster does not serve until you wake it."], () => `lodestone edit ec ${name}${scope}`, { name })]),

@@ -3,7 +3,7 @@ import { ask, askAll, recordPath, records } from "./api.js";
 import { feed } from "./feed.js";
 import { age, clock, now, stamp } from "./time.js";
 import { actions, changeOf, silencesOf } from "./actions.js";
-import { badge, bytes, command, count, gauge, headline, mark, meaning, num, oldRecords, remedyList, size, stateOf, words } from "./parts.js";
+import { badge, bytes, command, count, gauge, headline, isAtRest, mark, meaning, num, oldRecords, remedyList, size, stateOf, words } from "./parts.js";
 import { checkList, connectionList, quotaOf, quotaUse } from "./checks.js";
 import { eventList, happenings } from "./events.js";
 import { addressOf, heading, pageLinks, scopeOf } from "./places.js";
@@ -12,6 +12,7 @@ import { act } from "./propose.js";
 import { isInOutage, recovery } from "./recovery.js";
 import { inspectionList } from "./verdicts.js";
 import { loadRights, missingRight } from "./rights.js";
+import { link } from "./list.js";
 import { backupPolicy, isHidden } from "./rules.js";
 import { adviceList, follow as followAdvice, resourceList, resourcesOf } from "./sizing.js";
 import { locationOf } from "./storages.js";
@@ -24,7 +25,9 @@ export function clusterPage(query, namespace, name) {
   ask("GET", "etcd-versions").then(({ versions }) => { more.versions = [...new Set(versions)]; }, () => {});
   const scope = scopeOf(namespace);
   const head = part("div.title", (cluster, state) => [badge(state), heading(namespace, name),
-      h("span.aside", `${cluster.provider}, etcd ${cluster.version || "unknown"}, ${words(cluster.phase)}`), cluster.observedTime && h("span.aside", "checked ", age(cluster.observedTime, { suffix: " ago", limit: state === "Hibernated" ? 0 : 120e3 }))]);
+      h("span.aside", `${cluster.provider}, etcd ${cluster.version || "unknown"}, ${words(cluster.phase)}`),
+      cluster.successor && h("span.aside", "its successor is ", h("a", { href: link({ namespace, name: cluster.successor }) }, cluster.successor)),
+      cluster.observedTime && h("span.aside", "checked ", age(cluster.observedTime, { suffix: " ago", limit: isAtRest(cluster) && !cluster.stale ? 0 : 120e3 }))]);
   const article = (finding, offers, causes = []) => h("article", { class: finding.severity.toLowerCase() },
     h("h2", mark(finding.severity === "Critical" ? "Critical" : finding.severity === "Info" ? "OK" : "Attention"), h("span", headline(finding.message)[0])),
     headline(finding.message).slice(1).map((detail) => h("p", detail)),
@@ -63,7 +66,7 @@ export function clusterPage(query, namespace, name) {
     empty.hidden = Boolean(cluster);
     if (!cluster) return fill(empty, feed.report ? [`Cluster ${namespace}/${name} does not exist, or you may not see it. `, h("a", { href: "#/" }, "Show the fleet")] : feed.problem || "Loading");
     const { observedTime, provider, version, phase } = cluster;
-    head.show({ observedTime, provider, version, phase }, stateOf(cluster));
+    head.show({ observedTime, provider, version, phase, successor: cluster.successor, stale: cluster.stale }, stateOf(cluster));
     const offers = offered().map(([label, verb, plural]) => [label, plural === "etcdnotifiers" ? missingRight("", verb, plural) : missingRight(namespace, verb, plural, name)]);
     acts.show(offers);
     const work = workOn(more.cluster, more.backups, more.inspections);
@@ -143,11 +146,11 @@ function comparison(inspections) {
 /** The sign and the class for a member's data: equal only if the comparison found it equal. */
 export const sameData = (verdict) => ({ Consistent: ["=", ""], Diverged: ["≠", "critical"] }[verdict] ?? ["?", "unknown"]);
 
-/** The state of a member; the members of a hibernated cluster are stopped on request. */
+/** The state of a member; the members of a hibernated or retired cluster are stopped on request. */
 export function memberState(phase, clusterPhase) {
   // A member that is still starting has no problem, but does not serve either.
   if (["Pending", "Starting"].includes(phase)) return "Unknown";
-  if (phase === "Stopped" && clusterPhase === "Hibernated") return "Hibernated";
+  if (phase === "Stopped" && isAtRest({ phase: clusterPhase })) return clusterPhase;
   return phase === "Running" ? "OK" : "Critical";
 }
 
@@ -186,7 +189,7 @@ function agesOfData(members, last) {
 
 function memberTable(cluster, compared, quota, isSilent) {
   const learners = cluster.learners ?? [], all = [...(cluster.members ?? []), ...learners];
-  if (!all.length) return [h("h2", "Members"), h("p.aside", "No member is known yet.")];
+  if (!all.length) return [h("h2", "Members"), h("p.aside", cluster.phase === "Retired" ? "The members of a retired cluster are not inspected." : "No member is known yet.")];
   const check = cluster.inspections?.find((one) => one.type === "Consistency");
   const isCurrent = !isSilent && cluster.phase !== "Unknown";
   const row = (member) => {

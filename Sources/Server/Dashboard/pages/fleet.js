@@ -1,7 +1,7 @@
 import { h, fill, part } from "./h.js";
 import { feed } from "./feed.js";
 import { age, now } from "./time.js";
-import { badge, brief, count, gauge, headline, mark, num, pips, size, stateOf, states } from "./parts.js";
+import { badge, brief, count, gauge, headline, isAtRest, mark, num, pips, size, stateOf, states } from "./parts.js";
 import { list, nameOf } from "./list.js";
 import { causes, causesOf, fleetMap, work } from "./rail.js";
 import { lossHelp, lossOf } from "./recovery.js";
@@ -17,13 +17,13 @@ export function fleet(query) {
   const figure = h("select.figure", { "aria-label": "Figure of the last 24 hours", onkeydown: (event) => event.key.startsWith("Arrow") && event.stopPropagation(), onchange: () => { sparks.choose(view.trend = figure.value); change(); } },
     Object.entries(figures).map(([value, [text]]) => h("option", { value, selected: value === view.trend }, `${text}, 1 d`)));
   const rows = list({
-    label: "Clusters, worst first", columns: columnsWith(figure, sparks.cell), rank, isTall: (cluster) => stateOf(cluster) !== "OK" && cluster.state !== "Hibernated",
+    label: "Clusters, worst first", columns: columnsWith(figure, sparks.cell), rank, isTall: (cluster) => !["OK", "Hibernated", "Retired"].includes(stateOf(cluster)),
     tone: (cluster) => stateOf(cluster).toLowerCase(),
   });
   const search = h("input", { type: "search", placeholder: "Filter by name, label, version or finding", "aria-label": "Filter clusters", value: view.text, oninput: () => { view.text = search.value; change(); } });
   const summary = part("div.summary", (counts, serving) => [
     h("h1", count(counts.total, "cluster")),
-    h("div.counts", { role: "group", "aria-label": "Show only clusters in these states" }, states.filter((name) => name !== "Hibernated" || counts[name]).map((name) =>
+    h("div.counts", { role: "group", "aria-label": "Show only clusters in these states" }, states.filter((name) => !["Hibernated", "Retired"].includes(name) || counts[name]).map((name) =>
       h("button.count", { type: "button", class: `${name.toLowerCase()}${counts[name] ? "" : " none"}`, "aria-pressed": String(view.states.has(name)), onclick: () => { view.states.has(name) ? view.states.delete(name) : view.states.add(name); change(); } },
         mark(name), h("b", num(counts[name])), h("span", name)))),
     h("p.aside", serving),
@@ -86,6 +86,7 @@ const news = (cluster) => cluster.findings?.find((finding) => finding.severity =
 
 function problem(cluster) {
   const [worst, ...more] = causesOf(cluster);
+  if (cluster.state === "Retired") return h("span", cluster.message);
   if (!worst) return h("span", stateOf(cluster) === "OK" ? news(cluster)?.message : cluster.message || cluster.phase);
   return h("span", { title: cluster.findings.map((finding) => finding.message).join("\n") }, headline(brief(worst))[0], more.length > 0 && h("span.more", `; ${more.length} more`));
 }
@@ -100,6 +101,6 @@ const columnsWith = (figure, trend) => [
   ["size", "Database", (cluster) => (cluster.phase === "Unknown" ? h("span.unknown", "unknown") : gauge(size(cluster.dbSize), size(cluster.quota)))],
   ["trend", figure, trend, "The chosen figure in the last 24 hours, on a scale from 0 to its highest value."],
   ["loss", "Would lose", lossOf, lossHelp],
-  ["seen", "Checked", (cluster) => (cluster.state === "Hibernated" ? h("span.aside", "stopped") : age(cluster.observedTime, { limit: cluster.stale ? 1 : 120e3 })), "When the members last answered."],
+  ["seen", "Checked", (cluster) => (isAtRest(cluster) && !cluster.stale ? h("span.aside", cluster.phase === "Retired" ? "retired" : "stopped") : age(cluster.observedTime, { limit: cluster.stale ? 1 : 120e3 })), "When the members last answered."],
 ];
 

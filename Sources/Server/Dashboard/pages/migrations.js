@@ -5,8 +5,8 @@ import { age, clock, now, stamp } from "./time.js";
 import { setSpec } from "./actions.js";
 import { act, propose } from "./propose.js";
 import { loadRights, missingRight } from "./rights.js";
-import { badge, command, drawing, mark, meaning, num, oldRecords, prose, words } from "./parts.js";
-import { hasWayBack, isMigrationOver } from "./rules.js";
+import { badge, command, count, drawing, mark, meaning, num, oldRecords, prose, words } from "./parts.js";
+import { acceptsLostWrites, hasWayBack, isMigrationOver, isRollbackRefused, openRisks } from "./rules.js";
 
 /** The migrations that are in progress or need attention. */
 export function migrationList() {
@@ -53,6 +53,14 @@ export function migrationPage(namespace, name) {
     ? [h("p.verdict", mark(isSilent ? "Unknown" : meaning(result.verdict)), h("b", result.verdict), ` ${result.message ?? ""} `, h("span.aside", age(result.time, { suffix: " ago" }))),
       result.differences?.length > 0 && h("ul.differences", result.differences.map((one) => h("li", h("b", words(one.code)), ` ${one.subject}: ${one.message}`)))]
     : h("p.verdict", mark("Unknown"), "The clusters have not been compared yet. No cut-over happens before they are equal.")]);
+  const risks = part("section", (all, open) => all.length > 0 && [h("h2", "Risks"), all.map((risk) => {
+    const isOpen = open.includes(risk.type);
+    return [
+      h("p.verdict", isOpen && mark("Attention"), h("b", words(risk.type)), isOpen ? ": " : " (accepted): ",
+        prose(risk.message)),
+      isOpen && h("p", "To remove it: ", prose(risk.remedy)),
+    ];
+  })]);
   const scope = namespace === "default" ? "" : ` -n ${namespace}`;
   const next = part("section.next.acts", ([first, ...others], obstacle) => {
     const step = ([verb, text, action]) => [h("p", text), action && h("div", act(`${action}…`, obstacle, () => open(verb, action)))];
@@ -62,19 +70,33 @@ export function migrationPage(namespace, name) {
   /** Opens the dialog of a step, with what it does to both clusters. */
   function open(verb, action) {
     const { spec, status = {} } = record, [source, destination] = [spec.sourceRef.name, spec.destinationRef.name];
-    const kept = Math.max(status.applied ?? 0, status.recorded ?? 0), seen = Math.max(kept, status.sourceRevision ?? 0), frozen = status.frozenRevision ?? status.applied ?? 0;
-    const { facts, fields, typed } = {
-      approve: { fields: { cutover: { ...spec.cutover, approved: true } }, typed: source, facts: [`${source} takes no writes while the last changes are copied and both clusters are compared. It takes them again if a step fails.`, `${destination} then serves clients. Gateways switch to it; connect other clients yourself.`, status.lagRevisions != null && `${destination} is ${num(status.lagRevisions)} revisions behind.`] },
+    const kept = Math.max(status.applied ?? 0, status.recorded ?? 0), seen = Math.max(kept, status.sourceRevision ?? 0);
+    const waiting = openRisks(record);
+    const accepting = (types) => ({ acceptedRisks: [...(spec.acceptedRisks ?? []), ...types] });
+    const { facts, fields, typed, line } = {
+      approve: { fields: { cutover: { ...spec.cutover, approved: true } }, typed: source, facts: [`${source} takes no writes while the last changes are copied and both clusters are compared. It takes them again if a step fails.`, `${destination} then serves clients. Gateways switch to it; connect other clients yourself.`, status.lagRevisions != null && `${destination} is ${num(status.lagRevisions)} revisions behind.`,
+        waiting.length > 0 && `The cut-over waits until ${count(waiting.length, "risk")} ${waiting.length === 1 ? "is" : "are"} gone or accepted.`] },
+      accept: {
+        fields: accepting(waiting.map((risk) => risk.type)), typed: source, line: `edit em ${name}`,
+        facts: [...waiting.map((risk) => `${words(risk.type)}: ${risk.message}`), "An approved cut-over then starts."],
+      },
       cancel: { fields: { goal: "Cancelled" }, facts: [`${source} takes writes as before.`, `The members of ${destination} stop, if the migration created them. Their data is kept until the record of ${destination} is deleted.`] },
-      rollback: hasWayBack(record.status)
-        ? { fields: { goal: "RolledBack" }, typed: source, facts: [`${source} takes writes again. Gateways return to it; connect other clients yourself.`, `The rollback waits until ${source} has all writes to ${destination}.`] }
-        : { fields: { goal: "RolledBack", ...(record.spec.wayBack && { wayBack: false }) }, typed: source, facts: [`${source} takes writes again. Gateways return to it; connect other clients yourself.`, `Writes to ${destination} after revision ${num(status.wayBack?.applied ?? status.proof?.destinationRevision ?? frozen)} are lost.`, `${destination} is frozen, unless it can hold other data or requires users.`] },
-      failover: { fields: { goal: "FailedOver" }, typed: destination, facts: [`Use this only if ${source} is lost. ${destination} serves clients without the missing changes.`, "If the data is that of Kubernetes, its revision is raised, so that clients read everything again.", `${destination} will have revision ${num(kept)}. ${source} was last seen at revision ${num(seen)}${status.sourceTime ? ` at ${status.sourceTime}` : ""}. ${seen > kept ? `At least ${num(seen - kept)} revisions are` : "An unknown number of later writes is"} lost.`, status.recordedElsewhere != null && `A former leader has the changes up to revision ${num(status.recordedElsewhere)}. They are kept only if it answers.`] },
+      rollback: {
+        fields: { goal: "RolledBack" }, typed: source,
+        facts: [`${source} serves again. Gateways return to it; connect other clients yourself.`, rollbackFact(record),
+          `${destination} is then retired, unless it can hold other data.`],
+      },
+      lose: {
+        fields: accepting(["LostWrites"]), typed: source, line: `migrate rollback ${name} --lose-writes`,
+        facts: [`${source} serves again without ${lossOf(record)}.`,
+          `${destination} keeps these writes until it is deleted.`],
+      },
+      failover: { fields: { goal: "FailedOver" }, typed: destination, facts: [`Use this only if ${source} is lost. ${destination} serves clients without the missing changes.`, spec.method === "Exact" && spec.failoverRevisionBump !== 0 && "Its revision is raised, so that clients read everything again.", `${destination} will have revision ${num(kept)}. ${source} was last seen at revision ${num(seen)}${status.sourceTime ? ` at ${status.sourceTime}` : ""}. ${seen > kept ? `At least ${num(seen - kept)} revisions are` : "An unknown number of later writes is"} lost.`, status.recordedElsewhere != null && `A former leader has the changes up to revision ${num(status.recordedElsewhere)}. They are kept only if it answers.`] },
     }[verb];
-    propose({ title: `${action}: ${source} → ${destination}`, action, name: typed, facts: () => facts, steps: () => [setSpec("etcdmigrations", record, fields)], text: () => `lodestone migrate ${verb} ${name}${["rollback", "failover"].includes(verb) ? " --yes" : ""}${scope}`, done: load });
+    propose({ title: `${action}: ${source} → ${destination}`, action, name: typed, facts: () => facts, steps: () => [setSpec("etcdmigrations", record, fields)], text: () => `lodestone ${line ?? `migrate ${verb} ${name}${["rollback", "failover"].includes(verb) ? " --yes" : ""}`}${scope}`, done: load });
   }
   const old = oldRecords(), events = part("section", (all) => all.length > 0 && [h("h2", "Events"), h("ol.events", all.map((event) => h("li", age(event.lastTimestamp), h("b", words(event.reason)), h("span.text", prose(event.message)))))]);
-  const body = h("div.split", h("div.column", old, message, lag, proof), h("aside.rail", { "aria-label": "Next step and events" }, next, events));
+  const body = h("div.split", h("div.column", old, message, risks, lag, proof), h("aside.rail", { "aria-label": "Next step and events" }, next, events));
   const empty = h("p.empty", "Loading"), node = h("div.page.one", head, empty, steps, body);
   let record = null, problem = "", readAt = 0, isLoading = false, turn = 0;
   for (const one of [head, steps, body]) one.hidden = true;
@@ -120,9 +142,32 @@ export function migrationPage(namespace, name) {
     lag.hidden = samples.length < 2;
     chart.redraw();
     proof.show(status.proof, feed.isSilent);
-    next.show(nextSteps(phase, spec, status), missingRight(namespace, "patch", "etcdmigrations", name));
+    risks.show(status.risks ?? [], openRisks(record).map((risk) => risk.type));
+    next.show([...riskSteps(record), ...nextSteps(phase, spec, status)], missingRight(namespace, "patch", "etcdmigrations", name));
   }
   return { title: name, node, update: () => { load(); if (record) show(); }, follows: { detail: "brief" } };
+}
+
+/** The writes that a refused rollback would lose. */
+const lossOf = ({ spec, status }) => `${status.rollbackLoss?.writes == null ? "an unknown number of writes"
+  : count(status.rollbackLoss.writes, "write")} to ${spec.destinationRef.name}`;
+
+/** What a rollback does with the writes to the destination. */
+function rollbackFact(record) {
+  const source = record.spec.sourceRef.name;
+  const destination = record.spec.destinationRef.name;
+  if (acceptsLostWrites(record)) return `The writes that only ${destination} has are lost; the spec accepts that.`;
+  return hasWayBack(record.status) ? `The rollback waits until ${source} has all writes to ${destination}.`
+    : `No way back exists, so the rollback is refused if it would lose writes to ${destination}.`;
+}
+
+/** The step that accepts what a cut-over or a rollback waits for: [command, explanation, action]. */
+function riskSteps(record) {
+  if (isRollbackRefused(record)) {
+    return [["lose", `The rollback is refused, because it would lose ${lossOf(record)}.`, "Roll back with loss"]];
+  }
+  if (!openRisks(record).length) return [];
+  return [["accept", "The cut-over waits until each risk is gone or accepted.", "Accept the risks"]];
 }
 
 /** What a user can do now: [command, explanation, action]. */
@@ -130,8 +175,11 @@ function nextSteps(phase, { cutover = {}, method, goal, rollbackWindow, reverses
   if (reverses && !isMigrationOver(phase)) {
     return [["", `This is the way back of ${reverses.name}. To cut over, roll back ${reverses.name}.`]];
   }
+  if (phase === "Completed" && goal === "RolledBack") {
+    return hasWayBack(status) ? [["", `The rollback is under way: ${status.wayBack.message ?? ""}`]] : [];
+  }
   if (phase === "Completed" && hasWayBack(status)) return [["rollback", `The way back is ${status.wayBack.state}: ${status.wayBack.message ?? ""}`, "Roll back"]];
-  if (phase === "Completed") return cutover.source === "Removed" ? [] : [["rollback", `The source keeps its data. You can return to it${rollbackWindow ? ` within ${rollbackWindow} after the cut-over` : ""}.`, "Roll back"]];
+  if (phase === "Completed") return cutover.source === "Removed" ? [] : [["rollback", `The source has its data up to the cut-over. You can return to it${rollbackWindow ? ` within ${rollbackWindow} after the cut-over` : ""}.`, "Roll back"]];
   if (isMigrationOver(phase) || (goal && goal !== "Migrated")) return [];
   const hasCopy = method !== "Snapshot" && (["Replaying", "Ready"].includes(phase) || (phase === "Seeding" && method === "Exact" && status.applied != null));
   return [

@@ -29,7 +29,10 @@ export const count = (number, noun) => `${num(number)} ${noun}${number === 1 ? "
 export const quoted = (text) => (/^[\w./:,=@%+-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`);
 
 /** The states, worst first. */
-export const states = ["Critical", "Unknown", "Attention", "OK", "Hibernated"];
+export const states = ["Critical", "Unknown", "Attention", "OK", "Hibernated", "Retired"];
+
+/** Whether a cluster serves no clients on purpose, so that it needs no new backups. */
+export const isAtRest = (cluster) => ["Hibernated", "Retired"].includes(cluster.phase);
 
 /** The state to show: a good state is unknown while the controller is silent. */
 export const stateOf = (report) => (feed.isSilent && report.state === "OK" ? "Unknown" : report.state);
@@ -49,6 +52,7 @@ const shapes = {
   Attention: () => [s("path", { d: "M6 .8 11.6 11H.4z" }), s("path.cut", { d: "M6 4.4v3M6 9v.3" })],
   OK: () => [s("circle", { cx: 6, cy: 6, r: 2.6 })],
   Hibernated: () => [s("path.line", { d: "M4.4 3v6M7.6 3v6" })],
+  Retired: () => [s("path.line", { d: "M2 6h8M7 3l3 3-3 3" })],
 };
 export const mark = (state) => s("svg.mark", { class: state.toLowerCase(), viewBox: "0 0 12 12", "aria-hidden": "true" }, shapes[state]());
 export const badge = (state, text = state) => h("span.state", { class: state.toLowerCase() }, mark(state), text);
@@ -57,6 +61,7 @@ export const badge = (state, text = state) => h("span.state", { class: state.toL
 export function pips(cluster) {
   const { votingMembers: all = 0, readyMembers: ready = 0 } = cluster;
   if (cluster.state === "Hibernated") return h("span.aside", `${all} stopped`);
+  if (cluster.phase === "Retired") return h("span.aside", `${all} retired`);
   const isBlind = cluster.stale || cluster.phase === "Unknown" || feed.isSilent;
   const bars = Array.from({ length: Math.min(all, 9) }, (_, i) => s("rect", { class: isBlind ? "blind" : i < ready ? "up" : "down", x: i * 7 + 0.5, y: 1.5, width: 4, height: 9 }));
   return h("span.pips", { class: isBlind ? "unknown" : ready < all ? "short" : "", title: isBlind ? "Whether the members serve is not known." : `${ready} of ${count(all, "voting member")} ${all === 1 ? "serves" : "serve"}.` },

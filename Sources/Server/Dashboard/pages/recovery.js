@@ -7,7 +7,7 @@ import { instant, written } from "./past.js";
 import { addressOf, scopeOf } from "./places.js";
 import { act } from "./propose.js";
 import { missingRight } from "./rights.js";
-import { command, count, mark, num } from "./parts.js";
+import { command, count, isAtRest, mark, num } from "./parts.js";
 import { backupPolicy } from "./rules.js";
 import { stateAt, storagesOf } from "./storages.js";
 import { timeline } from "./timeline.js";
@@ -17,13 +17,13 @@ export const lossHelp = "The most that is lost if all members fail now. A change
 
 const isLogBehind = ({ findings = [] }) => findings.some((finding) => finding.code === "LogBehind");
 
-/** Whether a cluster has no backup, or no new ones as often as it should; a hibernated cluster and a standby need no new ones. */
+/** Whether a cluster has no backup, or no new ones as often as it should; a cluster at rest and a standby need no new ones. */
 export function isAtRisk(cluster) {
   const { recoverableTo, scheduled, overdue, standbyOf } = cluster.backup ?? {};
-  if (standbyOf) return false;
+  if (standbyOf || cluster.state === "Retired") return false;
   if (!recoverableTo || cluster.findings?.some((finding) => finding.code === "BackupStorageNotShared")) return true;
   if (cluster.backup.unchecked) return true;
-  return cluster.state !== "Hibernated" && (!scheduled || Boolean(overdue) || isLogBehind(cluster));
+  return !isAtRest(cluster) && (!scheduled || Boolean(overdue) || isLogBehind(cluster));
 }
 
 const outages = ["ClusterQuorumLost", "QuorumLost", "ClusterUnreachable", "ClusterFailed", "ClusterReplaced",
@@ -52,6 +52,7 @@ function reach(cluster, suffix = "") {
 /** What would be lost if all members failed now. */
 export function lossOf(cluster) {
   if (cluster.backup?.standbyOf) return h("span.aside", { title: `${cluster.backup.standbyOf} has its data.` }, "standby");
+  if (cluster.state === "Retired") return h("span.aside", { title: `${cluster.successor} serves its clients.` }, "retired");
   if (!cluster.backup?.recoverableTo) return h("span.stale", "everything");
   return cluster.state === "Hibernated" ? h("span.aside", "stopped") : reach(cluster);
 }
@@ -59,7 +60,7 @@ export function lossOf(cluster) {
 /** The place in a list by loss, the greatest first. The end of a change log advances all the time, so such clusters share a place. */
 export function lossRank(cluster) {
   const { recoverableTo, logged, standbyOf } = cluster.backup ?? {};
-  if (standbyOf) return 1e14;
+  if (standbyOf || cluster.state === "Retired") return 1e14;
   if (!recoverableTo) return 0;
   return cluster.state === "Hibernated" || (logged && !isLogBehind(cluster)) ? 1e14 : Date.parse(recoverableTo);
 }
@@ -139,7 +140,7 @@ export function recovery() {
     storages = storagesOf(cluster, record, backups, now());
     const last = Math.max(...storages.map((one) => one.last));
     first = Math.min(...storages.map((one) => one.first));
-    end = cluster.state === "Hibernated" ? last : Math.max(now(), last);
+    end = isAtRest(cluster) ? last : Math.max(now(), last);
     repair.show(...repairOf(cluster));
     fill(sentence, summary(cluster, last > 0, storages[0]?.spans ?? []));
     for (const node of [picture, choice]) node.hidden = last < 0;

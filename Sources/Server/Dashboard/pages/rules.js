@@ -16,6 +16,19 @@ export function appliedResources({ spec = {}, status = {} }) {
 
 export const isMigrationOver = (phase) => ["Completed", "Failed", "Cancelled", "RolledBack"].includes(phase);
 
+/** The risks for which the cut-over of a migration waits. */
+export const openRisks = ({ spec, status }) =>
+  (status?.risks ?? []).filter((risk) => !spec.acceptedRisks?.includes(risk.type));
+
+/** Whether the spec of a migration lets a rollback leave writes in the destination. */
+export const acceptsLostWrites = ({ spec }) => Boolean(spec.acceptedRisks?.includes("LostWrites"));
+
+/** Whether a rollback waits, because it would lose writes and the spec does not accept that. */
+export function isRollbackRefused({ spec, status }) {
+  return status?.phase === "Completed" && spec.goal === "RolledBack" && !acceptsLostWrites({ spec })
+    && Boolean(status.rollbackLoss) && status.rollbackLoss.writes !== 0;
+}
+
 /** Whether the source of a migration follows the destination, or will follow it. */
 export function hasWayBack(status) {
   return Boolean(status?.wayBack) && !["Returned", "Broken", "Ended"].includes(status.wayBack.state);
