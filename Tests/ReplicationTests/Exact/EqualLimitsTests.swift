@@ -127,7 +127,7 @@ struct EqualLimitsTests {
         let flags = ["--max-request-bytes", "20000", "--max-txn-ops", "8"]
         try await withPair(version, source: flags, destination: flags) { pair in
             try await pair.record {
-                // A lease whose keys one transaction deletes goes on, and gets another key.
+                // A lease whose keys one transaction deletes continues, and gets another key.
                 let lease = PutRequest.Lease.id(try await pair.from.leaseGrant(timeToLive: .seconds(600)).id)
                 try await pair.fill(Self.keys("/l/1", 20) + Self.keys("/l/3", 20), lease: lease)
                 try await pair.from.put("/l/2", "v")
