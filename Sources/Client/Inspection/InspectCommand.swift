@@ -86,7 +86,9 @@ struct InspectCommand: Command {
             $0.spec.clusterRef.name == cluster && !$0.spec.suspend && (choice == nil || $0.spec.type == choice?.type)
         }
         guard !chosen.isEmpty else {
-            if try EtcdCluster(answer: found).status.phase == .hibernated {
+            let record: EtcdCluster = try EtcdCluster(answer: found)
+            if let refusal = record.retirementRefusal { throw CommandFailure("etcdcluster/\(cluster): \(refusal)") }
+            if record.status.phase == .hibernated {
                 throw CommandFailure(
                     "etcdcluster/\(cluster) is hibernated: its members are stopped, so they cannot be inspected")
             }

@@ -98,6 +98,8 @@ struct UndeleteCommand: Command {
             try session.console.note(
                 "\(cluster) was deleted before its recovery ended, and had no quorum; run "
                     + "\(connection.command("recover \(back.metadata.name)"))")
+        } else if let refusal = back.retirementRefusal {
+            try session.console.note(refusal)
         } else if former.spec.restore?.migrationRef != nil, former.status.recovery == nil,
             former.status.restore?.phase != .succeeded
         {
@@ -149,7 +151,7 @@ struct UndeleteCommand: Command {
         return record
     }
 
-    /// Waits until the members serve, are hibernated, or have their data if they had no quorum.
+    /// Waits until the members serve, are at rest, or have their data if they had no quorum.
     ///
     /// If the controller refuses, the new record is removed: it has no members.
     private func follow(_ query: RecordQuery, _ connection: Connection, hadNoQuorum: Bool) async throws -> EtcdCluster {
@@ -169,7 +171,7 @@ struct UndeleteCommand: Command {
     }
 
     private static func isBack(_ cluster: EtcdCluster, hadNoQuorum: Bool) -> Bool {
-        [.running, .degraded, .hibernated].contains(cluster.status.phase)
+        [.running, .degraded, .hibernated, .retired].contains(cluster.status.phase)
             || hadNoQuorum && cluster.metadata.annotations[EtcdCluster.undeletionKey] == nil
     }
 

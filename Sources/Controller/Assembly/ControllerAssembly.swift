@@ -57,6 +57,7 @@ public struct ControllerAssembly: Sendable {
     let readings: JobBoard<Never, DataReading>
     let watches: JobBoard<Never, DataReading>
     let migrations: JobBoard<Never, MigrationResult>
+    let retirements: JobBoard<Never, RetirementLook>
     let migrationBoard = MigrationBoard()
     let gatewayBoard: GatewayBoard = GatewayBoard()
     let gatewayInstances: GatewayInstances
@@ -147,6 +148,7 @@ public struct ControllerAssembly: Sendable {
         // A watch waits most of its time, and those of a large fleet must all end within an hour.
         watches = JobBoard("watches of writes", limit: 32, wakeups: wakeups, logger: logger)
         migrations = JobBoard("migrations", limit: 5000, wakeups: wakeups, logger: logger)
+        retirements = JobBoard("checks of retired clusters", limit: 100_000, wakeups: wakeups, logger: logger)
         gatewayInstances = GatewayInstances(hosts: local.hosts) { try await store.list(EtcdGateway.self, in: $0) }
         trafficPolicies = TrafficPolicyKeeper(store: store, wakeups: wakeups, observations: observations)
         gatewayOrphans = GatewayOrphans(store: store, hosts: local.hosts, instances: gatewayInstances, events: events)
@@ -215,7 +217,8 @@ public struct ControllerAssembly: Sendable {
             store: store, events: events, access: access, renewals: renewals, local: local,
             installed: installedEtcd, finder: members, membership: membership, observer: observing, probes: probes,
             budget: budget,
-            restores: restores, looks: looks, changes: changes, logs: logs, actuator: { actuator(for: $0, $1) },
+            restores: restores, looks: looks, changes: changes, logs: logs, retirements: retirements,
+            actuator: { actuator(for: $0, $1) },
             checker: {
                 RolloutChecker(
                     cluster: $0, before: $1, versions: $2, access: access, consistency: consistency, finder: members,
@@ -283,7 +286,8 @@ public struct ControllerAssembly: Sendable {
     func deletionWatch(logger: Logger) -> DeletionWatch {
         DeletionWatch(
             store: store, planner: local.planner, observing: observing, secretUsers: secretUsers, finder: members,
-            endWork: { [logs, rights, copies, drillTurns, sealing, storageChecks, merges] uid in
+            endWork: { [logs, rights, copies, drillTurns, sealing, storageChecks, merges, retirements] uid in
+                await retirements.forget(recordWith: uid)
                 await merges.forget(recordWith: uid)
                 await storageChecks.forget(recordWith: uid)
                 await sealing.jobs.forget(recordWith: uid)

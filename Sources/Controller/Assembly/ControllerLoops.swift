@@ -69,7 +69,7 @@ public enum ControllerLoops {
                 related: [
                     .owned(EtcdInspection.kind, by: EtcdCluster.kind, when: verdicts), backups,
                     .owned(EtcdCluster.kind, by: EtcdCluster.kind, when: drills),
-                    migrations, gateways, secrets(parts, of: EtcdCluster.kind), parts.budget.changes,
+                    migrations, retirements, gateways, secrets(parts, of: EtcdCluster.kind), parts.budget.changes,
                 ], clock: ContinuousClock(), logger: logger, metrics: metrics),
             ControllerLoop(
                 parts.inspectionReconciler, store: parts.store, wakeups: parts.wakeups,
@@ -108,7 +108,8 @@ public enum ControllerLoops {
             parts.observer, parts.jobs, parts.presence, parts.chores, parts.logs, parts.rights, parts.copies,
             parts.restores,
             parts.observing.deferrable, parts.probes, parts.sealing.jobs, parts.storageChecks, parts.merges,
-            parts.migrations, parts.changes, parts.looks, parts.surveys, parts.readings, parts.watches,
+            parts.migrations, parts.retirements, parts.changes, parts.looks, parts.surveys, parts.readings,
+            parts.watches,
             parts.events, parts.leaks, parts.trends, parts.budget, parts.pools,
             parts.mirrorLoop(options, logger: logger, metrics: metrics), parts.memberWatch, parts.gatewayOrphans,
             parts.deletionWatch(logger: logger), parts.stoppedWork,
@@ -158,6 +159,12 @@ public enum ControllerLoops {
         return names.map { RecordID(EtcdCluster.kind, namespace: record.id.namespace, name: $0) }
     }
 
+    /// Many fields of a migration decide its order for the cluster that it has left, so each change concerns that cluster.
+    private static let retirements: RelatedRecords = RelatedRecords(EtcdMigration.kind) { record in
+        guard let name = record.document[path: "status", "retiredCluster"]?.string, !name.isEmpty else { return [] }
+        return [RecordID(EtcdCluster.kind, namespace: record.id.namespace, name: name)]
+    }
+
     /// The progress of a cluster that a migration fills concerns the migration.
     private static let destinations = RelatedRecords(EtcdCluster.kind, when: drills) { record in
         guard let name = record.document[path: "spec", "restore", "migrationRef", "name"]?.string else { return [] }
@@ -187,13 +194,16 @@ public enum ControllerLoops {
         return [RecordID(EtcdMigration.kind, namespace: record.id.namespace, name: name)]
     }
 
-    /// A cluster concerns its migrations when its alarms change, and when it is deleted: they must first lift their freeze.
+    /// A cluster concerns its migrations when its alarms or its retirement change, and when it is deleted.
     private static func sources(_ parts: ControllerAssembly) -> RelatedRecords {
         RelatedRecords(
             EtcdCluster.kind,
-            when: ChangeFilter {
-                $0[path: "metadata", "deletionTimestamp"] != $1[path: "metadata", "deletionTimestamp"]
-                    || $0[path: "status", "alarms"] != $1[path: "status", "alarms"]
+            when: ChangeFilter { old, new in
+                old[path: "metadata", "deletionTimestamp"] != new[path: "metadata", "deletionTimestamp"]
+                    || old[path: "status", "alarms"] != new[path: "status", "alarms"]
+                    || ["state", "freezeState", "seenRevision", "answers"].contains {
+                        old[path: "status", "retirement", $0] != new[path: "status", "retirement", $0]
+                    }
             }
         ) { record in parts.migrationBoard.migrations(of: record.id) }
     }

@@ -24,6 +24,7 @@ struct ClusterParts: Sendable {
     let looks: JobBoard<Never, RestoreLook>
     let changes: JobBoard<Never, ChangeResult>
     let logs: JobBoard<ChangeLogPlan.Progress, Int64>
+    let retirements: JobBoard<Never, RetirementLook>
     let actuator: @Sendable (EtcdCluster, ClusterAction) -> ClusterActuator
     let checker: @Sendable (EtcdCluster, _ before: Int64?, _ versions: [String]) -> RolloutChecker
 

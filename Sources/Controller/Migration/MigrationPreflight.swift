@@ -144,9 +144,7 @@ struct MigrationPreflight: MigrationJob {
     private static func release(
         of cluster: EtcdCluster, _ retirement: ClusterRetirement, owner: EtcdMigration?
     ) -> String {
-        let annotation: String = "\(ClusterRetirement.release)=\(retirement.successor)"
-        let annotate: String = cluster.metadata.command("annotate ec \(cluster.metadata.name) \(annotation)")
-            .description
+        let annotate: ShellCommand = retirement.releaseCommand(for: cluster.metadata)
         guard let owner, owner.metadata.uid == retirement.migrationUID else { return "run \(annotate)" }
         // Admission refuses Released beside spec.wayBack.
         guard owner.status.phase == .completed, !owner.spec.wayBack else {

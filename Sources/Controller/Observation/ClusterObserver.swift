@@ -99,10 +99,13 @@ struct ClusterObserver: Sendable {
         }
     }
 
-    /// The freeze tags of all migrations that have a record; nil if they cannot be read.
+    /// The freeze tags of all migrations that have a record, and of all retirements; nil if they cannot be read.
     private func knownFreezes() async -> Set<MemberID>? {
-        guard let migrations = try? await store.list(EtcdMigration.self, in: nil) else { return nil }
+        guard let migrations = try? await store.list(EtcdMigration.self, in: nil),
+            let clusters = try? await store.readable(EtcdCluster.self).objects
+        else { return nil }
         var tags = Set(migrations.flatMap(\.knownTags))
+        tags.formUnion(clusters.compactMap { $0.status.retirement.flatMap { MemberID(text: $0.freezeTag) } })
         // Older freezes share one tag, which shows only that some migration made them.
         if migrations.contains(where: \.hasCommonFreeze) { tags.insert(RaisedAlarm.commonFreezeTag) }
         return tags

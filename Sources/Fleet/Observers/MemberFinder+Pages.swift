@@ -1,5 +1,5 @@
 import Etcd
-import Model
+package import Model
 import Transport
 
 extension MemberFinder {
@@ -27,6 +27,22 @@ extension MemberFinder {
             noteCertificates: noteCertificates)
         guard let page = answer.answer, Self.isPage(page, of: member) == false else { return answer }
         return .failed(EvidenceFailure(.otherMember, "another member answers at \(own.url)/metrics"))
+    }
+
+    /// Reads some series of all members, by name; a member without metrics is left out.
+    package func readings(
+        _ selection: MetricSelection, of target: ClusterTarget, named name: String, timeout: Duration
+    ) async -> [String: MetricReading] {
+        let members: [DialledMember] = await self.members(of: target, named: name, timeout: timeout).members
+        return await withTaskGroup(of: (String, MetricReading?).self) { group in
+            for member in members {
+                group.addTask {
+                    let page: [UInt8]? = await self.metrics(of: member, target, timeout: timeout, isLast: true).answer
+                    return (member.name, page.map { MetricsReader(selection).read($0) })
+                }
+            }
+            return await group.reduce(into: [:]) { $0[$1.0] = $1.1 }
+        }
     }
 
     /// Whether a page of metrics is that of a member; nil if one of them has no ID.

@@ -1,8 +1,8 @@
-import Etcd
-import Model
+package import Etcd
+package import Model
 
 extension StatusSample {
-    init(_ status: EtcdStatus) {
+    package init(_ status: EtcdStatus) {
         self.init(
             clusterID: status.header.clusterID, memberID: status.header.memberID, version: status.version,
             leader: status.leader, raftTerm: status.raftTerm, raftIndex: status.raftIndex,

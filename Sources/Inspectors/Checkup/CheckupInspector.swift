@@ -154,6 +154,7 @@ extension CheckupEvidence {
             return "an operation is in progress"
         }
         if let action = status.action, isRecent(action.startTime) { return "the controller changes members" }
+        if cluster.isRetired { return "the cluster is retired" }
         // A message says why the members still run.
         if cluster.spec.hibernated, status.hibernation?.message.isEmpty ?? true { return "the cluster is hibernated" }
         return nil

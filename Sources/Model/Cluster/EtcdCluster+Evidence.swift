@@ -36,6 +36,16 @@ extension EtcdCluster {
             }
     }
 
+    /// Whether the cluster is retired, and neither returns for a migration nor is being released.
+    public var isRetired: Bool { status.retirement?.isAtRest ?? false }
+
+    /// Why the controller does no work on the cluster, with the next step; nil unless it is retired.
+    package var retirementRefusal: String? {
+        guard let retirement = status.retirement, retirement.isAtRest else { return nil }
+        return "the cluster is retired: \(retirement.summary); to use it again beside \(retirement.successor), delete "
+            + "EtcdMigration \(retirement.migration) if it exists, and run \(retirement.releaseCommand(for: metadata))"
+    }
+
     /// The map of the storage to which new backups go; nil before it has a backup.
     package var restoreMap: RestoreMapStatus? { status.backup?.maps.first { $0.role == .first } }
 

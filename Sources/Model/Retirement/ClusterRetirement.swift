@@ -47,6 +47,16 @@ public struct ClusterRetirement: Structure {
             + (state == .stopped ? ", and its members are stopped" : "")
     }
 
+    /// The command that releases a cluster whose migration is deleted.
+    package func releaseCommand(for cluster: ObjectMeta) -> ShellCommand {
+        Self.releaseCommand(for: cluster, successor: successor)
+    }
+
+    /// The same for a caller that knows only the names.
+    package static func releaseCommand(for cluster: ObjectMeta, successor: String) -> ShellCommand {
+        cluster.command("annotate ec \(cluster.name) \(Self.release)=\(successor)")
+    }
+
     public static let fields: [Field<ClusterRetirement>] = [
         Field("successor", \.successor, "The cluster that serves the clients now."),
         Field("migration", \.migration, "The name of the EtcdMigration that has moved the clients; it may be deleted."),
@@ -60,7 +70,7 @@ public struct ClusterRetirement: Structure {
         Field("freezeState", \.freezeState, "What the controller has last read about that alarm."),
         Field("seenRevision", \.seenRevision, "The revision that the cluster was last seen at."),
         Field("answers", \.answers, "Whether the last look has reached the cluster; missing while it is stopped."),
-        Field("lookTime", \.lookTime, "When the controller has looked at the cluster; it is stored every few minutes."),
+        Field("lookTime", \.lookTime, "When the controller has checked the cluster; it is stored every few minutes."),
         Field(
             "readTime", \.readTime,
             "When clients were last seen to read or watch in an Imported cluster; missing after an hour without them."),

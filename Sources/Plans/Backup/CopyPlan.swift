@@ -75,7 +75,8 @@ struct CopyPlan {
         status.noteWaiting(since: waitingTime, at: now)
         // The end of a job wakes the cluster.
         let next: Timestamp = status.nextTime.flatMap { $0 > now ? $0 : nil } ?? now + BackupPresence.retryDelay
-        return logged == nil || showsLog || cluster.spec.hibernated ? next : min(next, now + Self.logInterval)
+        let isAtRest: Bool = cluster.spec.hibernated || cluster.isRetired
+        return logged == nil || showsLog || isAtRest ? next : min(next, now + Self.logInterval)
     }
 
     private func isUnderway(_ job: CopyJob) -> Bool { facts.jobs[job]?.isUnderway ?? false }

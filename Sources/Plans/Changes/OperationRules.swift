@@ -6,6 +6,7 @@ extension ClusterOperation {
     ///
     /// Recoveries have conditions of their own.
     package func problem(for cluster: EtcdCluster) -> String? {
+        if let refusal = cluster.retirementRefusal { return refusal }
         guard ![.survey, .recover].contains(type) else { return nil }
         let spec = cluster.spec
         if cluster.status.clusterID.isEmpty { return "the cluster has not formed yet" }

@@ -5,6 +5,11 @@ package import Model
 /// The mode follows from the record alone; the first case that applies counts.
 package enum ClusterMode: Int, CaseIterable, Sendable {
     case deleting
+    /// A migration has moved the clients of a Local cluster to another one. Its members are frozen, and then stopped. A
+    /// recovery or a hibernation continues only after the retirement.
+    case retired
+    /// The same for a cluster whose members others run.
+    case retiredImported
     /// The data that is left is compared, or the former members were given up. Members that were started now could form
     /// an empty cluster.
     case recovering
@@ -23,6 +28,8 @@ package enum ClusterMode: Int, CaseIterable, Sendable {
     case serving
 
     package typealias Deleting = Stages<DeletionStage, DisposalStage, ReleaseStage>
+    package typealias Retired = Stages<Preparation, Retiring, RetiredStopStage, RunStage, Archiving>
+    package typealias RetiredImported = Stages<Opening, Retiring, Archiving>
     package typealias Recovering = Stages<Opening, RecoveryStage, Certificates, RebuildStage>
     package typealias Imported = Stages<Opening, Observation, ConfirmationStage, AutopilotStage, Changes, ReportStage>
     package typealias Creating = Stages<
@@ -43,7 +50,7 @@ package enum ClusterMode: Int, CaseIterable, Sendable {
         AutopilotStage, Changes, HibernationStage, ReportStage
     >
 
-    package typealias Opening = Stages<ConnectionStage, RecoveryRequestStage>
+    package typealias Opening = Stages<ConnectionStage, RetirementStage, RecoveryRequestStage>
     package typealias Preparation = Stages<Opening, SettingsStage, UndeletionStage, SuccessionStage, Certificates>
     package typealias Certificates = Stages<PeerURLStage, SecretRemovalStage, CertificateStage, LastCertificateStage>
     package typealias Observation = Stages<
@@ -52,15 +59,20 @@ package enum ClusterMode: Int, CaseIterable, Sendable {
     >
     package typealias Changes = Stages<OperationStage, ActionStage, DecisionStage, BudgetStage, ChangeStage>
 
-    package typealias All = Stages<Deleting, Recovering, Imported, Creating, Following, Restoring, Hibernated, Serving>
+    package typealias Retiring = Stages<RetiredStatusStage, DrillStage, OwnedInspectionStage, LastChangesStage>
+    package typealias Archiving = Stages<SealingStage, RestoreMapStage, BackupCopyStage, RetiredReportStage>
+
+    package typealias All = Stages<
+        Deleting, Retired, RetiredImported, Recovering, Imported, Creating, Following, Restoring, Hibernated, Serving
+    >
 
     package init(of cluster: EtcdCluster) {
         self =
             if cluster.metadata.deletionTimestamp != nil {
                 .deleting
-            } else if let recovery = cluster.status.recovery,
-                [.surveying, .recovering].contains(recovery.phase) || recovery.isBegun
-            {
+            } else if cluster.isRetired {
+                cluster.spec.provider == .local ? .retired : .retiredImported
+            } else if cluster.isBeingRecovered {
                 .recovering
             } else if cluster.spec.provider != .local {
                 .imported
@@ -70,7 +82,7 @@ package enum ClusterMode: Int, CaseIterable, Sendable {
                 .creating
             } else if cluster.status.isFollowing {
                 .following
-            } else if cluster.hasRestore && cluster.status.restore?.phase != .succeeded || cluster.isDrill {
+            } else if cluster.isBeingRestored {
                 .restoring
             } else if HibernationPlan(cluster: cluster).early != .none {
                 .hibernated
@@ -86,6 +98,8 @@ package enum ClusterMode: Int, CaseIterable, Sendable {
     private static let unfolded: [[any ClusterStage.Type]] = allCases.map { mode in
         switch mode {
         case .deleting: Deleting.stages
+        case .retired: Retired.stages
+        case .retiredImported: RetiredImported.stages
         case .recovering: Recovering.stages
         case .imported: Imported.stages
         case .creating: Creating.stages
@@ -98,6 +112,8 @@ package enum ClusterMode: Int, CaseIterable, Sendable {
 }
 
 extension EtcdCluster {
-    /// Whether the members are stopped for a deletion or a hibernation; neither waits for a host that was removed.
-    package var isShuttingDown: Bool { [.deleting, .hibernated].contains(ClusterMode(of: self)) }
+    /// Whether the members are stopped for a deletion, a hibernation or a retirement; none waits for a removed host.
+    package var isShuttingDown: Bool {
+        [.deleting, .hibernated].contains(ClusterMode(of: self)) || status.retirement?.state == .stopped
+    }
 }

@@ -96,6 +96,7 @@ package enum CreationStep {
         status.clusterID = former.status.clusterID
         status.revision = former.status.revision
         status.hibernation = former.status.hibernation
+        status.retirement = former.status.retirement
         // etcd 3.5 does not report a downgrade that must still be cancelled.
         status.downgradingTo = former.status.downgradingTo
         // The certificates are gone. The rest keeps TLS on, and lets the controller find users that it must turn off.

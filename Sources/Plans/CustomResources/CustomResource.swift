@@ -11,6 +11,7 @@ package struct CustomResource: Equatable, Sendable {
             EtcdCluster.operationKey, EtcdCluster.retryKey, EtcdCluster.drillKey, EtcdCluster.acceptedClusterID,
             EtcdCluster.acceptedLoss, EtcdCluster.dropOldClients, EtcdInspection.requestKey,
             EtcdBackup.verifyAnnotation, EtcdMigration.abandonedSource, EtcdGateway.acceptedAuthority,
+            ClusterRetirement.release,
         ]
 
     package let uid: String

@@ -59,6 +59,9 @@ struct GatewayVerdict {
         if cluster?.status.phase == .hibernated {
             return unmet("ClusterHibernated", "cluster \(gateway.clusterName) is hibernated; the addresses stay")
         }
+        if let retirement = cluster?.status.retirement, retirement.isAtRest {
+            return unmet("ClusterRetired", "cluster \(gateway.clusterName) is retired: \(retirement.summary)")
+        }
         if let placed, placed.reason == "NoMachineFits" {
             // After the start of a controller, a host that fits may answer in a moment.
             let isEarly = facts.hosts.contains(where: \.isExpected) && instances.allSatisfy { $0.phase == .serving }

@@ -133,7 +133,7 @@ extension EtcdClusterStatus {
     }
 
     /// Drops what was observed of the members while they served.
-    fileprivate mutating func showMembers(as shown: MemberPhase) {
+    mutating func showMembers(as shown: MemberPhase) {
         (leader, readyMembers, inspections) = ("", 0, [])
         for index in members.indices {
             (members[index].phase, members[index].role) = (shown, .unknown)
@@ -162,7 +162,7 @@ extension EtcdClusterStatus {
     }
 
     /// Shows a cluster whose members are started again, like a new one.
-    fileprivate mutating func showAwakening(at now: Timestamp) {
+    mutating func showAwakening(at now: Timestamp) {
         phase = .creating
         observedTime = nil
         for index in members.indices {

@@ -40,7 +40,8 @@ package enum OwnedInspectionStage: ClusterStage {
             wanted.spec.thresholds = settings.thresholds
             wanted.spec.checks = type == .checkup ? cluster.spec.inspections.checkup.checks : [:]
             wanted.spec.suspend =
-                cluster.status.phase == .hibernated || HibernationPlan(cluster: cluster).early == .rest
+                cluster.isRetired || cluster.status.phase == .hibernated
+                || HibernationPlan(cluster: cluster).early == .rest
             wanted.applyDefaults()
             if wanted != existing { step.effects.append(.apply(wanted)) }
             inspections.append(wanted)

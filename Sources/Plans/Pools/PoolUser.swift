@@ -52,7 +52,7 @@ struct PoolUser {
         versions = Set(cluster.hostedMembers.compactMap(\.settings?.version) + [spec.version].compactMap(\.self))
         patience = spec.placement?.replaceAfter ?? patience
         isPaused = spec.paused
-        guard status.phase != .hibernated else { return }
+        guard !status.phase.isAtRest else { return }
         // Members behind a fence stop and start while they are filled, which disturbs no client.
         if status.restore.map({ $0.phase == .succeeded }) ?? true { serving = Set(voters.map(\.hostName)) }
         canRepair = voters.count > 2 && spec.repair == .automatic && status.conditions[.available]?.status == .true

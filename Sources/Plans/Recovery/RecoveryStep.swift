@@ -171,6 +171,7 @@ package enum RecoveryStep {
 
     /// Why the cluster cannot be recovered, whatever is left of it; nil if it can.
     private static func problem(of cluster: EtcdCluster) -> String? {
+        if let refusal = cluster.retirementRefusal { return refusal }
         if cluster.spec.provider == .imported { return "Lodestone does not run the members of an Imported cluster" }
         if cluster.spec.paused { return "the controller makes no changes because spec.paused is true" }
         if cluster.spec.hibernated { return "the members are stopped because spec.hibernated is true" }

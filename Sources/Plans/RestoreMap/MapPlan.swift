@@ -137,7 +137,7 @@ struct MapPlan {
     /// Asks for a new backup if the latest state is lost and no hole could be filled; returns when to ask again.
     private mutating func closeGap(_ step: inout Draft) -> Timestamp? {
         guard map.role == .first, map.openGap != nil, map.failures == 0, let policy = cluster.spec.backup,
-            !policy.suspend, !cluster.spec.paused, !cluster.spec.hibernated,
+            !policy.suspend, !cluster.spec.paused, !cluster.spec.hibernated, !cluster.isRetired,
             cluster.backupIncarnation == map.incarnation, !facts.plan.isRunning,
             // A new backup would need the same version.
             !map.faults.contains(where: { $0.missingVersion != nil })

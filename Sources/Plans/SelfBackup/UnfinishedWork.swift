@@ -3,14 +3,18 @@ package import Model
 /// The work in a backup of the controller that is harmful to continue if it has ended since.
 ///
 /// A cluster that was being created would start empty, although it got data. A hibernated one would stop members
-/// that serve again. A migration would lift the freeze of its
+/// that serve again, and a retired one would freeze them. A migration would lift the freeze of its
 /// source, and fill a destination again that serves clients. The records cannot show what happened, so a restore holds
 /// them (`ObjectMeta.heldKey`), and a person decides. Each function returns the reason, or nil if the work can continue.
 package enum UnfinishedWork {
     package static func of(_ cluster: EtcdCluster) -> String? {
+        if cluster.status.retirement.map({ $0.state != .releasing }) ?? false, cluster.metadata.deletionTimestamp == nil
+        {
+            return "it was retired"
+        }
         guard cluster.spec.provider == .local, !cluster.isDrill else { return nil }
         return switch ClusterMode(of: cluster) {
-        case .deleting, .imported: nil
+        case .deleting, .imported, .retired, .retiredImported: nil
         case .recovering: "it was being recovered"
         case .following: "it was following another cluster"
         case .restoring: cluster.status.restore?.phase == .failed ? nil : "it was being restored"

@@ -24,6 +24,11 @@ extension EtcdClusterStatus {
             Self.keepProgress(of: before, in: &backup)
             quiet.backup = backup
         }
+        if var retirement = quiet.retirement {
+            Routine.keep(old.retirement?.lookTime, in: &retirement.lookTime)
+            Routine.keep(old.retirement?.readTime, in: &retirement.readTime)
+            quiet.retirement = retirement
+        }
         return quiet == old
     }
 

@@ -26,8 +26,13 @@ struct WaveReason: Equatable {
 
     /// Why a cluster would not apply a change for an unknown time; nil if it serves or is meant to.
     init?(restOf cluster: EtcdCluster) {
-        guard cluster.spec.hibernated else { return nil }
-        self.init("Hibernated", "a hibernated cluster cannot be observed")
+        if cluster.isRetired {
+            self.init("Retired", "the controller does not change a retired cluster")
+        } else if cluster.spec.hibernated {
+            self.init("Hibernated", "a hibernated cluster cannot be observed")
+        } else {
+            return nil
+        }
     }
 
     /// Why a standby cannot apply a change before it serves clients; nil if it can, or if the cluster is no standby.

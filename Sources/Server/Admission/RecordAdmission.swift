@@ -43,6 +43,7 @@ public struct RecordAdmission: Sendable {
             if kind == EtcdCluster.kind, let new = try? EtcdCluster(document: new) {
                 let old = old.flatMap { try? EtcdCluster(document: $0) }
                 problems += try await ResourceRules(store: store).problems(new, replacing: old)
+                problems += try await RetirementRules(store: store).problems(new, replacing: old)
             }
         } catch {
             // A record that cannot be checked is rejected.

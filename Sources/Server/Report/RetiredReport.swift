@@ -80,7 +80,7 @@ struct RetiredReport {
         if let migration, migration.status.phase == .completed, migration.status.frozenRevision != nil {
             return remedy + " To copy the writes and release \(name), run \(migration.sourceRelease)."
         }
-        let release: ShellCommand = cluster.metadata.release(for: retirement.successor)
+        let release: ShellCommand = retirement.releaseCommand(for: cluster.metadata)
         if let migration {
             remedy += " Run \(migration.metadata.command("delete em \(migration.metadata.name)")), then \(release)."
         } else {
@@ -136,13 +136,6 @@ struct RetiredReport {
             .retiredClusterRead, .warning,
             "clients still read at \(name), last seen \(max(.zero, now - time).ageText) ago; it is retired, so they "
                 + "get old values, and their watches stay silent", remedy: remedy)
-    }
-}
-
-extension ObjectMeta {
-    /// The command that ends the retirement of this cluster, once its migration is deleted.
-    func release(for successor: String) -> ShellCommand {
-        command("annotate ec \(name) \(ClusterRetirement.release)=\(successor)")
     }
 }
 

@@ -53,6 +53,8 @@ struct ClusterPassTests {
             (.serving, { _ in }), (.hibernated, Self.hibernate), (.restoring, { $0.spec.restore = ClusterRestore() }),
             (.creating, { $0.metadata.finalizers = [] }), (.imported, { $0.spec.provider = .imported }),
             (.recovering, { Self.recover(&$0) { $0.phase = .surveying } }),
+            (.retiredImported, { $0.status.retirement = ClusterRetirement() }),
+            (.retired, { $0.spec.provider = .local }),
             (.deleting, { $0.metadata.deletionTimestamp = Self.now }),
         ]
         var cluster = Self.cluster()
@@ -67,13 +69,13 @@ struct ClusterPassTests {
     }
 
     @Test(
-        "A mode has each stage once, and only a serving or following cluster has its members started",
+        "A mode has each stage once, and only a serving, following or retired cluster has its members started",
         arguments: ClusterMode.allCases)
     func order(mode: ClusterMode) {
         let names = mode.stages.map { "\($0)" }
         #expect(names.count == Set(names).count)
         #expect(Set(names).isSubset(of: ClusterMode.All.stages.map { "\($0)" }))
-        #expect(names.contains("RunStage") == [.serving, .following].contains(mode))
+        #expect(names.contains("RunStage") == [.serving, .following, .retired].contains(mode))
     }
 
     @Test("The members run in the pass in which their restore ends")
@@ -96,7 +98,7 @@ struct ClusterPassTests {
                 "RebuildStage",
             ])
         driver.cluster.status.recovery?.phase = .succeeded
-        #expect(Self.next(100, of: &driver) == ClusterMode.serving.stages.dropFirst(2).map { "\($0)" })
+        #expect(Self.next(100, of: &driver) == ClusterMode.serving.stages.dropFirst(3).map { "\($0)" })
     }
 
     @Test("A hibernation is stored before the members stop, and the next pass follows at once")

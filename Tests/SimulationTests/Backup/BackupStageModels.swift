@@ -45,7 +45,7 @@ extension ScheduleFacts {
 }
 
 extension ScheduleEffect {
-    fileprivate func perform(for cluster: EtcdCluster, _ controller: ControllerModel) throws {
+    func perform(for cluster: EtcdCluster, _ controller: ControllerModel) throws {
         let backups = controller.backups
         switch self {
         case .create(let backup): controller.store.backups.create(backup)

@@ -76,6 +76,6 @@ final class ClusterModel {
             && new.lastOperation == old.lastOperation && new.rollout == old.rollout && new.operation == old.operation
             && new.hibernation == old.hibernation && new.restore?.phase == old.restore?.phase
             && new.recovery?.phase == old.recovery?.phase && new.incarnation == old.incarnation
-            && new.drill == old.drill
+            && new.drill == old.drill && new.retirement == old.retirement
     }
 }

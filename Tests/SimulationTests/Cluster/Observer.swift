@@ -172,6 +172,9 @@ final class Observer {
         }.map(\.name)
         observation.learners = listing.learners.map(probe)
         observation.knownFreezes = Set(controller.store.migrations.all.flatMap(\.knownTags))
+        if let tag = cluster.status.retirement.flatMap({ MemberID(text: $0.freezeTag) }) {
+            observation.knownFreezes?.insert(tag)
+        }
         if observation.knownFreezes?.isEmpty == false { controller.migrations.note(freezes: observation.freezes) }
         return observation
     }

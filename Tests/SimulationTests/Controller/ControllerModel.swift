@@ -42,6 +42,7 @@ final class ControllerModel {
     private(set) lazy var probes = QuietProbeModel(self)
     private(set) lazy var gateways = GatewayModel(self)
     private(set) lazy var migrations = MigrationModel(self)
+    private(set) lazy var retirements = RetirementModel(self)
     private(set) lazy var quarantine = QuarantineModel(self)
 
     private var loops: [any AnyLoop] = []
@@ -65,6 +66,7 @@ final class ControllerModel {
         _ = probes
         _ = gateways
         _ = quarantine
+        _ = retirements
     }
 
     // MARK: What features add

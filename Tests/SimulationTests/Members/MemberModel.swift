@@ -167,6 +167,7 @@ struct MemberModel {
     /// Checks that members which serve clients are stopped together only because a user wants that.
     private func requireNoClients(at homes: [Home], of cluster: EtcdCluster) {
         guard !cluster.spec.hibernated, cluster.metadata.deletionTimestamp == nil,
+            cluster.status.retirement?.state != .stopped,
             cluster.status.phase != .hibernated, cluster.status.lastOperation?.type != "Adopt"
         else { return }
         let serving = homes.first { $0.servesClients }

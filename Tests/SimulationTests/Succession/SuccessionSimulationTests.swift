@@ -42,6 +42,7 @@ enum SuccessionScenario: Scenario {
                 simulator.settle()
             }
         }
+        if life.index % 6 == 4 { retireAndRelease(source, in: simulator) }
         guard let backup = user.awaitBackup(), let record = source.record else {
             return life.require(false, .converges, "the backup fails")
         }
@@ -80,6 +81,19 @@ enum SuccessionScenario: Scenario {
             simulator.settle()
             source.requireReachable(like: reach, hasNewAuthority: true)
         }
+    }
+
+    /// A migration that is deleted by now has left the cluster, and its user takes it into service again.
+    private static func retireAndRelease(_ cluster: SimulatedCluster, in simulator: Simulator) {
+        var retirement = ClusterRetirement()
+        retirement.successor = "next"
+        retirement.migrationUID = "deleted"
+        retirement.freezeTag = RaisedAlarm.freezeTag(of: "deleted").text
+        cluster.edit { $0.status.retirement = retirement }
+        simulator.settle()
+        simulator.life.require(!cluster.homes.contains(where: \.serves), .converges, "a retired member serves")
+        cluster.edit { $0.metadata.annotations[ClusterRetirement.release] = retirement.successor }
+        simulator.settle()
     }
 
     private static func delete(_ cluster: SimulatedCluster, in simulator: Simulator) {

@@ -28,6 +28,8 @@ struct ClusterGap {
         }
         let (spec, status) = (cluster.spec, cluster.status)
         if cluster.metadata.deletionTimestamp != nil { return "the record is not deleted" }
+        if let gap = subject.controller.retirements.gap(of: cluster) { return gap }
+        if cluster.isRetired { return nil }
         if spec.hibernated {
             guard status.phase == .hibernated else { return "the cluster is \(status.phase.rawValue), not hibernated" }
             let homes = cluster.hostedMembers.compactMap { world.home(of: $0, in: cluster) }.filter(\.host.answers)

@@ -85,7 +85,8 @@ enum MigrationFinding {
             var retired: ObjectMeta = metadata
             retired.name = destination
             remedy += " Then run \(metadata.command("delete em \(name)")); \(destination) stays retired."
-            return remedy + " To reach the keys that only it has, release it with \(retired.release(for: source))."
+            let release: ShellCommand = ClusterRetirement.releaseCommand(for: retired, successor: source)
+            return remedy + " To reach the keys that only it has, release it with \(release)."
         }
         remedy += " Copy the keys that you need from \(destination)."
         remedy += " Then run \(metadata.command("delete em \(name)"))."

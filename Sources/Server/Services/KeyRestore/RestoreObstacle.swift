@@ -17,6 +17,8 @@ enum RestoreObstacle {
             switch ClusterMode(of: cluster) {
             case .serving, .imported: nil
             case .deleting: "is being deleted"
+            case .retired, .retiredImported:
+                "is retired; restore the keys into \(cluster.status.retirement?.successor ?? "its successor")"
             case .recovering: "is being recovered; wait until the recovery ends"
             case .creating: "is being created; wait until it is Ready"
             case .restoring, .following: "is being restored, or follows another cluster; wait until it serves clients"
