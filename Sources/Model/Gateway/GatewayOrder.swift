@@ -9,6 +9,8 @@ public struct GatewayOrder: Structure {
         case traffic = "Traffic"
         /// Adds `reads` to the record of the last reads; the report includes that record.
         case reads = "Reads"
+        /// Changes nothing; the report includes the leases that clients have renewed since the first such order.
+        case leases = "Leases"
         /// Stores and uses `configuration`, without dropping a connection.
         ///
         /// A cluster with a higher epoch ends a hold and its seal, and gets all calls and streams.
@@ -42,6 +44,9 @@ public struct GatewayOrder: Structure {
 
     /// Creates the order for a report.
     public init() {}
+
+    /// Whether the order only asks for a report.
+    package var isQuestion: Bool { [.report, .traffic, .reads, .leases].contains(action) }
 
     public init(_ action: Action, id: String = "") { (self.action, self.id) = (action, id) }
 

@@ -99,7 +99,7 @@ final class GatewayProcess: Sendable {
     }
 
     private func obey(_ order: GatewayOrder) async -> GatewayReport {
-        let changes = ![.report, .traffic, .reads].contains(order.action)
+        let changes = !order.isQuestion
         // Calls of the former process can still be under way, which neither a hold nor a drain would see.
         if [.hold, .drain].contains(order.action) { await predecessor?.value }
         if changes { pending.withLock { $0 += 1 } }

@@ -104,7 +104,7 @@ final class GatewayInstance {
     /// Returns the refusal, if there is one.
     private func perform(_ order: GatewayOrder) -> String? {
         switch order.action {
-        case .report, .traffic, .reads, .drain: nil
+        case .report, .traffic, .reads, .leases, .drain: nil
         case .configure: order.configuration.map { configure($0.cluster) } ?? "the order has no configuration"
         case .prepare:
             order.cluster.flatMap(servingMember) == nil ? "the instance reaches no member with a leader" : nil

@@ -18,6 +18,7 @@ final class GatewayLoop {
 
     /// The time of this turn in nanoseconds, on a clock that never goes back.
     private(set) var now: Int64 = .monotonic
+    var renewals: RenewedLeases = RenewedLeases()
     private(set) var setup: Setup
     let bounds: GatewayBounds
     let mailbox: Mailbox

@@ -27,7 +27,7 @@ final class OrderDesk {
     init(loop: GatewayLoop, store: @escaping GatewayServer.Store) { (self.loop, self.store) = (loop, store) }
 
     func take(_ order: GatewayOrder, reply: @escaping Reply) {
-        guard ![.report, .traffic, .reads].contains(order.action) else { return reply(report(for: order)) }
+        guard !order.isQuestion else { return reply(report(for: order)) }
         queue.append((order, reply))
         proceed()
     }
@@ -68,7 +68,7 @@ final class OrderDesk {
         guard !loop.isRetiring else { return reply(report(for: order, refusal: "the instance is stopping")) }
         let now = loop.now
         switch order.action {
-        case .report, .traffic, .reads: reply(report(for: order))
+        case .report, .traffic, .reads, .leases: reply(report(for: order))
         case .configure: configure(order, reply: reply)
         case .prepare: prepare(order, reply: reply)
         case .seal: seal(order, reply: reply)
@@ -222,6 +222,7 @@ final class OrderDesk {
         report.reachable = cluster.members.filter { $0.view.health == .up }.map(\.name)
         for member in cluster.members { report.problems[member.name] = member.problem ?? member.rejection }
         report.connections = loop.clients.count
+        if order.action == .leases { report.renewedLeases = loop.renewals.ask(at: loop.now) }
         loop.calls.forEach { call in
             report.calls += 1
             report.watches += call.relay?.watchCount ?? 0

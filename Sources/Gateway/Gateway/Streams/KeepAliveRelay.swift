@@ -12,7 +12,12 @@ final class KeepAliveRelay: StreamRelay {
     }
 
     func fromClient(_ message: UnsafeRawBufferPointer, _ call: Call) {
-        do { try stream.request(message, to: CallOutlet(call)) } catch { CallOutlet(call).finish(error) }
+        do {
+            let lease: Int64 = try stream.request(message, to: CallOutlet(call))
+            call.loop.renewals.note(lease, at: call.loop.now)
+        } catch {
+            CallOutlet(call).finish(error)
+        }
     }
 
     func clientEnded(_ call: Call) { stream.endRequests(to: CallOutlet(call)) }

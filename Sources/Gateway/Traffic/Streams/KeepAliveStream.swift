@@ -34,14 +34,17 @@ package final class KeepAliveStream {
 
     /// Takes a message of the client, while the stream is at a member.
     ///
+    /// - Returns: the lease that it renews.
     /// - Throws: the end of the stream, if the message is damaged or too many are unanswered.
-    package func request(_ message: UnsafeRawBufferPointer, to outlet: some StreamOutlet) throws(StreamEnd) {
+    @discardableResult
+    package func request(_ message: UnsafeRawBufferPointer, to outlet: some StreamOutlet) throws(StreamEnd) -> Int64 {
         guard let lease = try? ProtobufReader.number(1, in: message) else { throw .unreadableRequest }
         guard unanswered.count < Self.mostUnanswered else {
             throw .exhausted("\(Self.mostUnanswered) renewals of this stream wait for an answer")
         }
         unanswered.append(lease)
         outlet.toMember(message)
+        return lease
     }
 
     /// Notes that the client sends no more requests; the member ends the stream after its last answer.
