@@ -19,6 +19,7 @@ struct MigrateCommand: Command {
     var freeze: MigrationFreeze?
     var releaseSource = false
     var wayBack: Bool = false
+    var acceptance: RiskAcceptance = RiskAcceptance()
     var dryRun = false
     var waits = true
     var timeout = Duration.seconds(86400)
@@ -32,6 +33,9 @@ struct MigrateCommand: Command {
         --automatic it continues without approval. The controller verifies both clusters again, freezes the source,
         copies and verifies the last changes, and opens the destination for clients.
 
+        What the move cannot make safe is a risk, such as locks without a gateway. The cut-over waits until each risk is
+        gone or accepted with --accept. Afterwards the source is retired: it is frozen, and stopped if it is Local.
+
         Method Exact creates the destination with the revisions, versions, leases and users of the source, so watches
         and resource versions stay valid. Method Copy writes into a cluster that is already in use; with --etcd-version
         or --size it creates a missing destination, also with an older version of etcd.
@@ -44,8 +48,8 @@ struct MigrateCommand: Command {
         placement, backups and labels. --without leaves settings out.
 
         The migration continues if you interrupt the command: "lodestone migrate watch" shows it again, and
-        "lodestone migrate cancel" cancels it. Without --way-back, the migration writes nothing to the source, except the
-        alarm that freezes it.
+        "lodestone migrate cancel" cancels it. Without a rollback or --way-back, the migration writes nothing to the
+        source, except the alarm that freezes it.
         """
     static let operands: [Operand<MigrateCommand>] = [
         Operand("SOURCE", \.source, completing: .records(EtcdCluster.kind), "Name of the EtcdCluster to copy from"),
@@ -86,7 +90,8 @@ struct MigrateCommand: Command {
             CommandOption("release-source", \.releaseSource, "Let the source take writes again after the cut-over"),
             CommandOption(
                 "way-back", \.wayBack,
-                "Let the source follow the destination after the cut-over, so that a rollback keeps all writes"),
+                "Let the source follow the destination after the cut-over, so that a rollback begins at once"),
+            RiskAcceptance.option.within(\.acceptance),
             CommandOption(
                 "dry-run", \.dryRun, "Check the record on the controller and print it as YAML, but change nothing"),
             CommandOption(
@@ -118,7 +123,7 @@ struct MigrateCommand: Command {
                 "\"--select \(rule)\" has no prefix after \"=\"; name one, such as \"\(rule)/new/\", or remove \"=\" to "
                 + "keep the prefix"
         }
-        return nil
+        return acceptance.complaint
     }
 
     func run(in session: Session) async throws -> ExitCode {
@@ -135,6 +140,9 @@ struct MigrateCommand: Command {
             _ = try await connection.client.create(
                 document, RecordQuery(EtcdMigration.kind, namespace: connection.namespace), dryRun: true)
             try session.console.write(OutputFormat.yaml.text(of: document))
+            try session.console.note(
+                "the controller looks for renewed leases and v2 keys once the migration runs; before the cut-over, see "
+                    + connection.command("migrate approve \(record.metadata.name) --dry-run"))
             return .success
         }
         let created = try await connection.client.create(
@@ -175,6 +183,7 @@ struct MigrateCommand: Command {
             selection.rewriteTo = parts.count == 2 ? parts[1] : nil
             return selection
         }
+        acceptance.add(to: &record.spec)
         record.applyDefaults()
         return record
     }

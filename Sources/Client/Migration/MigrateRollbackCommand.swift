@@ -4,22 +4,21 @@ import Model
 struct MigrateRollbackCommand: Command {
     var isSure = false
     var losesWrites: Bool = false
+    var acceptance: RiskAcceptance = RiskAcceptance()
     var change = MigrationChange()
 
     static let name = "migrate rollback"
     static let summary = "Return to the source after the cut-over"
     static let discussion = """
-        The controller freezes the destination. Then the source takes writes again, and gateways return to it. Connect all
-        other clients to the source yourself. A rollback is possible until spec.rollbackWindow ends.
+        With methods Exact and Snapshot, the controller has recorded the changes of the destination. It replays them at
+        the source while the destination still serves, and then cuts over in the other direction. That keeps all writes,
+        leases, users and revisions. Gateways return to the source; connect all other clients to it yourself. The
+        destination is retired. A rollback is possible until spec.rollbackWindow ends.
 
-        The freeze ends when you delete the migration. A destination that can hold other data or requires users is not
-        frozen. The report then warns, and it counts the keys that only the destination has.
+        The replay begins when no client has sent the source a write for 12 seconds. --lose-writes does not wait for it.
 
-        With a way back ("lodestone migrate --way-back"), the source has followed the destination. The rollback is then a
-        cut-over in the other direction, and keeps all writes, leases, users and revisions. It waits while the way back
-        is not in step; --lose-writes ends the way back instead.
-
-        Without a way back, writes to the destination after the cut-over are not copied back, so the command needs --yes.
+        If the changes are not recorded and the destination has newer writes, the command counts them, changes nothing
+        and exits with 1. With --yes, they stay behind in the destination.
 
         No rollback is possible once "lodestone migrate remove" has begun to remove keys.
         """
@@ -30,28 +29,37 @@ struct MigrateRollbackCommand: Command {
                 "yes", short: "y", \.isSure, "Confirm the loss of writes to the destination if there is no way back"),
             CommandOption(
                 "lose-writes", \.losesWrites, "Do not wait for the way back, and lose the writes that the source lacks"),
+            RiskAcceptance.option.within(\.acceptance),
         ] + MigrationChange.options.map { $0.within(\.change) }
     static let examples = [
-        CommandExample("lodestone migrate rollback orders-to-orders2", "Return to the source on the way back."),
+        CommandExample("lodestone migrate rollback orders-to-orders2", "Return to the source with all writes."),
         CommandExample(
-            "lodestone migrate rollback orders-to-orders2 --yes", "Return to the source without a way back."),
+            "lodestone migrate rollback orders-to-orders2 --lose-writes",
+            "Return to the source without the newer writes."),
     ]
     static let exitCodes = [ExitCode.unreachable, .timedOut]
 
+    func complaint() -> String? { acceptance.complaint }
+
     func run(in session: Session) async throws -> ExitCode {
-        try await change.make(until: .undone, in: session) { record in
-            guard record.status.phase == .completed else {
-                throw CommandFailure(
-                    "etcdmigration/\(change.name) is not completed; use "
-                        + "\(record.metadata.command("migrate cancel \(change.name)"))")
-            }
-            let (stored, wayBack): (EtcdMigration, MigrationWayBack?) = (record, record.status.wayBack)
-            record.spec.goal = .rolledBack
-            if record.spec.wayBack, wayBack?.isActive == true, !losesWrites { return }
-            record.spec.wayBack = false
-            try change.confirm(
-                record, replacing: stored, isSure: isSure || losesWrites,
-                cause: wayBack == nil ? "" : "the way back has ended: ")
+        do {
+            return try await change.make(until: .undone, in: session, request)
+        } catch let refusal as RollbackRefusal {
+            var withdrawal: MigrationChange = change
+            withdrawal.isSilent = true
+            _ = try await withdrawal.make(until: .undone, in: session) { $0.spec.goal = .migrated }
+            throw CommandFailure(refusal.message)
         }
+    }
+
+    private func request(_ record: inout EtcdMigration) throws {
+        guard record.status.phase == .completed else {
+            throw CommandFailure(
+                "etcdmigration/\(change.name) is not completed; use "
+                    + "\(record.metadata.command("migrate cancel \(change.name)"))")
+        }
+        record.spec.goal = .rolledBack
+        acceptance.add(to: &record.spec)
+        if losesWrites || isSure && record.status.wayBack?.isActive != true { record.spec.accept(.lostWrites) }
     }
 }

@@ -8,6 +8,8 @@ struct MigrationChange: Sendable {
     var timeout = Duration.seconds(3600)
     /// Whether the controller only checks the change.
     var isDryRun = false
+    /// Whether the change is only made, because it takes back another one.
+    var isSilent: Bool = false
     var connection = ConnectionOptions()
 
     static let operand = Operand<MigrationChange>(
@@ -27,12 +29,12 @@ struct MigrationChange: Sendable {
     ///
     /// The controller warns of the loss when it gets the change.
     func confirm(
-        _ new: EtcdMigration, replacing old: EtcdMigration, isSure: Bool, cause: String = "",
+        _ new: EtcdMigration, replacing old: EtcdMigration, isSure: Bool,
         advice: String = "use --yes to continue"
     ) throws {
         let losses: [String] = MigrationWarnings(new, replacing: old).losses
         guard !isDryRun, !isSure, !losses.isEmpty else { return }
-        throw CommandFailure(cause + (losses + [advice]).joined(separator: "; "))
+        throw CommandFailure((losses + [advice]).joined(separator: "; "))
     }
 
     /// Changes the record and follows the migration.
@@ -49,6 +51,7 @@ struct MigrationChange: Sendable {
                     + connection.command("get em"))
         }
         let stored = try await connection.client.change(query, dryRun: isDryRun, change)
+        guard !isSilent else { return .success }
         if isDryRun {
             let patch: Value = .mergePatch(from: former["spec"] ?? [:], to: stored["spec"] ?? [:])
             try session.console.note(patch == [:] ? "the spec would stay as it is" : "the spec would get \(patch.json)")

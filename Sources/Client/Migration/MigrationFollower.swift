@@ -44,16 +44,20 @@ struct MigrationFollower {
                 return true
             }.record
         }
+        if finished.awaitsAcceptance, goal != .ready {
+            let message: String = "etcdmigration/\(name): \(finished.status.conditions[.ready]?.message ?? "")"
+            guard finished.isRollbackRefused, goal == .undone else { throw CommandFailure(message) }
+            throw RollbackRefusal(message: message)
+        }
         for line in MigrationText(finished).lines(session.console.paint) { try session.console.print(line) }
         if let leases = finished.status.leases, finished.status.proof?.leases != nil {
             try session.console.note(
                 "the controller carries the leases until their clients use \(leases.to); keep it running, and see "
                     + "\(finished.metadata.command("describe em \(name)"))")
         }
+        if let failed = finished.status.conditions[.revisionRaised] { try session.warnOnce(failed.message) }
         switch finished.status.phase {
         case .failed: throw CommandFailure("etcdmigration/\(name) failed: \(finished.status.message)")
-        case .completed where finished.isRollbackBlocked:
-            throw CommandFailure("etcdmigration/\(name) cannot roll back: \(finished.status.wayBack?.message ?? "")")
         // Another user can cancel a migration at the same time, or a cut-over can end before it is cancelled.
         case .cancelled where goal == .moved, .rolledBack where goal == .moved, .completed where goal == .undone:
             throw CommandFailure(
@@ -88,7 +92,9 @@ struct MigrationFollower {
             throw CommandFailure("etcdcluster/\(name) does not serve: \(restore.message)")
         }
         // Only a source that was given up has no frozen revision.
-        if migration.status.frozenRevision == nil, destination.status.restore?.revisionBump == nil {
+        if migration.status.frozenRevision == nil, migration.spec.reverses == nil,
+            destination.status.restore?.revisionBump == nil
+        {
             try session.warnOnce(
                 "the revision of \(name) is not raised, so watches can miss writes; restart all clients that watch, "
                     + "such as kube-apiserver and its controllers")
@@ -103,29 +109,32 @@ struct MigrationFollower {
 
     private static func hasReached(_ migration: EtcdMigration, _ goal: Goal) -> Bool {
         let status = migration.status
-        guard status.observedGeneration == migration.metadata.generation, status.gateways?.isSwitched != false else {
-            return false
-        }
+        guard status.observedGeneration == migration.metadata.generation, status.gateways?.isSwitched != false,
+            status.raiseTo == nil
+        else { return false }
+        if migration.awaitsAcceptance, goal != .removed { return true }
         return switch goal {
         case .moved, .undone:
             status.phase.isOver
-                && !(status.phase == .completed && migration.spec.goal == .rolledBack && !migration.isRollbackBlocked)
+                && !(status.phase == .completed && migration.spec.goal == .rolledBack)
         case .ready: status.phase.isOver || status.phase == .ready
         case .removed: status.removedKeys != nil
         }
     }
 }
 
-extension EtcdMigration {
-    /// Whether a rollback that is to keep all writes has lost its way back.
-    fileprivate var isRollbackBlocked: Bool {
-        spec.goal == .rolledBack && spec.wayBack && [.broken, .ended].contains(status.wayBack?.state)
-    }
+/// A rollback that would lose writes which the spec does not accept.
+struct RollbackRefusal: Error, CustomStringConvertible {
+    let message: String
+
+    var description: String { message }
 }
 
 extension EtcdMigrationStatus {
     /// What the migration does now: after the cut-over, that is the work of its way back.
-    var presentWork: String { wayBack.flatMap { $0.isActive && !$0.message.isEmpty ? $0.message : nil } ?? message }
+    var presentWork: String {
+        wayBack.flatMap { $0.isActive && $0.state != .recording && !$0.message.isEmpty ? $0.message : nil } ?? message
+    }
 }
 
 /// The state and result of a migration as text.
@@ -136,21 +145,23 @@ struct MigrationText {
         let status = migration.status
         let proof = status.proof
         let took = status.startTime.flatMap { start in status.completionTime.map { ($0 - start).goText } }
-        rows = [
-            ("Migration", migration.metadata.name),
-            ("From", migration.spec.sourceRef.name), ("To", migration.spec.destinationRef.name),
-            ("Method", migration.spec.method.rawValue), ("Phase", "\(status.phase.rawValue): \(status.message)"),
-            ("Applied", status.applied.map { "revision \($0) of the source" }),
-            ("Behind", status.phase.isOver ? nil : status.lagRevisions.map { $0.counted("revision") }),
-            ("Proof", proof.map { "\($0.verdict.rawValue): \($0.message)" }),
-            ("HashKV", proof?.hashKV.map { String($0) }), ("Keys", proof?.keys.map { String($0) }),
-            ("Leases", proof?.leases.map { String($0) }), ("Pause", status.pause?.goText),
-            ("Removed", status.removedKeys.map { "\($0.counted("key")) from the source" }),
-            ("API server", status.apiServerFlag),
-            ("Gateways", status.gateways.flatMap { $0.isSwitched ? $0.summary : nil }),
-            ("Destination", status.conditions[.destinationFrozen]?.message),
-            ("Way back", status.phase == .rolledBack ? nil : migration.wayBackSummary), ("Took", took),
-        ]
+        rows =
+            [
+                ("Migration", migration.metadata.name),
+                ("From", migration.spec.sourceRef.name), ("To", migration.spec.destinationRef.name),
+                ("Method", migration.spec.method.rawValue), ("Phase", "\(status.phase.rawValue): \(status.message)"),
+                ("Applied", status.applied.map { "revision \($0) of the source" }),
+                ("Behind", status.phase.isOver ? nil : status.lagRevisions.map { $0.counted("revision") }),
+                ("Proof", proof.map { "\($0.verdict.rawValue): \($0.message)" }),
+                ("HashKV", proof?.hashKV.map { String($0) }), ("Keys", proof?.keys.map { String($0) }),
+                ("Leases", proof?.leases.map { String($0) }), ("Pause", status.pause?.goText),
+                ("Removed", status.removedKeys.map { "\($0.counted("key")) from the source" }),
+                ("API server", status.apiServerFlag),
+                ("Gateways", status.gateways.flatMap { $0.isSwitched ? $0.summary : nil }),
+                ("Destination", status.conditions[.destinationFrozen]?.message),
+                ("Way back", status.phase == .rolledBack ? nil : migration.wayBackSummary), ("Took", took),
+            ]
+            + migration.openRisks.map { ("Risk", "\($0.type.rawValue): \($0.message); to remove it, \($0.remedy)") }
     }
 
     func lines(_ paint: Paint) -> [String] { paint.figures(rows, width: 12) }

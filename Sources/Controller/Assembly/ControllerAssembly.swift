@@ -333,7 +333,6 @@ public struct ControllerAssembly: Sendable {
     var restorer: RestoreExecutor {
         RestoreExecutor(
             local: local, sources: restoreSources, jobs: restores, origins: origins,
-            destination: { [migrationEnds] in try await migrationEnds.destination(of: $0).endpoints },
             finder: members, observer: health, changes: changes, users: users)
     }
 

@@ -22,6 +22,10 @@ final class MigrationBoard: Sendable {
         var users: (seeding: Int64, state: MigrationUsers)?
         var verified: [[Int64]: Verified] = [:]
         var leaseReport: LeaseReport?
+        var survey: SourceSurvey = SourceSurvey()
+        var oldSource: OldSourceState?
+        /// The jobs that were started, by their names on the board of jobs.
+        var jobs: [String: MigrationJobID] = [:]
     }
 
     private struct Report {
@@ -112,6 +116,41 @@ final class MigrationBoard: Sendable {
     }
 
     func leaseReport(of migration: EtcdMigration) -> LeaseReport? { shared(migration) { $0.leaseReport } }
+
+    /// The leases that the controller may be renewing at a cluster, because a move has brought them there.
+    func carriedLeases(at cluster: String) -> Set<Int64> {
+        allShared.withLock { all in
+            all.values.compactMap(\.leaseReport).filter { $0.serving == cluster }
+                .reduce(into: []) { $0.formUnion($1.carriedIDs) }
+        }
+    }
+
+    /// Reads or changes what was seen of the source.
+    @discardableResult
+    func survey(_ migration: EtcdMigration, _ change: (inout SourceSurvey) -> Void = { _ in }) -> SourceSurvey {
+        shared(migration) {
+            change(&$0.survey)
+            return $0.survey
+        }
+    }
+
+    /// Stores what a way back has seen of the old source; nil when its job has ended.
+    func note(oldSource state: OldSourceState?, of migration: EtcdMigration) {
+        shared(migration) { $0.oldSource = state }
+    }
+
+    func oldSource(of migration: EtcdMigration) -> OldSourceState? { shared(migration) { $0.oldSource } }
+
+    /// Notes a job before it starts, because the board of jobs knows only names.
+    func note(_ job: MigrationJobID, of migration: EtcdMigration) { shared(migration) { $0.jobs[job.name] = job } }
+
+    /// The jobs of these names; the others have ended, and are forgotten.
+    func jobs(named names: [String], of migration: EtcdMigration) -> [MigrationJobID] {
+        shared(migration) { shared in
+            shared.jobs = shared.jobs.filter { names.contains($0.key) }
+            return Array(shared.jobs.values)
+        }
+    }
 
     /// Stores the verification of the present attempt to cut over; nil when it has ended.
     func note(_ verified: Verified?, of migration: EtcdMigration) {

@@ -26,8 +26,9 @@ struct MigrationExecutor: Sendable {
             let queued: QueuedMigrationJob = QueuedMigrationJob(id: id, migration: migration, renewals: renewals) {
                 job(work(id, of: $0, clock: $1))
             }
+            board.note(id, of: migration)
             await jobs.start(queued, for: migration)
-        case .forget(let name): await forget(name, of: migration)
+        case .forget(let id): await forget(id.name, of: migration)
         case .forgetJobs: _ = await jobs.forget(migration)
         case .forgetProgress: board.forget(migration.metadata.uid)
         case .forgetFreeze: board.forgetFreeze(migration.freezeTag)
@@ -76,6 +77,10 @@ struct MigrationExecutor: Sendable {
         case .lookAtDestination: DestinationLookJob(work: work)
         case .thawDestination: DestinationThawJob(work: work)
         case .countNewerKeys: NewerKeysJob(work: work)
+        case .countLoss: LossCountJob(work: work)
+        case .raiseRevision: RevisionRaiseJob(work: work)
+        case .survey: SurveyJob(work: work)
+        case .awaitQuiet: OldSourceJob(work: work)
         case .lookAtSource: CutOverJob(work: work, purpose: .look)
         case .watchSource: CutOverJob(work: work, purpose: .watch)
         case .stopGateways: CutOverJob(work: work, purpose: .lossyFailover)

@@ -29,6 +29,8 @@ struct MigrationReader: Sendable {
             facts.progress?.lastingFailure = problem
         }
         facts.leases = board.leaseReport(of: migration)
+        facts.survey = board.survey(migration)
+        facts.oldSource = board.oldSource(of: migration)
         facts.hasOtherControllers = ends.store.standing != nil
         if migration.dependsOnGateways {
             facts.gateways = try await ends.store.list(EtcdGateway.self, in: migration.metadata.namespace)
@@ -48,14 +50,14 @@ struct MigrationReader: Sendable {
         return facts
     }
 
-    private func jobs(of migration: EtcdMigration) async -> [String: MigrationJobState] {
-        var states: [String: MigrationJobState] = [:]
-        for name in await jobs.jobs(of: migration) {
-            switch await jobs.peek(name, for: migration) {
-            case .waiting, .running: states[name] = .underway
-            case .succeeded(let result): states[name] = .done(result)
-            case .failed(let error): states[name] = .failed(MigrationFailure(error))
-            case .absent, .cancelled: states[name] = MigrationJobState.none
+    private func jobs(of migration: EtcdMigration) async -> [MigrationJobID: MigrationJobState] {
+        var states: [MigrationJobID: MigrationJobState] = [:]
+        for id in board.jobs(named: await jobs.jobs(of: migration), of: migration) {
+            switch await jobs.peek(id.name, for: migration) {
+            case .waiting, .running: states[id] = .underway
+            case .succeeded(let result): states[id] = .done(result)
+            case .failed(let error): states[id] = .failed(MigrationFailure(error))
+            case .absent, .cancelled: states[id] = MigrationJobState.none
             }
         }
         return states

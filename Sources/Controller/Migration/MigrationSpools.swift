@@ -57,6 +57,9 @@ public struct MigrationSpools: Sendable {
         }
     }
 
+    /// Whether the disk has room for a recording.
+    var hasRoom: Bool { RevisionSpool.hasRoom(in: directory) }
+
     /// The uids of the migrations that have changes on this disk.
     func migrations() throws -> [String] { try WorkDirectory(directory).names() }
 

@@ -13,7 +13,6 @@ struct RestoreExecutor: Sendable {
     let sources: RestoreSources
     let jobs: JobBoard<RestoreProgress, RestoreResult>
     let origins: BackupOrigins
-    let destination: KubernetesKeySearch.Destination
     let finder: MemberFinder
     let observer: HealthObserver
     let changes: JobBoard<Never, ChangeResult>
@@ -64,9 +63,6 @@ struct RestoreExecutor: Sendable {
                 name: job, cluster: cluster, restore: restore, local: local, sources: sources, origins: origins,
                 finder: finder, observer: observer, users: users)
             await jobs.start(work, for: cluster)
-        case .askForKubernetes(let job, let migration):
-            await jobs.start(
-                KubernetesKeySearch(name: job, migration: migration, destination: destination), for: cluster)
         case .endJobs: facts.areJobsGone = await jobs.forget(cluster)
         }
     }

@@ -330,23 +330,6 @@ struct RestoreWork: Job {
     }
 }
 
-/// Asks the destination of a migration whether it has keys of Kubernetes.
-struct KubernetesKeySearch: Job {
-    /// Finds the members of the destination that serve.
-    typealias Destination = @Sendable (EtcdMigration) async throws -> EtcdEndpoints
-
-    let name: String
-    let migration: EtcdMigration
-    let destination: Destination
-
-    func run(_ handle: JobHandle<RestoreProgress>) async throws -> RestoreResult {
-        let isKubernetes = try await destination(migration).perform { (client) async throws(EtcdError) in
-            try await KubernetesKeys.areIn(client, timeout: .seconds(10))
-        }
-        return RestoreResult(isKubernetes: isKubernetes)
-    }
-}
-
 extension JobHandle where Progress == RestoreProgress {
     fileprivate func report(_ part: Double, _ message: String) { report(RestoreProgress(part: part, message: message)) }
 }

@@ -49,6 +49,8 @@ public struct ConditionType: OpenName {
     public static let cutOver: ConditionType = "CutOver"
     /// The old source follows the destination, so that a rollback keeps all writes.
     public static let wayBack: ConditionType = "WayBack"
+    /// False if the cluster that serves after a loss of writes may be behind the revisions that clients have seen.
+    public static let revisionRaised: ConditionType = "RevisionRaised"
     /// The migration has frozen its source, which rejects writes.
     public static let sourceFrozen: ConditionType = "SourceFrozen"
     /// A rollback has frozen the destination of the migration, which rejects writes.

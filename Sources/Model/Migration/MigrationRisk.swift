@@ -48,6 +48,14 @@ public struct MigrationRollbackLoss: Structure {
 }
 
 extension EtcdMigration {
+    /// The reason of the condition Ready while a wanted cut-over waits for its risks.
+    package static let risksNotAccepted: String = "RisksNotAccepted"
+
+    /// Whether a wanted cut-over or rollback waits for a person.
+    package var awaitsAcceptance: Bool {
+        isRollbackRefused || status.conditions[.ready]?.reason == Self.risksNotAccepted
+    }
+
     /// Whether the spec lets a rollback leave writes in the destination.
     package var acceptsLostWrites: Bool { spec.acceptedRisks.contains(.lostWrites) }
 

@@ -1,13 +1,14 @@
 /// What was seen of a source before a cut-over.
 package struct SourceSurvey: Sendable, Equatable {
-    /// How many leases clients were seen to renew; nil while it is too early to say that they renew none.
+    /// How many leases clients were seen to renew without a gateway; nil while it is too early to say that they renew none.
     package var renewedLeases: Int64?
-    /// The first nodes of its v2 store; nil until it has answered.
+    /// Where its v2 store has keys; nil until it has answered.
     package var v2Nodes: [String]?
     /// Whether it requires users, while an existing destination does not.
     package var hasOwnUsers: Bool = false
-    /// Whether clients use a gateway that moves to the destination.
-    package var hasGateway: Bool = false
+
+    /// Whether the controller's disk is too full to record the changes of the destination.
+    package var lacksRoom: Bool = false
 
     package init() {}
 }
@@ -52,7 +53,7 @@ package struct MigrationRisks {
     /// A way back has the freeze and the data of the migration that it reverses.
     private var isFirstMove: Bool { spec.reverses == nil }
     private var asksForData: Bool { isFirstMove && spec.movesGateways }
-    private var asksForLeases: Bool { spec.method != .v2ToV3 && !seen.hasGateway && !movesOnlyEvents }
+    private var asksForLeases: Bool { spec.method != .v2ToV3 && !movesOnlyEvents }
 
     private var movesOnlyEvents: Bool {
         let registry: Substring = (spec.verification.kubernetesPrefix ?? "/registry").split(separator: "/")
@@ -103,7 +104,7 @@ package struct MigrationRisks {
         if let first = nodes.first {
             parts.append(
                 (
-                    "v2 keys, such as \(first)",
+                    "v2 keys below \(first.inert)",
                     "move them first with `lodestone migrate \(source) \(source) --method V2ToV3`, and restart the members "
                         + "without --enable-v2"
                 ))
@@ -120,9 +121,12 @@ package struct MigrationRisks {
 
     /// A source that keeps serving its other keys can take the moved ones back with another migration.
     private var noWayBack: MigrationRisk? {
-        guard isFirstMove, !spec.keepsWayBack, spec.method == .v2ToV3 || spec.selection.isEmpty else { return nil }
+        guard isFirstMove, !spec.keepsWayBack || seen.lacksRoom, spec.method == .v2ToV3 || spec.selection.isEmpty
+        else { return nil }
         let remedy: String =
-            if spec.method == .v2ToV3 {
+            if spec.keepsWayBack {
+                "free space on the controller's disk, where the way back is recorded"
+            } else if spec.method == .v2ToV3 {
                 "nothing can write them to a v2 store, so try the clients on a copy first"
             } else if spec.method == .copy {
                 "migrate to a new cluster with method Exact"

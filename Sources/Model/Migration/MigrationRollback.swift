@@ -38,6 +38,7 @@ public struct MigrationRollback: Structure {
     public var startTime: Timestamp?
     /// Stored before the freeze starts.
     public var freezeTime: Timestamp?
+    public var decisionTime: Timestamp?
     public var freezeState: MigrationFreezeState = .pending
     public var message: String = ""
     public var frozenRevision: Int64?
@@ -51,6 +52,7 @@ public struct MigrationRollback: Structure {
     public static let fields: [Field<MigrationRollback>] = [
         Field("startTime", \.startTime, "When the rollback began."),
         Field("freezeTime", \.freezeTime, "Since when the migration may have frozen the destination."),
+        Field("decisionTime", \.decisionTime, "Since when the rollback cannot be abandoned any more."),
         Field("freezeState", \.freezeState, "What the migration has last read about the freeze of the destination."),
         Field("message", \.message, "Why the destination is not frozen."),
         Field("frozenRevision", \.frozenRevision, "The revision of the destination when it was frozen."),

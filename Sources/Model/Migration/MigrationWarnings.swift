@@ -14,7 +14,7 @@ package struct MigrationWarnings {
         (self.migration, former) = (migration, old?.spec)
     }
 
-    package var all: [String] { losses + [openSource, destinationAfterRollback].compactMap(\.self) }
+    package var all: [String] { losses + risks + [openSource, destinationAfterRollback, refusal].compactMap(\.self) }
 
     /// The warnings that a command does not pass without a confirmation.
     package var losses: [String] { rollback + failover + removal }
@@ -27,7 +27,31 @@ package struct MigrationWarnings {
     /// Whether the change makes something true of the spec.
     private func begins(_ holds: (EtcdMigrationSpec) -> Bool) -> Bool { holds(spec) && former.map(holds) != true }
 
+    /// The risks that follow from the spec, and those that the controller has seen so far.
+    private var risks: [String] {
+        guard !status.phase.isOver,
+            spec.goal == .migrated && spec.cutover.mode != .never || spec.goal == .failedOver && isSourceHeard
+        else { return [] }
+        let all: [MigrationRisk] = MigrationRisks(spec, seen: SourceSurvey(), former: status.risks).all
+        return all.filter { !$0.isAccepted }.flatMap { risk in
+            [
+                "risk \(risk.type.rawValue): \(risk.message)",
+                "the cut-over waits until you add \(risk.type.rawValue) to spec.acceptedRisks, or: \(risk.remedy)",
+            ]
+        }
+    }
+
+    private var refusal: String? {
+        guard status.phase == .completed, status.wayBack?.isActive != true, !migration.acceptsLostWrites,
+            begins({ $0.goal == .rolledBack })
+        else { return nil }
+        return
+            "there is no way back: newer writes to \(destination) would be lost, so if it has any, the rollback waits "
+            + "until spec.acceptedRisks has LostWrites"
+    }
+
     private var openSource: String? {
+        guard spec.acceptedRisks.contains(.sourceWritable) else { return nil }
         let isOpenAfterCutOver: Bool = begins { spec in
             let isWanted: Bool =
                 spec.cutover.mode == .automatic || spec.cutover.mode == .manual && spec.cutover.approved
@@ -40,7 +64,7 @@ package struct MigrationWarnings {
     }
 
     private var beginsLossyRollback: Bool {
-        status.phase == .completed && begins { $0.goal == .rolledBack && !($0.wayBack && status.wayBack != nil) }
+        status.phase == .completed && begins { $0.goal == .rolledBack && $0.acceptedRisks.contains(.lostWrites) }
     }
 
     private var rollback: [String] {
@@ -59,7 +83,7 @@ package struct MigrationWarnings {
         guard beginsLossyRollback else { return nil }
         return migration.reasonToSpareDestination.map {
             "\(destination) still accepts writes after the rollback, because \($0); move its clients yourself"
-        } ?? "the rollback freezes \(destination) until you delete the migration"
+        } ?? "the rollback freezes and retires \(destination)"
     }
 
     private var isSourceHeard: Bool { status.lagRevisions != nil && !spec.failoverLosesWrites }

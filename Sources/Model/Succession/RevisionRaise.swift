@@ -26,6 +26,11 @@ public struct RevisionRaise: Sendable, Equatable {
         self.wish = wish
     }
 
+    /// The warning for a raise that was needed, but not made.
+    package static func omission(because why: String) -> String {
+        "the revision is not raised (\(why)); restart all clients that watch, such as kube-apiserver and its controllers"
+    }
+
     /// By how much the revision is raised; nil if it stays.
     public var amount: Int64? {
         if let wish { return wish > 0 ? wish : nil }

@@ -47,11 +47,15 @@ struct RecordProtection {
 
     private func cause(of migration: EtcdMigration) -> String? {
         let (spec, status) = (migration.spec, migration.status)
+        // A retired cluster stays retired without the migration.
+        guard status.retiredCluster.isEmpty, status.wayBack?.state != .returned else {
+            return status.wayBack?.isActive == true ? "it keeps the way back to \(spec.sourceRef.name)" : nil
+        }
         let left: String? =
             switch status.phase {
             case .cutOver: spec.sourceRef.name
             case .completed where spec.selection.isEmpty && spec.cutover.source == .frozen: spec.sourceRef.name
-            case .rolledBack where status.wayBack != nil || migration.isDestinationFrozen: spec.destinationRef.name
+            case .rolledBack where migration.isDestinationFrozen: spec.destinationRef.name
             default: nil
             }
         return left.flatMap(cluster).map {

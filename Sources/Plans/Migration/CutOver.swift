@@ -15,7 +15,7 @@ package struct CutOver {
     package enum Purpose: Sendable {
         /// Freeze the source, copy the last changes, and prove that both clusters are equal.
         case cutOver
-        /// Only freeze the source: before method Snapshot copies it, or when it answers again after a failover.
+        /// Only freeze the source: before method Snapshot copies it.
         case freeze
         /// Seal the gateways of the destination before a rollback that loses writes, so that only one cluster serves.
         case lossyRollback
@@ -55,8 +55,7 @@ package struct CutOver {
             // If the source is still at its revision after the seal, no client of a gateway has seen a later one.
             let proof: [Part] = [.catchUp, .pad, .compare, .seal, .check, .checkSelection]
             return preparation + [.beginPause, .awaitRest, .hold] + freeze + proof + [.liftCopiedAlarm, .endWatches]
-        case .freeze where status.hasFailedOver: return [.findSource, .readAlarm] + freeze
-        case .freeze: return (status.phase == .cutOver ? [.findSource, .findGateways, .hold] : [.findSource]) + freeze
+        case .freeze: return [.findSource, .findGateways, .hold] + freeze
         case .lossyRollback: return [.findGateways, .findSource, .prepareGateways, .hold, .seal]
         case .look: return [.findGateways, .hold, .findSource, .readRevision, .requireHistory, .release]
         case .watch: return [.pause, .findSource, .readRevision, .requireHistory]
@@ -184,8 +183,6 @@ package struct CutOver {
     private var maxPause: Duration { spec.cutover.maxPause ?? MigrationCutover.usualPause }
     /// Whether writes stopped before this attempt: with method Snapshot, or before a restart of the controller.
     private var wasFrozen: Bool { hadAlarm || spec.method == .snapshot }
-    /// After a failover the freeze is checked repeatedly, and another alarm must not end it.
-    private var raisesAlarm: Bool { usesAlarm && !(purpose == .freeze && hadAlarm) }
 
     private mutating func proceed(at time: Duration) {
         do {
@@ -235,9 +232,9 @@ package struct CutOver {
             guard spec.cutover.freeze == MigrationFreeze.none else { return nil }
             return hasSelection ? .readProgress : .readRevision
         case .hold: return ballot.gateways.isEmpty ? nil : hold(at: time)
-        case .confirmRecord: return raisesAlarm ? .readRecord : nil
+        case .confirmRecord: return usesAlarm ? .readRecord : nil
         // An older freeze has a shared tag. It belongs to this migration if the record mentions a freeze without one.
-        case .raiseAlarm: return raisesAlarm ? .raiseAlarm(replacingSharedTag: migration.status.freezeTag.isEmpty) : nil
+        case .raiseAlarm: return usesAlarm ? .raiseAlarm(replacingSharedTag: migration.status.freezeTag.isEmpty) : nil
         case .readRevision: return .readRevision
         // With method Snapshot, writes were stopped before the copy, and no replication runs.
         case .catchUp: return spec.method == .snapshot ? nil : .readProgress

@@ -53,8 +53,8 @@ extension EtcdMigration {
         guard let name = other?.metadata.name else { return nil }
         return MigrationFailure(
             reason,
-            "the rollback of EtcdMigration \"\(name)\" keeps \(cluster.name) frozen; to lift that freeze, run "
-                + "\(metadata.command("delete em \(name)"))", .again)
+            "the rollback of EtcdMigration \"\(name)\" has left \(cluster.name); use "
+                + "\(other?.spec.sourceRef.name ?? "its source") instead", .again)
     }
 
     /// Why the source cannot be frozen now: two migrations that freeze the same source would lift each other's freeze.
@@ -65,8 +65,10 @@ extension EtcdMigration {
         guard let other else { return rollbackFreeze(of: spec.sourceRef, reason: "SourceFrozen", among: migrations) }
         return MigrationFailure(
             "SourceFrozen",
-            "EtcdMigration \"\(other.metadata.name)\" has frozen the source; roll that migration back or delete it "
-                + "first",
+            "EtcdMigration \"\(other.metadata.name)\" has frozen the source; "
+                + (other.hasRetiredSource
+                    ? "migrate its successor \(other.spec.destinationRef.name) instead"
+                    : "wait for the end of its cut-over"),
             .again)
     }
 }

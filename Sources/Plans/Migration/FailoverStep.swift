@@ -11,7 +11,7 @@ enum FailoverStep {
         guard draft.spec.goal == .failedOver, !phase.isOver else {
             if !phase.isOver { draft.status.conditions.removeAll { $0.type == .sourceServes } }
             let left: [MigrationJobID.Kind] = [.lookAtSource, .watchSource, .stopGateways].filter {
-                state(of: $0, draft) != .none
+                draft.state(of: $0) != .none
             }
             draft.forget(left)
             return nil
@@ -42,21 +42,8 @@ enum FailoverStep {
         }
     }
 
-    /// Adds the way out to the message of a failover whose cut-over is held up.
-    static func advise(_ draft: inout MigrationStep) {
-        let (status, metadata): (EtcdMigrationStatus, ObjectMeta) = (draft.status, draft.step.record.metadata)
-        guard draft.step.record.failsOverByCutOver, !status.phase.isOver else { return }
-        let isHeldUp: Bool =
-            status.failures > 0 || status.conditions[.cutOver] != nil || status.proof?.verdict != .equal
-            || status.conditions[.synced]?.status == .false
-        let advice: String =
-            "; to fail over without the newest writes, run "
-            + "\(metadata.command("migrate failover \(metadata.name) --lose-writes"))"
-        if isHeldUp, !status.message.hasSuffix(advice) { draft.status.message += advice }
-    }
-
     private static func look(_ draft: inout MigrationStep) -> Outcome {
-        switch state(of: .lookAtSource, draft) {
+        switch draft.state(of: .lookAtSource) {
         case .done: cutOver(&draft)
         case .failed(let failure): decide(.false, "SourceLost", "the source is given up: \(failure)", &draft)
         case .none, .underway: run(.lookAtSource, "checking whether the source serves", &draft)
@@ -64,7 +51,7 @@ enum FailoverStep {
     }
 
     private static func watch(_ draft: inout MigrationStep) -> Outcome? {
-        switch state(of: .watchSource, draft) {
+        switch draft.state(of: .watchSource) {
         case .failed(let failure): return decide(.unknown, "SourceSilent", failure.description, &draft)
         case .none, .done: _ = draft.start(.watchSource)
         case .underway: break
@@ -74,7 +61,7 @@ enum FailoverStep {
 
     private static func stopGateways(_ draft: inout MigrationStep) -> Outcome? {
         guard !GatewayHandover.moving(draft.step.record, among: draft.facts.gateways).isEmpty else { return nil }
-        if case .done = state(of: .stopGateways, draft) { return nil }
+        if case .done = draft.state(of: .stopGateways) { return nil }
         return run(.stopGateways, "stopping the gateways of the source", &draft)
     }
 
@@ -96,15 +83,11 @@ enum FailoverStep {
     }
 
     private static func run(_ kind: MigrationJobID.Kind, _ message: String, _ draft: inout MigrationStep) -> Outcome {
-        if !state(of: kind, draft).isUnderway { _ = draft.start(kind) }
+        if !draft.state(of: kind).isUnderway { _ = draft.start(kind) }
         if draft.step.record.needsLeaseKeeper, !draft.facts.following.isUnderway, draft.facts.leaseKeeping == .none {
             _ = draft.start(.keepLeases)
         }
         draft.status.message = message
         return .again(after: MigrationStep.pollInterval, because: message)
-    }
-
-    private static func state(of kind: MigrationJobID.Kind, _ draft: MigrationStep) -> MigrationJobState {
-        draft.facts.jobs[draft.job(kind).name] ?? .none
     }
 }

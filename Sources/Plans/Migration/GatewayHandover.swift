@@ -45,7 +45,7 @@ package enum GatewayHandover {
             return MigrationFailure(
                 "GatewayMissing",
                 "spec.cutover.freeze: EtcdCluster \"\(spec.sourceRef.name)\" has no gateway that could hold writes; "
-                    + "create one and connect all clients to it, or choose another freeze", .again)
+                    + "create one, and connect all clients to it", .again)
         }
         guard spec.method == .copy, !spec.padRevisions else { return nil }
         return MigrationFailure(
@@ -113,7 +113,7 @@ package enum GatewayHandover {
         }
     }
 
-    /// The next step to seal the gateways before a rollback that loses writes; nil once they are sealed, or without any.
+    /// The next step to seal the gateways before a rollback without a way back; nil once they are sealed, or without any.
     static func sealing(_ migration: EtcdMigration, _ facts: MigrationFacts, at now: Timestamp)
         -> MigrationPlan.Decision?
     {
@@ -140,7 +140,7 @@ package enum GatewayHandover {
     private static func state(
         of kind: MigrationJobID.Kind, _ migration: EtcdMigration, _ facts: MigrationFacts
     ) -> MigrationJobState {
-        facts.jobs[job(kind, migration).name] ?? .none
+        facts.jobs[job(kind, migration)] ?? .none
     }
 
     // MARK: Steps
@@ -148,7 +148,7 @@ package enum GatewayHandover {
     /// Stores the switch that belongs to the end of a migration; call it before the phase changes.
     static func note(end phase: MigrationPhase, in migration: inout EtcdMigration, _ facts: MigrationFacts) {
         let gateways = moving(migration, among: facts.gateways)
-        let returns = migration.returnsWithLoss && facts.hasSource
+        let returns = migration.makesPlainRollback && facts.hasSource
         guard phase == .completed || phase == .rolledBack && returns, !gateways.isEmpty else {
             return
         }
@@ -172,15 +172,15 @@ package enum GatewayHandover {
             return .again(after: .milliseconds(200), because: "the job has started")
         case .wait(let why): return .again(after: .milliseconds(500), because: why)
         case .switched(let pause, let late):
-            step.effects.append(.forget(job: job(.switchGateways, stored).name))
+            step.effects.append(.forget(job(.switchGateways, stored)))
             noteSwitch(pause: pause ?? (late.isEmpty ? inheritedPause(stored.status, at: now) : nil), late: late, &step)
             return .again(after: .zero, because: "the gateways are switched")
         case .repeatSwitch(let failure):
-            step.effects.append(.forget(job: job(.switchGateways, stored).name))
+            step.effects.append(.forget(job(.switchGateways, stored)))
             step.warning(failure.reason, "the gateways are not switched yet: \(failure)")
             return .again(after: .seconds(1), because: failure.description)
         case .revert(let failure):
-            step.effects += [.sealGateways, .releaseGateways].map { .forget(job: job($0, stored).name) }
+            step.effects += [.sealGateways, .releaseGateways].map { .forget(job($0, stored)) }
             step.record.status.cutoverFailures += 1
             let pause = Backoff(first: .seconds(5), cap: .seconds(30))
                 .delay(afterFailures: step.record.status.cutoverFailures)
@@ -189,7 +189,7 @@ package enum GatewayHandover {
             step.warning(failure.reason, step.record.status.message)
             return .again(after: .zero, because: "the end of the attempt is stored before its hold is released")
         case .attempt:
-            step.effects.append(.forget(job: job(.releaseGateways, stored).name))
+            step.effects.append(.forget(job(.releaseGateways, stored)))
             step.record.status.nextCutoverTime = nil
             return .again(after: .zero, because: "the attempt is stored before it begins")
         }
@@ -211,7 +211,6 @@ package enum GatewayHandover {
         // Writes waited until the instances had the new cluster.
         if status.phase == .completed, let former = status.pause, let pause = pause?.wholeMilliseconds, pause > former {
             status.pause = pause
-            status.message = status.message.replacing("stopped for \(former.goText)", with: "held for \(pause.goText)")
         }
         step.record.status = status
         step.normal("GatewaysSwitched", change.summary)
@@ -249,7 +248,7 @@ extension EtcdMigration {
         guard spec.movesGateways else { return false }
         return switch status.phase {
         case .cutOver: true
-        case .completed where returnsWithLoss && status.nextCutoverTime == nil: true
+        case .completed where makesPlainRollback && status.nextCutoverTime == nil: true
         case .completed, .rolledBack: status.isSwitchingGateways
         // A release before the freeze is lifted would turn waiting writes into errors.
         case .failed, .cancelled, .preflight: status.freezeTime != nil
@@ -257,16 +256,10 @@ extension EtcdMigration {
         }
     }
 
-    /// Whether a rollback is wanted that no way back performs; a way back is a migration that moves the gateways itself.
-    var returnsWithLoss: Bool {
-        status.phase == .completed && spec.goal == .rolledBack
-            && (status.wayBack.map { !$0.isActive && $0.state != .returned && !spec.wayBack } ?? true)
-    }
-
     /// Whether the next step can depend on the gateways.
     package var dependsOnGateways: Bool {
         guard spec.movesGateways else { return false }
-        guard !status.phase.isOver else { return returnsWithLoss }
+        guard !status.phase.isOver else { return wantsPlainRollback || makesPlainRollback }
         let isApproved: Bool = spec.cutover.mode == .automatic || spec.cutover.approved
         return isApproved || status.phase == .cutOver || spec.goal == .failedOver
     }

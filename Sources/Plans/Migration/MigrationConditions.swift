@@ -1,9 +1,6 @@
 import Model
 
 /// Derives the conditions of a migration from its status.
-///
-/// The freeze of a completed migration is read again every 30 seconds. If a user has lifted it, that is reported
-/// (`FreezeLifted`), and it is not set again.
 enum MigrationConditions {
     /// Sets the conditions from the status.
     ///
@@ -48,7 +45,8 @@ enum MigrationConditions {
                     message:
                         "the source answers again and is frozen at revision \(late.revision); the destination has its "
                         + "changes up to revision \(status.applied ?? 0); to use the source again, run \(rollback); "
-                        + "otherwise stop the clients of \(migration.spec.sourceRef.name), then delete the migration")
+                        + "otherwise stop the clients of \(migration.spec.sourceRef.name), then delete it and the migration"
+                )
             }
             if let late = status.lateWrites, let key = late.conflicts.first, status.phase == .completed {
                 return Condition(
@@ -120,9 +118,7 @@ enum MigrationConditions {
         if status.phase == .completed, migration.isSourceFrozen, let frozen = migration.commonRevision,
             let now = status.sourceRevision, now > frozen
         {
-            let cause =
-                status.wayBack == nil
-                ? "the freeze was lifted by hand" : "a client wrote to the source, or a lease expired"
+            let cause = "a client wrote or a lease expired while the source was not frozen"
             let remedy = migration.spec.wayBack ? "spec.wayBack to false and " : ""
             return Condition(
                 .sourceFrozen, .false, reason: "WritesAfterCutover",
@@ -149,7 +145,7 @@ enum MigrationConditions {
                     + "rejects all writes")
             : Condition(
                 .sourceFrozen, .false, reason: "NotFrozen",
-                message: status.wayBack?.isActive == true
+                message: status.wayBack.map { $0.isActive && $0.state != .recording } == true
                     ? "the source follows the destination; a write of a client to it ends the way back"
                     : "the migration does not freeze the source")
     }

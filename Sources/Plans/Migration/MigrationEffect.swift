@@ -5,7 +5,7 @@ package enum MigrationEffect: Sendable, Equatable {
     /// Starts a job unless it is running; its former result is discarded.
     case start(MigrationJobID)
     /// Discards the result of a job, or cancels it if it is running.
-    case forget(job: String)
+    case forget(MigrationJobID)
     /// Cancels all jobs and discards their results.
     case forgetJobs
     /// Discards the progress that the replication has reported.

@@ -13,6 +13,8 @@ package struct MigrationFacts: Sendable {
         case serving
         /// It is about to open for clients, or is rebuilt to raise its revision.
         case opening
+        /// It is retired, and its members are stopped.
+        case stopped
         case gone
     }
 
@@ -34,6 +36,7 @@ package struct MigrationFacts: Sendable {
     var hasDestination: Bool { destinationUID != nil }
     var destinationState: DestinationState {
         guard hasDestination else { return .gone }
+        guard destinationRetirement?.state != .stopped else { return .stopped }
         return [nil, .pending, .succeeded, .failed].contains(restore?.phase) ? .serving : .opening
     }
     /// Whether the source's record is being deleted.
@@ -74,7 +77,7 @@ package struct MigrationFacts: Sendable {
     var isWayBack: Bool = false
     /// The cluster ID in the source's record; empty if it has none.
     var sourceClusterID: String = ""
-    /// The job that freezes the source for method Snapshot, after a failover, or at the end of the way back.
+    /// The job that freezes the source for method Snapshot, or at the end of the way back.
     var freeze: MigrationJobState = .none
     /// Whether any cut-over attempt, including abandoned ones, may still raise the alarm.
     var isFreezing = false
@@ -99,8 +102,28 @@ package struct MigrationFacts: Sendable {
     var destinationThaw: MigrationJobState = .none
     /// The job that counts the keys that only the destination has.
     var newerKeys: MigrationJobState = .none
-    /// All jobs by name, also those of former fillings and attempts.
-    var jobs: [String: MigrationJobState] = [:]
+    /// The job that counts the writes that a rollback without a way back would lose.
+    var lossCount: MigrationJobState = .none
+    /// The job that raises the revision after a loss of writes.
+    var raise: MigrationJobState = .none
+    /// All jobs, also those of former fillings and attempts.
+    var jobs: [MigrationJobID: MigrationJobState] = [:]
+    /// What the survey of the source has reported.
+    package var survey: SourceSurvey = SourceSurvey()
+    /// What the way back has last seen of the clients of the old source; nil if it does not look.
+    package var oldSource: OldSourceState?
+    /// What the record of each cluster says, if this migration has retired it.
+    @Indirect var sourceRetirement: ClusterRetirement?
+    @Indirect var destinationRetirement: ClusterRetirement?
+    /// Whether the pass of a retired cluster still keeps it frozen or stopped, or has only begun to start it.
+    var isSourceKept: Bool = false
+    var isDestinationKept: Bool = false
+    /// Whether a cluster's record lacks its retirement by this migration, or its release.
+    var isOrderPending: Bool = false
+    /// The revision at which the destination was last observed.
+    var destinationRevision: Int64?
+    /// Whether the destination was last observed without a quorum.
+    var isDestinationDown: Bool = false
     /// Whether the source's record is kept until the freeze is lifted, or needs no keeping, or can still be kept.
     var canHoldSource: Bool = true
     /// What the job that looks after the leases has last reported.
@@ -135,9 +158,10 @@ package struct MigrationFacts: Sendable {
     /// Creates the facts of a migration without clusters and jobs.
     package init() {}
 
-    /// Creates the facts from the records of both clusters and the states of the jobs by name.
+    /// Creates the facts from the records of both clusters and the states of the jobs.
     package init(
-        _ migration: EtcdMigration, source: EtcdCluster?, destination: EtcdCluster?, jobs: [String: MigrationJobState]
+        _ migration: EtcdMigration, source: EtcdCluster?, destination: EtcdCluster?,
+        jobs: [MigrationJobID: MigrationJobState]
     ) {
         let status = migration.status
         if let record = destination, record.metadata.deletionTimestamp == nil,
@@ -165,8 +189,8 @@ package struct MigrationFacts: Sendable {
             observedSource = Observation(revision: revision, time: seen.readyMembers > 0 ? time : nil)
         }
         let isOpen = restore?.isOpen ?? false
-        func name(_ kind: MigrationJobID.Kind) -> String { MigrationJobID(kind, status, isOpen: isOpen).name }
-        func state(_ kind: MigrationJobID.Kind) -> MigrationJobState { jobs[name(kind)] ?? .none }
+        func id(_ kind: MigrationJobID.Kind) -> MigrationJobID { MigrationJobID(kind, status, isOpen: isOpen) }
+        func state(_ kind: MigrationJobID.Kind) -> MigrationJobState { jobs[id(kind)] ?? .none }
         (self.jobs, doubtedMembers) = (jobs, source?.status.doubtedMembers ?? [])
         isWayBack = migration.spec.reverses != nil
         comingTLS = ComingTLS(at: source, before: destination)
@@ -179,7 +203,16 @@ package struct MigrationFacts: Sendable {
         (lateWrites, removal, tidying) = (state(.lateWrites), state(.remove), state(.tidy))
         (destinationLook, destinationThaw) = (state(.lookAtDestination), state(.thawDestination))
         newerKeys = state(.countNewerKeys)
-        isFreezing = jobs.contains { MigrationJobID.freezes($0.key) && $0.value.isUnderway }
-        isFormerFollowing = jobs.keys.contains { MigrationJobID.follows($0) && $0 != name(.follow) }
+        lossCount = state(.countLoss)
+        raise = state(.raiseRevision)
+        isFreezing = jobs.contains { $0.key.kind.raisesAlarm && $0.value.isUnderway }
+        isFormerFollowing = jobs.keys.contains { $0.kind == .follow && $0 != id(.follow) }
+        sourceRetirement = source.flatMap(migration.retirement)
+        destinationRetirement = destination.flatMap(migration.retirement)
+        isSourceKept = source?.isKeptRetired ?? false
+        isDestinationKept = destination?.isKeptRetired ?? false
+        isOrderPending = [source, destination].contains { $0.map(migration.hasPendingOrder) ?? false }
+        destinationRevision = destination?.status.revision
+        isDestinationDown = destination?.status.conditions[.available].map { $0.status != .true } ?? false
     }
 }

@@ -20,23 +20,6 @@ enum MigrationFigures {
         if let elsewhere = status.recordedElsewhere, elsewhere <= status.keptRevision { status.recordedElsewhere = nil }
     }
 
-    /// Stores what a job has just read about the freeze of the source after the move.
-    static func noteFreeze(in step: inout Step<EtcdMigration, MigrationEffect>, by facts: MigrationFacts) {
-        let status: EtcdMigrationStatus = step.record.status
-        guard status.phase == .completed, step.record.isSourceFrozen else { return }
-        let state: MigrationFreezeState
-        switch status.hasFailedOver ? facts.freeze : facts.lateWrites {
-        case .done(.late), .done(.frozen): state = .frozen
-        case .done(.unfrozen): state = .lifted
-        case .failed(let failure): state = failure.reason == MigrationFailure.sourceReplaced ? .lifted : .unknown
-        case .none, .underway, .done: return
-        }
-        if state == .lifted, status.freezeState != .lifted {
-            step.warning("FreezeLifted", "\(step.record.spec.sourceRef.name) has lost its freeze, and accepts writes")
-        }
-        step.record.status.freezeState = state
-    }
-
     /// Removes the figures that the end of a migration has made untrue.
     static func withdrawOutdated(in migration: inout EtcdMigration, by facts: MigrationFacts) {
         let status: EtcdMigrationStatus = migration.status
@@ -66,7 +49,8 @@ enum MigrationFigures {
         let known = max(progress.sourceRevision, progress.recorded ?? 0, status.sourceRevision ?? 0)
         status.sourceRevision = known
         if progress.hearsSource { status.sourceTime = now.wholeSeconds }
-        if let recorded = progress.recorded, status.phase != .seeding {
+        if progress.hearsSource, facts.isWayBack, status.phase == .seeding { status.failures = 0 }
+        if let recorded = progress.recorded, status.phase != .seeding || facts.isWayBack {
             // A former leader has recorded more than this one.
             if facts.hasOtherControllers, let former = status.recorded, former > recorded {
                 status.recordedElsewhere = max(former, status.recordedElsewhere ?? 0)

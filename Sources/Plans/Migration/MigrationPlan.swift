@@ -35,14 +35,15 @@ package enum MigrationPlan {
         /// Take a step of the way back.
         case wayBack(WayBackPlan.Decision)
         case rollback(RollbackPlan.Decision)
+        case aftermath(AftermathPlan.Decision)
+        /// Wait until the risks of the cut-over are gone or accepted.
+        case awaitAcceptance
         /// Store the next phase.
         case advance(MigrationPhase)
         /// Store that the source is about to be frozen.
         case freeze
-        /// Freeze the source before it is copied, or after a failover.
+        /// Freeze the source before it is copied, or when it has stopped following.
         case freezeSource
-        /// Store that the source is about to be frozen, because it answers again after a failover.
-        case freezeReturned
         /// Store the revision at which the source is frozen.
         case frozen(Int64)
         case cutOver
@@ -54,18 +55,6 @@ package enum MigrationPlan {
         case failOver
         /// Lift the freeze after a failed cut-over.
         case revertCutOver(MigrationFailure)
-        /// Look for writes to the source after the cut-over.
-        case findLateWrites
-        /// Store what was found.
-        case takeLateWrites(revision: Int64, MigrationLateWrites?)
-        /// Stop looking for them, and stop removing keys.
-        case endLateWrites
-        /// Wait, and keep the message.
-        case idle
-        /// Remove the migrated keys from the source.
-        case remove
-        /// Store that they are removed.
-        case removed(Int64)
         /// Lift the freeze.
         case thaw
         /// Store that the freeze is lifted.
@@ -89,59 +78,67 @@ package enum MigrationPlan {
         case rest
     }
 
-    static func next(_ migration: EtcdMigration, _ facts: MigrationFacts, at now: Timestamp) -> Decision {
-        let status = migration.status
-        let spec = migration.spec
-        if let step = GatewayHandover.switching(migration, facts) ?? leftover(status, facts) { return step }
-        if status.phase.isOver { return afterwards(migration, facts, at: now) }
-        if spec.goal == .cancelled || spec.goal == .rolledBack {
-            guard status.freezeTime == nil else { return thaw(facts) }
-            return .end(.cancelled, "cancelled; the source is unchanged and the destination is not used")
-        }
-        // A standby and a failover do not need the source.
-        guard
-            !facts.isSourceLeaving || spec.goal == .failedOver || status.conditions[.sourceServes] != nil
-                || spec.cutover.mode == .never
-        else {
-            return .end(.failed, "EtcdCluster \"\(spec.sourceRef.name)\" is being deleted")
-        }
-        // A freeze without a running cut-over is lifted.
-        // During a failover the lost source may stay frozen.
-        if status.freezeTime != nil, status.phase != .cutOver, spec.goal != .failedOver { return thaw(facts) }
-        if let step = WayBackPlan.beginning(migration, facts) { return step }
-        switch status.phase {
-        case .preflight: return preflight(spec, facts)
-        case .seeding:
-            if spec.goal == .failedOver, let step = failingOverEarly(migration, facts) { return step }
-            if let time = status.nextFillTime, time > now {
-                return .wait(
-                    "refilled \(status.refills.counted("time")); the next refill starts at \(time); the last reason: "
-                        + status.reseedReason)
-            }
-            return seeding(spec, status, facts)
-        case .replaying, .ready: return following(migration, facts, at: now)
-        case .opening: return opening(migration, facts)
-        case .cutOver: return cuttingOver(spec, status, facts, at: now)
-        case .completed, .failed, .cancelled, .rolledBack: return .rest
+    /// One question of the plan; the first that has an answer decides.
+    private enum Part {
+        case raiseRevision, switchGateways, findLeftoverFreeze, aftermath
+        case cancel, requireSource, liftFreeze, beginWayBack
+        case preflight, seed, follow, open, cutOver
+    }
+
+    private static func parts(for phase: MigrationPhase) -> [Part] {
+        // A stored switch of gateways comes first, because their clients wait.
+        let always: [Part] = [.raiseRevision, .switchGateways, .findLeftoverFreeze]
+        let beforeEnd: [Part] = always + [.cancel, .requireSource, .liftFreeze, .beginWayBack]
+        return switch phase {
+        case .preflight: beforeEnd + [.preflight]
+        case .seeding: beforeEnd + [.seed]
+        case .replaying, .ready: beforeEnd + [.follow]
+        case .opening: beforeEnd + [.open]
+        case .cutOver: always + [.cancel, .requireSource, .cutOver]
+        case .completed, .failed, .cancelled, .rolledBack: always + [.aftermath]
         }
     }
 
-    private static func afterwards(_ migration: EtcdMigration, _ facts: MigrationFacts, at now: Timestamp) -> Decision {
-        let (spec, status) = (migration.spec, migration.status)
-        if let step = WayBackPlan.next(migration, facts, at: now) { return step }
-        return switch status.phase {
-        case .completed where spec.goal == .rolledBack: RollbackPlan.next(migration, facts, at: now)
-        // Without the record, the reason for the freeze would be unknown.
-        case .completed where status.freezeTime != nil && (releasesSource(spec, status) || facts.isSourceLeaving):
-            thaw(facts)
-        case .completed where spec.cutover.source == .removed && status.removedKeys == nil && mayRemove(status):
-            removal(status, facts)
-        case .failed where status.freezeTime != nil, .cancelled where status.freezeTime != nil,
-            .rolledBack where status.freezeTime != nil:
-            thaw(facts)
-        case .completed: lateWrites(spec, status, facts)
-        case .rolledBack: RollbackPlan.afterwards(migration, facts)
-        default: .rest
+    static func next(_ migration: EtcdMigration, _ facts: MigrationFacts, at now: Timestamp) -> Decision {
+        for part in parts(for: migration.status.phase) {
+            if let decision = decide(part, migration, facts, at: now) { return decision }
+        }
+        return .rest
+    }
+
+    private static func decide(
+        _ part: Part, _ migration: EtcdMigration, _ facts: MigrationFacts, at now: Timestamp
+    ) -> Decision? {
+        let spec: EtcdMigrationSpec = migration.spec
+        let status: EtcdMigrationStatus = migration.status
+        switch part {
+        case .raiseRevision: return status.raiseTo == nil ? nil : .aftermath(.raiseRevision)
+        case .switchGateways: return GatewayHandover.switching(migration, facts)
+        case .findLeftoverFreeze: return leftover(status, facts)
+        case .aftermath: return AftermathPlan.next(migration, facts, at: now)
+        case .cancel:
+            guard spec.goal == .cancelled || spec.goal == .rolledBack else { return nil }
+            guard status.freezeTime == nil else { return thaw(facts) }
+            return .end(.cancelled, "cancelled; the source is unchanged and the destination is not used")
+        case .requireSource:
+            // A standby and a failover do not need the source.
+            let isNeeded: Bool =
+                spec.goal != .failedOver && status.conditions[.sourceServes] == nil && spec.cutover.mode != .never
+            guard facts.isSourceLeaving, isNeeded else { return nil }
+            return .end(.failed, "EtcdCluster \"\(spec.sourceRef.name)\" is being deleted")
+        // During a failover the lost source may stay frozen.
+        case .liftFreeze: return status.freezeTime != nil && spec.goal != .failedOver ? thaw(facts) : nil
+        case .beginWayBack: return WayBackPlan.beginning(migration, facts)
+        case .preflight: return preflight(spec, facts)
+        case .seed:
+            if spec.goal == .failedOver, let step = failingOverEarly(migration, facts) { return step }
+            guard let time = status.nextFillTime, time > now else { return seeding(spec, status, facts) }
+            return .wait(
+                "refilled \(status.refills.counted("time")); the next refill starts at \(time); the last reason: "
+                    + status.reseedReason)
+        case .follow: return following(migration, facts, at: now)
+        case .open: return opening(migration, facts)
+        case .cutOver: return cuttingOver(spec, status, facts, at: now)
         }
     }
 
@@ -256,6 +253,7 @@ package enum MigrationPlan {
         if spec.method == .snapshot, status.cutoverFailures >= 3 {
             return .end(.failed, "3 cut-over attempts failed; the last reason: \(status.reseedReason)")
         }
+        if let step = RiskStep.obstacle(migration, facts) { return step }
         if let delay = facts.comingTLS?.delay(of: migration, among: facts.gateways) { return .wait(delay) }
         if let time = status.nextCutoverTime, time > now {
             let cause: String = status.conditions[.cutOver].map { "; \($0.message)" } ?? ""
@@ -309,7 +307,7 @@ package enum MigrationPlan {
         case .never: return .advance(.ready)
         case .manual, .automatic: break
         }
-        return spec.paused ? .wait("spec.paused is true") : verifying(facts)
+        return spec.paused ? .wait("spec.paused is true") : RiskStep.obstacle(migration, facts) ?? verifying(facts)
     }
 
     private static func cuttingOver(
@@ -486,26 +484,6 @@ package enum MigrationPlan {
         }
     }
 
-    /// Whether a completed migration lifts the freeze of its source.
-    ///
-    /// After a failover, both clusters may have changes that the other one lacks, so a person decides which one takes
-    /// writes. A source with other keys stays in use.
-    static func releasesSource(_ spec: EtcdMigrationSpec, _ status: EtcdMigrationStatus) -> Bool {
-        spec.cutover.source != .frozen && (!status.hasFailedOver || !spec.selection.isEmpty)
-    }
-
-    /// The next step while the source is frozen after a failover, or is about to be.
-    static func keepingFrozen(_ status: EtcdMigrationStatus, _ facts: MigrationFacts) -> Decision {
-        switch facts.freeze {
-        case .none: .freezeSource
-        case .underway: .idle
-        case .done(.frozen(let revision)): .takeLateWrites(revision: revision, status.lateWrites)
-        // The source has users or another alarm, which it did not have when it was checked.
-        case .failed(let failure) where failure.course == .over: thaw(facts)
-        case .done, .failed: .rest
-        }
-    }
-
     /// The lag at which the source is frozen, by the time that the cut-over has waited for a smaller one.
     ///
     /// The destination catches up at least as fast as the source made the changes, so this is also the longest time
@@ -521,62 +499,6 @@ package enum MigrationPlan {
     ///
     /// Clients that renew a key every ten seconds must be noticed.
     package static func rest(within pause: Duration) -> Duration { min(.seconds(12), pause / 2) }
-
-    // MARK: The source after the cut-over, where forgotten clients may still write
-
-    /// The next step of a completed migration.
-    static func lateWrites(
-        _ spec: EtcdMigrationSpec, _ status: EtcdMigrationStatus, _ facts: MigrationFacts
-    ) -> Decision {
-        guard watchesSource(spec, status), !facts.isSourceLeaving, !facts.isSourceGone else { return .rest }
-        // The replication would copy late writes over newer ones.
-        guard facts.following == .none, !facts.isFormerFollowing else { return .endFormer }
-        switch facts.removal {
-        case .none: break
-        case .done(.removed(let count)): return .removed(count)
-        // The spec no longer asks for the removal.
-        case .underway, .done, .failed: return .endLateWrites
-        }
-        if status.hasFailedOver, status.freezeTime != nil { return keepingFrozen(status, facts) }
-        return switch facts.lateWrites {
-        case .none: .findLateWrites
-        case .underway: .idle
-        case .done(.late(let revision, let writes)): .takeLateWrites(revision: revision, writes)
-        case .done(.unfrozen(let revision)): .takeLateWrites(revision: revision, status.lateWrites)
-        case .done(.freeze(isActive: false)): .freezeReturned
-        // A source that does not answer takes no writes. Any other failure is reported, and the next search continues.
-        case .done, .failed: .rest
-        }
-    }
-
-    /// Whether the source of a completed migration is watched: until its moved keys are removed.
-    ///
-    /// After a failover, the source may be restarted.
-    static func watchesSource(_ spec: EtcdMigrationSpec, _ status: EtcdMigrationStatus) -> Bool {
-        status.phase == .completed && spec.method != .v2ToV3 && status.removedKeys == nil && spec.goal != .rolledBack
-            && (spec.cutover.source != .removed || !mayRemove(status))
-    }
-
-    /// Whether the moved keys may be removed from the source: only if the destination was proven equal, never with
-    /// accepted differences.
-    static func mayRemove(_ status: EtcdMigrationStatus) -> Bool {
-        status.proof?.verdict == .equal && status.frozenRevision != nil
-    }
-
-    /// The next step to remove the moved keys from the source, if they may be removed.
-    static func removal(_ status: EtcdMigrationStatus, _ facts: MigrationFacts) -> Decision {
-        // The removed keys must not count as late changes.
-        guard facts.lateWrites == .none else { return .endLateWrites }
-        return switch facts.removal {
-        case .none: .remove
-        case .underway: .wait("removing the migrated keys from the source")
-        case .done(.removed(let count)): .removed(count)
-        // Clients changed a key at both clusters.
-        case .done(.late(let revision, let writes)): .takeLateWrites(revision: revision, writes)
-        case .done: .remove
-        case .failed(let failure): .retry(failure)
-        }
-    }
 }
 
 extension ClusterRestoreStatus {

@@ -26,8 +26,6 @@ package struct MigrationProgress: Sendable, Equatable {
     package var recordedAfter: Int64?
     /// The last revision that is recorded on this host, so that the destination can get it without the source.
     package var recorded: Int64?
-    /// Whether clients have stopped sending writes to the old source, so that it can follow on the way back.
-    package var isDestinationQuiet: Bool = false
 
     /// Creates the progress of a replication that has done nothing.
     package init() {}

@@ -45,6 +45,8 @@ enum MigrationReadiness {
     ) -> Condition {
         let (spec, status): (EtcdMigrationSpec, EtcdMigrationStatus) = (migration.spec, migration.status)
         let name: String = spec.destinationRef.name
+        if migration.isRollbackRefused { return waiting("RollbackRefused", MigrationMessage.ofRefusal(migration)) }
+        if spec.goal == .rolledBack, !migration.openRisks.isEmpty { return RiskStep.condition(of: migration) }
         if spec.goal == .rolledBack { return waiting("RollingBack", rollbackWork(migration, others)) }
         if destination == .gone { return waiting("DestinationGone", "EtcdCluster \(name) was deleted after the move") }
         if let doubt = others.twoWritableEnds.first { return waiting(doubt.reason, doubt.message) }
@@ -54,11 +56,11 @@ enum MigrationReadiness {
         }
         if destination == .opening { return waiting(MigrationPhase.opening.rawValue, "\(name) does not serve yet") }
         if let switching = switching(status) { return switching }
-        if status.freezeTime != nil, MigrationPlan.releasesSource(spec, status) { return releasing(migration) }
+        if status.freezeTime != nil, AftermathPlan.releasesSource(spec, status) { return releasing(migration) }
         guard spec.cutover.source == .removed, status.removedKeys == nil else {
             return Condition(.ready, .true, reason: "Completed", message: status.message)
         }
-        return MigrationPlan.mayRemove(status)
+        return AftermathPlan.mayRemove(status)
             ? waiting("RemovingKeys", "the moved keys are being removed from \(spec.sourceRef.name)")
             : waiting("NotProven", "no key is removed, because no comparison has shown that \(name) has all of them")
     }
@@ -66,13 +68,16 @@ enum MigrationReadiness {
     /// What a rollback waits for.
     private static func rollbackWork(_ migration: EtcdMigration, _ others: [Condition]) -> String {
         let status: EtcdMigrationStatus = migration.status
-        if migration.spec.wayBack, let wayBack = status.wayBack { return wayBack.message }
+        if let wayBack = status.wayBack, wayBack.isActive { return wayBack.message }
         if let freeze = others[.destinationFrozen], freeze.status == .unknown { return freeze.message }
         let hasFailed: Bool = status.failures > 0 || status.nextCutoverTime != nil
         return hasFailed ? status.message : "returning to \(migration.spec.sourceRef.name)"
     }
 
     private static func switching(_ status: EtcdMigrationStatus) -> Condition? {
+        if let revision = status.raiseTo {
+            return waiting("RaisingRevision", "the revision is raised above \(revision), so that watches end")
+        }
         guard let gateways = status.gateways, !gateways.isSwitched else { return nil }
         return waiting("SwitchingGateways", "the gateways are being switched to \(gateways.to)")
     }

@@ -11,10 +11,8 @@ package struct MigrationStep {
     static let pollInterval: Duration = .milliseconds(500)
     /// How often a source is checked that should not change, and one that does not answer.
     static let watchInterval: Duration = .seconds(30)
-    /// The end of the message of a completed migration while its source is frozen.
-    static let frozenNote: String = "; the source stays frozen"
 
-    /// The status before this step, by which the jobs are named.
+    /// The status before this step, by which the jobs are identified.
     private let stored: EtcdMigrationStatus
     let facts: MigrationFacts
     let now: Timestamp
@@ -61,13 +59,34 @@ package struct MigrationStep {
     }
 
     private mutating func finalize() -> Outcome {
-        guard let switching = GatewayHandover.switching(step.record, facts).flatMap({ take($0) }) else {
+        RetirementFigures.update(&step, by: facts, at: now)
+        guard let urgent = MigrationDeletion.unfinishedWork(step.record, facts, at: now).flatMap({ take($0) }) else {
             return LeaseStep.beforeDeletion(&self) ?? MigrationDeletion.finalize(&self)
         }
-        return LeaseStep.follow(&self, after: switching)
+        return LeaseStep.follow(&self, after: urgent)
     }
 
+    /// The order of a pass: what was seen is stored, one decision is taken, and the record shows the result.
     private mutating func proceed() -> Outcome? {
+        observe()
+        // A message belongs to the decision of one pass, so none is ever edited.
+        status.message = ""
+        if let preparing = FailoverStep.prepare(&self) {
+            setConditions()
+            return preparing
+        }
+        let decision: MigrationPlan.Decision = decide()
+        guard let outcome = take(decision) else {
+            status.message = stored.message
+            return nil
+        }
+        RiskStep.keepSurvey(&self)
+        WayBackStep.keepJobs(&self)
+        show(decision)
+        return LeaseStep.follow(&self, after: outcome)
+    }
+
+    private mutating func observe() {
         step.record.observeSpec()
         if status.phase == .preflight {
             // A person may still delete and create the destination.
@@ -77,30 +96,32 @@ package struct MigrationStep {
         }
         MigrationFigures.update(&step.record.status, by: facts, at: now)
         if MigrationRefill.isStable(status, at: now) { status.refills = 0 }
-        MigrationFigures.noteFreeze(in: &step, by: facts)
+        RiskStep.update(&step.record, by: facts)
         WayBackFigures.update(&step.record, by: facts.partner)
-        if let preparing = FailoverStep.prepare(&self) {
-            setConditions()
-            return preparing
-        }
+        RetirementFigures.update(&step, by: facts, at: now)
+    }
+
+    private mutating func decide() -> MigrationPlan.Decision {
         let planned: MigrationPlan.Decision = MigrationPlan.next(step.record.pursued, facts, at: now)
         let doubt: SourceDoubt = SourceDoubt(of: step.record.pursued, facts)
         let decision: MigrationPlan.Decision =
             doubt.overruling(planned) ?? facts.startFailure?.explaining(planned) ?? planned
         doubt.note(decision, in: &step)
-        guard let outcome = take(decision) else { return nil }
+        return decision
+    }
+
+    private mutating func show(_ decision: MigrationPlan.Decision) {
         let isWaiting: Bool = if case .wait = decision { true } else { false }
         CatchUpFigures.show(facts.catchUp, in: &step, isWaiting: isWaiting, at: now)
-        FailoverStep.advise(&self)
-        WayBackStep.keepLeases(&self)
         status.rollbackUntil = status.lacksMovedKeys ? nil : step.record.wayBackEnds
         MigrationFigures.withdrawOutdated(in: &step.record, by: facts)
         setConditions()
         facts.startFailure?.show(decision, in: &self, after: stored)
-        return LeaseStep.follow(&self, after: outcome)
+        if decision == .awaitAcceptance { set(RiskStep.condition(of: step.record)) }
     }
 
     private mutating func setConditions() {
+        status.message = MigrationMessage.text(of: step.record, saying: status.message, after: stored.message)
         let failure: String? = facts.progress?.lastingFailure
         MigrationConditions.set(in: &step.record, failure: failure, destination: facts.destinationState, at: now)
     }
@@ -118,10 +139,10 @@ package struct MigrationStep {
         case .rollback(let decision): RollbackStep.take(decision, &self)
         case .freezeSource: start(.freeze)
         case .cutOver: start(.cutOver)
-        case .findLateWrites: start(.lateWrites)
+        case .aftermath(let decision): AftermathStep.take(decision, &self)
+        case .awaitAcceptance: wait(RiskStep.condition(of: step.record).message)
         case .thaw: start(.thaw)
         case .endCutOver: stop([.cutOver, .freeze], because: "the cut-over is stopping")
-        case .endLateWrites: stop([.lateWrites, .remove], because: "the former work on the source is stopping")
         case .endFormer: endFormer()
         case .begin(let source, let destination): begin(source: source, destination: destination)
         case .makeDestination: makeDestination()
@@ -135,21 +156,15 @@ package struct MigrationStep {
         case .complete(let revision, let pause, let proof): complete(at: revision, pause: pause, proof)
         case .revertCutOver(let failure): revertCutOver(failure)
         case .failOver: failOver()
-        case .freezeReturned: freezeReturned()
         case .thawed: thawed()
         case .checkFreeze: checkFreeze()
         case .adoptFreeze: adoptFreeze()
         case .forgetFreeze: forgetFreeze()
-        case .takeLateWrites(let revision, let writes): take(writes, at: revision)
-        case .remove: status.lacksMovedKeys ? start(.remove) : noteRemoval()
-        case .removed(let count): removed(count)
-        // The end of the job wakes the record.
-        case .idle: .again(after: Self.watchInterval, because: "the source is watched for late writes")
         case .gateways(let decision): GatewayHandover.take(decision, &step, at: now)
         case .retry(let failure): retry(failure)
         case .wait(let why): wait(why)
         case .end(let phase, let message): giveUp(phase, message)
-        case .rest: restAfterWarning()
+        case .rest: AftermathStep.restAfterWarning(&self)
         }
     }
 
@@ -159,9 +174,17 @@ package struct MigrationStep {
         MigrationJobID(kind, stored, isOpen: facts.restore?.isOpen ?? false)
     }
 
+    func state(of kind: MigrationJobID.Kind) -> MigrationJobState { facts.jobs[job(kind)] ?? .none }
+
+    /// Starts or stops a job that runs beside the decisions.
+    mutating func keep(_ kind: MigrationJobID.Kind, running isNeeded: Bool) {
+        if isNeeded, !state(of: kind).isUnderway { step.effects.append(.start(job(kind))) }
+        if !isNeeded, state(of: kind) != .none { forget([kind]) }
+    }
+
     mutating func start(_ kind: MigrationJobID.Kind) -> Outcome {
         // A thaw that was not stored has released the source's record, although the freeze is still stored.
-        if [.freeze, .cutOver].contains(kind), step.record.isSourceFrozen, facts.canHoldSource {
+        if kind.raisesAlarm, step.record.isSourceFrozen, facts.canHoldSource {
             step.effects.append(.holdSource)
         }
         step.effects.append(.start(job(kind)))
@@ -169,8 +192,8 @@ package struct MigrationStep {
     }
 
     mutating func forget(_ kinds: [MigrationJobID.Kind]) {
-        let names = kinds.map { job($0).name }
-        step.effects += names.map(MigrationEffect.forget)
+        let ids: [MigrationJobID] = kinds.map(job)
+        step.effects += ids.map(MigrationEffect.forget)
     }
 
     mutating func stop(_ kinds: [MigrationJobID.Kind], because reason: String) -> Outcome {
@@ -180,7 +203,7 @@ package struct MigrationStep {
 
     /// Stops the replication, whichever addresses it uses.
     mutating func endFollowing() {
-        step.effects += facts.jobs.keys.filter(MigrationJobID.follows).sorted().map(MigrationEffect.forget)
+        step.effects += facts.jobs.keys.filter { $0.kind == .follow }.sorted().map(MigrationEffect.forget)
         step.effects.append(.forgetProgress)
     }
 
@@ -192,8 +215,8 @@ package struct MigrationStep {
 
     /// Stops all jobs but the one for the leases; returns how long to wait for them, or nil if none was running.
     mutating func stopJobs() -> Outcome? {
-        let others: [String: MigrationJobState] = facts.jobs.filter {
-            status.leases == nil || $0.key != job(.bridgeLeases).name
+        let others: [MigrationJobID: MigrationJobState] = facts.jobs.filter {
+            status.leases == nil || $0.key.kind != .bridgeLeases
         }
         step.effects +=
             others.count == facts.jobs.count ? [.forgetJobs] : others.keys.sorted().map(MigrationEffect.forget)
@@ -237,7 +260,7 @@ package struct MigrationStep {
         let repeated: [MigrationJobID.Kind] = [
             .check, .record, .follow, .applyRecorded, .prove, .freeze, .cutOver, .remove, .thaw,
         ]
-        forget(repeated.filter { if case .failed = facts.jobs[job($0).name] { true } else { false } })
+        forget(repeated.filter { if case .failed = state(of: $0) { true } else { false } })
         step.record.count(failure)
         // A standby that cannot follow is not ready.
         if spec.cutover.mode == .never, status.phase == .ready, spec.method != .snapshot { status.phase = .replaying }
@@ -259,6 +282,8 @@ package struct MigrationStep {
     mutating func end(_ phase: MigrationPhase, _ message: String) -> Outcome {
         GatewayHandover.note(end: phase, in: &step.record, facts)
         LeaseStep.note(end: phase, in: &step.record)
+        if phase == .rolledBack { status.raiseTo = RollbackStep.revisionToPass(step.record, facts) }
+        status.risks = []
         (status.phase, status.message, status.completionTime) = (phase, message, now.wholeSeconds)
         if phase == .failed { step.warning("MigrationFailed", message) } else { step.normal(phase.rawValue, message) }
         return .again(after: .zero, because: "the end is stored before anything is removed")
@@ -271,7 +296,7 @@ package struct MigrationStep {
         if facts.isSourceServing || step.record.unappliedChanges > 0 && sourceHasChanges() {
             (status.recorded, status.recordedElsewhere) = (nil, nil)
         }
-        return end(phase, message + keptChanges)
+        return end(phase, message + MigrationMessage.keptChanges(of: step.record))
     }
 
     // MARK: Filling and following
@@ -281,7 +306,7 @@ package struct MigrationStep {
         guard spec.method != .snapshot else { return advance(to: .ready) }
         if spec.reverses != nil, let forward = facts.partner?.status {
             // The cut-over has just proven that both clusters are equal.
-            (status.applied, status.proof) = (forward.frozenRevision, forward.proof)
+            (status.applied, status.proof) = (forward.wayBack?.applied ?? forward.frozenRevision, forward.proof)
             status.users = forward.users?.reversed ?? MigrationUsers()
         }
         // An earlier migration of the same name may have filled it partly.
@@ -365,7 +390,7 @@ package struct MigrationStep {
     private mutating func complete(at revision: Int64, pause: Duration, _ proof: MigrationProof) -> Outcome {
         endFollowing()
         forget([.cutOver, .verify] + (facts.leaseKeeping == .none ? [] : [.keepLeases]))
-        if spec.wayBack { status.wayBack = MigrationWayBack() }
+        if spec.keepsWayBack { status.wayBack = MigrationWayBack(of: step.record) }
         (status.frozenRevision, status.pause, status.proof) = (revision, pause.wholeMilliseconds, proof)
         (status.applied, status.sourceRevision) = (revision, revision)
         (status.lagRevisions, status.lag) = (0, .zero)
@@ -377,13 +402,8 @@ package struct MigrationStep {
         }
         status.apiServerFlag =
             spec.selection.isEmpty ? "" : KubernetesOverride.flag(for: spec.selection, at: facts.destinationEndpoints)
-        let proven = proof.verdict == .equal ? "equal to the source" : "with accepted differences"
-        let frozen = status.freezeTime != nil && spec.cutover.source == .frozen ? Self.frozenNote : ""
-        let first: Int64 = proof.destinationRevision ?? revision
-        return end(
-            .completed,
-            "\(spec.destinationRef.name) serves from revision \(first) on, \(proven); writes were "
-                + "stopped for \(pause.wholeMilliseconds.goText)\(frozen)")
+        if spec.retiresSource { status.retiredCluster = spec.sourceRef.name }
+        return end(.completed, MigrationMessage.ofCutOver(step.record))
     }
 
     /// Leaves a failed cut-over, so that its freeze is lifted; it is retried later.
@@ -408,27 +428,13 @@ package struct MigrationStep {
         endFollowing()
         // The leases now belong to the clients of the destination.
         step.effects.append(.forgetJobs)
-        if !step.record.isSourceFrozen {
-            step.record.noteThaw()
-            // The source of a failover by an earlier version may have been in use for long.
-            status.freezeTag = step.record.freezeTag.text
+        if !step.record.isSourceFrozen { step.record.noteThaw() }
+        if spec.movesGateways { status.retiredCluster = spec.sourceRef.name }
+        // A running cluster cannot skip revisions; a new destination is rebuilt instead (``FailoverRaise``).
+        if spec.reverses != nil || spec.padRevisions {
+            status.raiseTo = FailoverLoss(status, keeping: status.applied ?? 0).seen + AftermathStep.unseenRevisions
         }
-        let loss = FailoverLoss(status, keeping: status.applied ?? 0)
-        return end(
-            .completed,
-            "failed over to \(spec.destinationRef.name) at \(loss.keptRevision(of: spec)); "
-                + loss.text(loss.seen > loss.kept ? "are missing" : "may be missing") + keptChanges)
-    }
-
-    /// The end of the message of a migration whose recorded changes are kept; empty if they are not needed.
-    private var keptChanges: String {
-        let left = step.record.unappliedChanges
-        return left == 0
-            ? ""
-            : "; \(left.counted("recorded change is", "recorded changes are")) not in \(spec.destinationRef.name), and stay on the "
-                + (status.recordedElsewhere == nil
-                    ? "controller's disk until some days after" : "disk of a former leader until")
-                + " this migration is deleted"
+        return end(.completed, MigrationMessage.ofFailover(step.record))
     }
 
     /// Whether the source answers and has all recorded changes; after a failover they are kept anyway.
@@ -446,29 +452,12 @@ package struct MigrationStep {
         step.record.noteFreeze(at: now)
     }
 
-    private mutating func freezeReturned() -> Outcome {
-        forget([.lateWrites])
-        guard facts.canHoldSource else {
-            return .again(after: Self.pollInterval, because: "the source is being deleted")
-        }
-        noteFreeze()
-        step.warning(
-            "SourceReturned",
-            "\(spec.sourceRef.name) answers after the failover; it is frozen, so that only "
-                + "\(spec.destinationRef.name) takes writes")
-        return .again(after: .zero, because: "the freeze is stored before it is made")
-    }
-
     private mutating func thawed() -> Outcome {
         forget([.thaw])
         step.effects += [.forgetFreeze, .releaseSource]
         step.record.noteThaw()
+        if status.phase == .completed { status.failures = 0 }
         guard status.wayBack?.isActive != true else { return WayBackStep.thawed(&self) }
-        if status.phase == .completed {
-            let message = status.message
-            let rest = message.hasSuffix(Self.frozenNote) ? message.dropLast(Self.frozenNote.count) : message[...]
-            status.message = "\(rest); the source accepts writes"
-        }
         step.normal("SourceReleased", "the source accepts writes again")
         return .again(after: .zero, because: "the source accepts writes again")
     }
@@ -497,83 +486,12 @@ package struct MigrationStep {
 
     // MARK: After the end
 
-    /// Stores the writes that were found at the source, and watches it again.
-    private mutating func take(_ writes: MigrationLateWrites?, at revision: Int64) -> Outcome {
-        forget([.lateWrites, .remove])
-        let former = status.lateWrites
-        status.lateWrites = writes
-        if step.record.isSourceFrozen || status.hasFailedOver {
-            noteChange(to: revision)
-            return rest()
-        }
-        guard let writes, writes != former else { return rest(for: .zero) }
-        if writes.carried > former?.carried ?? 0 {
-            step.warning(
-                "LateWrites",
-                "clients still write to the source: \(writes.carried - (former?.carried ?? 0)) writes were copied")
-        }
-        if writes.conflictCount > former?.conflictCount ?? 0 {
-            step.warning(
-                "LateWritesConflict",
-                "\(writes.conflictCount.counted("key differs", "keys differ")) after late writes, the first is "
-                    + (writes.conflicts.first ?? ""))
-        }
-        // Before a removal, a person solves the conflicts.
-        return spec.cutover.source == .removed ? rest() : rest(for: .zero)
-    }
-
-    /// Notes a change of a source that should not change any more.
-    private mutating func noteChange(to revision: Int64) {
-        // After a failover, the destination may lack changes that the source had before.
-        let known =
-            status.hasFailedOver ? status.lateWrites?.revision ?? status.applied ?? 0 : status.sourceRevision ?? 0
-        guard revision != known else { return }
-        if status.hasFailedOver {
-            var writes = MigrationLateWrites()
-            writes.revision = revision
-            status.lateWrites = writes
-        } else {
-            status.sourceRevision = revision
-        }
-        step.warning("WritesAfterCutover", "the source changed from revision \(known) to \(revision)")
-    }
-
-    private mutating func noteRemoval() -> Outcome {
-        set(
-            Condition(
-                .keysRemoved, .true, reason: "RemovalBegun",
-                message: "moved keys are removed from the source, so a rollback is not possible any more"))
-        return .again(after: .zero, because: "the removal is stored before it begins")
-    }
-
-    private mutating func removed(_ count: Int64) -> Outcome {
-        forget([.remove])
-        status.removedKeys = count
-        step.normal("Removed", "removed \(count.counted("migrated key")) from the source")
-        return .again(after: .zero, because: "the migrated keys are removed")
-    }
-
-    /// Warns if the source cannot be checked for late writes, or not be frozen, although it answers.
-    private mutating func restAfterWarning() -> Outcome {
-        // Without these clusters there are no late writes.
-        let missing = [
-            MigrationFailure.clusterUnavailable, MigrationFailure.clusterMissing, MigrationFailure.sourceReplaced,
-        ]
-        for case .failed(let failure) in [facts.lateWrites, facts.freeze] where !missing.contains(failure.reason) {
-            step.warning(failure.reason, "late writes to the source are not found and not copied now: \(failure)")
-        }
-        // A source that was lost before a failover is waited for without a pause.
-        return facts.lateWrites == .done(.ended) ? rest(for: .zero) : rest()
-    }
-
     /// Stops all jobs and removes the temporary files; the source is checked again for late writes after `wait`.
     mutating func rest(for wait: Duration = watchInterval) -> Outcome {
         if let stopping = stopJobs() { return stopping }
         if step.record.unappliedChanges == 0 { step.effects.append(.removeChanges) }
-        if status.freezeTime == nil { step.effects.append(.releaseSource) }
-        let isRemoving = spec.cutover.source == .removed && status.lateWrites?.conflictCount ?? 0 > 0
-        let watchesDestination: Bool = status.rollback != nil && facts.hasDestination
-        guard MigrationPlan.watchesSource(spec, status) || isRemoving || watchesDestination else { return .settled }
+        if status.freezeTime == nil || step.record.hasRetiredSource { step.effects.append(.releaseSource) }
+        guard AftermathPlan.keepsWatching(step.record, facts) else { return .settled }
         return .again(after: wait, because: "clients may still write to the cluster that they should leave")
     }
 }

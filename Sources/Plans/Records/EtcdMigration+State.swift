@@ -54,27 +54,31 @@ extension EtcdMigration {
         status.freezeTime != nil && (spec.cutover.freeze == .alarm || !status.freezeTag.isEmpty)
     }
 
-    /// Whether the source may be frozen when it answers again after a failover.
-    ///
-    /// With a selection, its other keys are in use. Earlier versions left it to its clients, and stored no tag at the
-    /// failover; it is not stopped later.
-    package var mayFreezeReturned: Bool {
-        !status.freezeTag.isEmpty && status.lateWrites == nil && spec.selection.isEmpty
-            && spec.cutover.freeze == .alarm
-    }
-
-    /// Whether the source is to be frozen: during a cut-over, at the end of the way back, and after a failover until a
-    /// person decides which cluster takes writes.
+    /// Whether the migration is to freeze the source: during a cut-over, and at the end of the way back.
     package var wantsFreeze: Bool {
         guard status.freezeTime != nil else { return false }
-        return status.phase == .cutOver || status.hasFailedOver && spec.goal != .rolledBack || isClosingWayBack
+        return status.phase == .cutOver || isClosingWayBack
     }
 
     /// Whether the old source has stopped following, and is yet to be checked for writes of clients.
     package var isClosingWayBack: Bool {
         guard status.phase == .completed, let wayBack = status.wayBack else { return false }
-        return !wayBack.isActive && wayBack.closeTime == nil && (spec.wayBack || spec.goal != .rolledBack)
+        return !wayBack.isActive && wayBack.closeTime == nil && !givesUpWayBack
     }
+
+    /// Whether a rollback is not to wait for the way back.
+    var givesUpWayBack: Bool { spec.goal == .rolledBack && acceptsLostWrites }
+
+    /// Whether the old source is to get the recorded changes now.
+    var wantsSourceToFollow: Bool { spec.wayBack || spec.goal == .rolledBack }
+
+    /// Whether the move has left the source, whose own pass then keeps its freeze and watches it.
+    package var hasRetiredSource: Bool {
+        !status.retiredCluster.isEmpty && status.retiredCluster == spec.sourceRef.name
+    }
+
+    /// Whether a rollback has left the destination.
+    var hasRetiredDestination: Bool { !status.retiredCluster.isEmpty && !hasRetiredSource }
 
     /// The name of the migration on which the old source follows the destination.
     package var wayBackName: String { "\(metadata.name.prefix(58))-back" }
@@ -86,7 +90,7 @@ extension EtcdMigration {
 
     /// The step that accepts differences; a way back takes its spec from the first migration.
     package func acceptance(of codes: [String]) -> String {
-        "run \(metadata.command("edit em \(spec.reverses?.name ?? metadata.name)")) and add "
+        "run \(metadata.command("edit em \(moveName)")) and add "
             + "\(codes.joined(separator: ", ")) to spec.verification.accept"
     }
 

@@ -43,19 +43,41 @@ package struct RetirementOrder: Equatable, Sendable {
             return
         }
         successor = migration.spec.destinationRef.name
-        freezeTag = migration.spec.cutover.freeze == .alarm ? migration.freezeTag.text : ""
+        let tag: MemberID = migration.hasCommonFreeze ? RaisedAlarm.commonFreezeTag : migration.freezeTag
+        freezeTag = migration.spec.cutover.freeze == .alarm ? tag.text : ""
         revision = migration.accountedRevision
         if migration.needsOldSource(in: cluster.status.retirement?.state) {
             need = .serveMigration
         } else {
             // Late writes to a source that is not frozen are copied first.
-            let hasLateWrites: Bool = freezeTag.isEmpty && cluster.status.retirement?.hasOwnWrites == true
+            let hasLateWrites: Bool =
+                freezeTag.isEmpty && !status.hasFailedOver && cluster.status.retirement?.hasOwnWrites == true
             need = isInUse || hasLateWrites ? .answer : .stop
         }
     }
 }
 
+extension EtcdCluster {
+    /// Whether the cluster is retired, and is not yet running and left to its migration.
+    var isKeptRetired: Bool {
+        guard let retirement = status.retirement else { return false }
+        return [.answering, .stopped].contains(retirement.state) || [.retired, .creating].contains(status.phase)
+    }
+}
+
 extension EtcdMigration {
+    /// The retirement of a cluster, if it is by this migration.
+    func retirement(of cluster: EtcdCluster) -> ClusterRetirement? {
+        cluster.status.retirement.flatMap { $0.migrationUID == metadata.uid ? $0 : nil }
+    }
+
+    /// Whether a cluster would miss its retirement or its release if this record were gone now.
+    func hasPendingOrder(for cluster: EtcdCluster) -> Bool {
+        guard cluster.metadata.deletionTimestamp == nil else { return false }
+        guard RetirementOrder(of: self, for: cluster) == nil else { return cluster.status.retirement == nil }
+        return retirement(of: cluster).map { $0.state != .releasing } ?? false
+    }
+
     /// The last revision of the source whose writes the destination has.
     fileprivate var accountedRevision: Int64? {
         guard !status.hasFailedOver else { return status.applied }
@@ -73,6 +95,11 @@ extension EtcdMigration {
     /// Whether a rollback without a way back is wanted, and loses nothing that the spec does not accept.
     var beginsPlainRollback: Bool {
         wantsPlainRollback && (acceptsLostWrites || status.rollbackLoss?.writes == 0)
+    }
+
+    /// Whether a rollback without a way back is under way, so that gateways and leases belong to it.
+    var makesPlainRollback: Bool {
+        beginsPlainRollback || status.phase == .completed && status.rollback != nil
     }
 
     /// Whether a rollback is wanted that no way back performs; a way back moves the gateways itself.

@@ -1,11 +1,10 @@
 import Model
 
-/// Raises the revision of a standby after a failover, where ``RevisionRaise`` asks for it.
+/// Raises the revision of a standby after a failover that may have lost writes.
 ///
 /// A running etcd cannot skip revisions. So the members return to private addresses, and the restore goes through its
 /// phases once more, from a snapshot of the standby itself. The former data is quarantined.
 package enum FailoverRaise {
-    private static let job: String = "failover-raise"
     /// How long a member may take to stop: all of them stop, so a handover of the leadership would only delay clients.
     package static let grace: Duration = .milliseconds(200)
 
@@ -17,17 +16,7 @@ package enum FailoverRaise {
     ) throws(Awaited<RestoreEffect>) -> Outcome? {
         guard migration.status.hasFailedOver, migration.spec.failoverRevisionBump != 0 else { return nil }
         let facts = draft.facts
-        try facts.after(.read(.job(job)))
-        // Data that cannot be asked may be that of Kubernetes.
-        var isKubernetes = true
-        switch facts.job {
-        case .absent, .waiting, .running:
-            try facts.after(.askForKubernetes(job: job, migration))
-            return .again(after: .milliseconds(100), because: "the members are asked for keys of Kubernetes")
-        case .succeeded(let result): isKubernetes = result.isKubernetes ?? true
-        case .failed, .cancelled: break
-        }
-        guard let amount = rule(for: migration, isKubernetes: isKubernetes).amount else { return nil }
+        guard let amount = rule(for: migration).amount else { return nil }
         // A member that returned later would bring the former revisions back, and a failover must not wait for it.
         try facts.after(.read(.processes))
         guard !facts.isHostSilent else {
@@ -61,19 +50,15 @@ package enum FailoverRaise {
     }
 
     private static func warn(_ draft: inout RestoreDraft, _ why: String) {
-        draft.step.warning(
-            "RevisionNotRaised",
-            "the revision is not raised (\(why)); restart all clients that watch, such as kube-apiserver and its "
-                + "controllers")
+        draft.step.warning("RevisionNotRaised", RevisionRaise.omission(because: why))
     }
 
     /// The situation of a destination after a failover: the source may have served more than it was seen to have.
     ///
-    /// A gateway ends the watches that are open at its switch, but cannot recognise one that resumes later.
-    static func rule(for migration: EtcdMigration, isKubernetes: Bool) -> RevisionRaise {
+    /// Its clients continue with the revisions that they have, at whichever address they reach it.
+    static func rule(for migration: EtcdMigration) -> RevisionRaise {
         RevisionRaise(
-            mayBeBehind: true, keepsEndpoints: migration.status.gateways != nil,
-            isKubernetes: isKubernetes || migration.spec.verification.kubernetesPrefix != nil,
+            mayBeBehind: true, keepsEndpoints: true, isKubernetes: false,
             knownGap: (migration.status.sourceRevision ?? 0) - (migration.status.applied ?? 0),
             wish: migration.spec.failoverRevisionBump)
     }

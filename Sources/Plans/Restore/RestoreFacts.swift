@@ -18,8 +18,6 @@ package indirect enum RestoreEffect: Equatable, Sendable {
     case choose(plansFence: Bool)
     /// Starts the job that does the work of the phase of this status.
     case start(job: String, ClusterRestoreStatus)
-    /// Starts the job that asks the destination of a migration for keys of Kubernetes.
-    case askForKubernetes(job: String, EtcdMigration)
     /// Cancels and removes all jobs of the restore (`areJobsGone`).
     case endJobs
 }

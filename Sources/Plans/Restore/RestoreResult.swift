@@ -21,8 +21,6 @@ package struct RestoreResult: Sendable {
     package var revisionBump: Int64?
     /// The new cluster's ID, after its members have reported it.
     package var clusterID: ClusterID?
-    /// Whether the members have keys of Kubernetes, after they were asked.
-    package var isKubernetes: Bool?
     /// The data that is left of a cluster without quorum, after it was compared.
     package var choices: [RecoveryChoice]
     /// The members of that cluster that have data, but cannot serve with it.
@@ -31,11 +29,11 @@ package struct RestoreResult: Sendable {
     package init(
         backup: ClusterRestoreStatus? = nil, seed: DataFigures? = nil, replayed: DataFigures? = nil,
         revisionBump: Int64? = nil,
-        clusterID: ClusterID? = nil, isKubernetes: Bool? = nil, choices: [RecoveryChoice] = [],
+        clusterID: ClusterID? = nil, choices: [RecoveryChoice] = [],
         damagedMembers: [String] = []
     ) {
         (self.backup, self.seed, self.replayed, self.revisionBump) = (backup, seed, replayed, revisionBump)
-        (self.clusterID, self.isKubernetes) = (clusterID, isKubernetes)
+        self.clusterID = clusterID
         (self.choices, self.damagedMembers) = (choices, damagedMembers)
     }
 }

@@ -41,7 +41,10 @@ package enum RetirementWish: Equatable, Sendable {
 
     /// Whether a job may set the freeze with this tag, by the records that it has just read.
     package static func wantsFreeze(_ tag: String, of cluster: EtcdCluster, among migrations: [EtcdMigration]) -> Bool {
-        guard cluster.isRetired, cluster.status.retirement?.freezeTag == tag else { return false }
+        // A record from the controller's own backup may be older than a rollback.
+        guard cluster.isRetired, cluster.status.retirement?.freezeTag == tag,
+            cluster.metadata.annotations[ObjectMeta.heldKey] == nil
+        else { return false }
         switch RetirementWish(for: cluster, among: migrations) {
         case .none, .release: return false
         case .follow(let order, _): return order.need != .serveMigration && order.freezeTag == tag

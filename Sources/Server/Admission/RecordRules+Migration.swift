@@ -9,7 +9,7 @@ extension RecordRules {
             "can be Removed only after the migration is completed; check that all clients use the destination")
     }
 
-    /// A rollback loses all writes to the destination since the cut-over; after the rollback window it is rejected.
+    /// After the rollback window, the changes of the destination are not recorded any more.
     private static func lateRollback(_ new: EtcdMigration, _ old: EtcdMigration, at now: Timestamp) -> FieldProblem? {
         // The same change may extend the window. The status is the stored one, not that of the request.
         var wanted = old
@@ -17,8 +17,9 @@ extension RecordRules {
         guard let end = wanted.wayBackEnds, now > end else { return nil }
         return FieldProblem(
             "spec.goal", .forbidden,
-            "cannot be RolledBack: the rollback window ended at \(end), and all later writes to the destination would "
-                + "be lost; to accept that, increase spec.rollbackWindow (now \(new.spec.rollbackWindow.goText))")
+            "cannot be RolledBack: the rollback window ended at \(end), so the writes to the destination are not "
+                + "recorded any more; to roll back nevertheless, increase spec.rollbackWindow (now \(new.spec.rollbackWindow.goText))"
+        )
     }
 
     /// The settings that the record of the destination could not have.
@@ -45,12 +46,12 @@ extension RecordRules {
 
     /// The changes that the way back does not permit.
     private static func wayBackProblems(_ new: EtcdMigration, _ old: EtcdMigration) -> [FieldProblem] {
-        if new.spec.wayBack, !old.spec.wayBack, old.status.phase == .cutOver || old.status.phase.isOver {
+        if new.spec.wayBack, !old.spec.wayBack, old.status.phase.isOver, old.status.wayBack?.isActive != true {
             return [
                 FieldProblem(
                     "spec.wayBack", .forbidden,
-                    "can be set only before the cut-over; to return with all writes, migrate the destination to a new "
-                        + "cluster")
+                    "cannot be set, because the changes of the destination are not recorded; to return with all writes, "
+                        + "migrate it to a new cluster")
             ]
         }
         var kept = new.spec
@@ -131,10 +132,10 @@ extension RecordRules {
         }
         // A cancellation that came after the cut-over may be followed by a rollback.
         let isLate = old.spec.goal == .cancelled && new.spec.goal == .rolledBack && old.status.phase == .completed
-        // A rollback that waits for its way back may be given up.
+        // A rollback that waits for its way back, or that is refused, may be given up.
         let isWithdrawn =
             old.spec.goal == .rolledBack && new.spec.goal == .migrated && old.status.phase == .completed
-            && old.spec.wayBack && old.status.wayBack != nil
+            && old.status.rollback?.decisionTime == nil
         if old.spec.goal == .cancelled || old.spec.goal == .rolledBack, new.spec.goal != old.spec.goal, !isLate,
             !isWithdrawn
         {

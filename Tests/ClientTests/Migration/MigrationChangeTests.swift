@@ -8,7 +8,7 @@ struct MigrationChangeTests {
     @Test(
         "A dry run shows the loss and needs no --yes, but the change does",
         arguments: [
-            ("failover", MigrationPhase.replaying, "b will have revision"), ("rollback", .completed, "would be lost"),
+            ("failover", MigrationPhase.replaying, "b will have revision"),
             ("remove", .completed, "would be removed from a"),
         ])
     func dryRun(command: String, phase: MigrationPhase, loss: String) async throws {
@@ -44,6 +44,17 @@ struct MigrationChangeTests {
             #expect(await refusal.run("migrate \(command) move --wait=false") == .failure)
             #expect(refusal.errors.contains(loss) && refusal.errors.contains("; use --yes"), "\(refusal.errors)")
             #expect(try await fixture.store.list(EtcdMigration.self).map(\.spec) == [migration.spec])
+        }
+    }
+
+    @Test(
+        "An unknown risk is refused with the known ones", arguments: ["approve m", "rollback m", "failover m", "a b"])
+    func unknownRisk(command: String) async throws {
+        let fixture = try await ControllerFixture()
+        try await fixture.serving { _ in
+            let session = fixture.session()
+            #expect(await session.run("migrate \(command) --accept NoWayBack,Locks") == .usage)
+            #expect(session.errors.contains("\"Locks\"; use LeasesWithoutGateway, SourceWritable"), "\(session.errors)")
         }
     }
 }

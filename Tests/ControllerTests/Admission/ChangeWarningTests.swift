@@ -23,25 +23,35 @@ struct ChangeWarningTests {
         return all.joined(separator: "\n")
     }
 
-    @Test("An approval warns once, and only if the source stays open")
+    @Test("Each risk is named until it is accepted; then only the approval warns of an open source")
     func approval() {
         let open: (inout EtcdMigration) -> Void = { $0.spec.cutover.source = .released }
-        #expect(warnings(.ready, from: open) { $0.cutover.approved = true }.contains("takes writes after the cut-over"))
-        #expect(warnings(.ready, from: open) { $0.paused = true }.isEmpty)
+        let risks = warnings(.ready, from: open) { $0.paused = true }
+        #expect(risks.contains("risk SourceWritable: ") && risks.contains("add NoWayBack to spec.acceptedRisks"))
+        let accepted: (inout EtcdMigration) -> Void = {
+            open(&$0)
+            $0.spec.acceptedRisks = [.sourceWritable, .noWayBack]
+        }
+        #expect(warnings(.ready, from: accepted) { $0.cutover.approved = true }.contains("takes writes after the cut"))
+        #expect(warnings(.ready, from: accepted) { $0.paused = true }.isEmpty)
         #expect(warnings(.ready) { $0.cutover.approved = true }.isEmpty)
     }
 
-    @Test("A rollback warns of its loss, unless a way back performs it")
+    @Test("A rollback warns of an accepted loss, and of its refusal if it has no way back")
     func rollback() {
-        let lossy = warnings(.completed) { $0.goal = .rolledBack }
-        #expect(lossy.contains("after revision 100 are missing") && lossy.contains("the rollback freezes"))
-        let shared = warnings(.completed, from: { $0.spec.method = .v2ToV3 }) { $0.goal = .rolledBack }
-        #expect(shared.contains("after the cut-over are missing") && shared.contains("still accepts writes"))
-        let followed: (inout EtcdMigration) -> Void = {
-            ($0.spec.wayBack, $0.status.wayBack) = (true, MigrationWayBack())
+        func lose(_ spec: inout EtcdMigrationSpec) {
+            spec.goal = .rolledBack
+            spec.acceptedRisks = [.lostWrites]
         }
-        #expect(warnings(.completed, from: followed) { $0.goal = .rolledBack }.isEmpty)
-        #expect(warnings(.completed, from: followed) { ($0.goal, $0.wayBack) = (.rolledBack, false) } == lossy)
+        let lossy = warnings(.completed, lose)
+        #expect(lossy.contains("after revision 100 are missing") && lossy.contains("the rollback freezes"))
+        let shared = warnings(.completed, from: { $0.spec.method = .v2ToV3 }, lose)
+        #expect(shared.contains("after the cut-over are missing") && shared.contains("still accepts writes"))
+        #expect(
+            warnings(.completed) { $0.goal = .rolledBack }.contains("waits until spec.acceptedRisks has LostWrites"))
+        let recorded: (inout EtcdMigration) -> Void = { $0.status.wayBack = MigrationWayBack() }
+        #expect(warnings(.completed, from: recorded) { $0.goal = .rolledBack }.isEmpty)
+        #expect(warnings(.completed, from: recorded, lose) == lossy)
     }
 
     @Test("A failover and a removal warn of their losses")

@@ -65,7 +65,7 @@ struct ReachFieldsTests {
         """,
         "EtcdMigration": """
         spec: sourceRef.name destinationRef.name method hiddenPaths[] conflictPolicy padRevisions rollbackWindow
-        spec: wayBack reverses.name
+        spec: wayBack acceptedRisks reverses.name
         spec: failoverRevisionBump failoverLosesWrites goal paused
         spec.destination: version size quota authSecretRef.name pool without[]
         spec.selection[]: prefix rewriteTo

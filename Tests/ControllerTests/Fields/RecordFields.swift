@@ -117,6 +117,8 @@ enum RecordFields {
             (facts.destinationUID, facts.restore, facts.following, facts.progress) = (
                 "uid", restore, .underway, progress
             )
+            facts.survey.renewedLeases = 0
+            facts.survey.v2Nodes = []
             return MigrationPlan.next(migration, facts, at: now)
         }
         @Sendable func completed(_ migration: EtcdMigration) -> EtcdMigration {
@@ -145,9 +147,13 @@ enum RecordFields {
                     "verification.interval": "10s",
                 ], by: next),
             proven.with(["cutover": ["approved": true]]).decided(["paused": true], by: next),
-            ready.decided(["failoverRevisionBump": 7, "verification.kubernetesPrefix": "/registry/"]) { record, _ in
-                FailoverRaise.rule(for: record, isKubernetes: false).amount
-            },
+            proven.with(["cutover": ["approved": true], "rollbackWindow": "0s"])
+                .decided(["acceptedRisks": ["NoWayBack"]], by: next),
+            ready.decided(["failoverRevisionBump": 7]) { record, _ in FailoverRaise.rule(for: record).amount },
+            ready.with(["method": "Copy", "selection": [["prefix": "/k8s/events/"]], "cutover": ["source": "Released"]])
+                .decided(["verification.kubernetesPrefix": "/k8s"]) { record, _ in
+                    MigrationRisks(record.spec, seen: SourceSurvey()).all
+                },
             ready.with(["goal": "FailedOver"]).decided(["failoverLosesWrites": true]) { record, _ in
                 var (migration, facts) = (record, MigrationFacts())
                 (migration.metadata.finalizers, facts.destinationUID) = ([EtcdMigration.finalizer], "uid")
@@ -155,7 +161,8 @@ enum RecordFields {
             },
             ready.decided(["rollbackWindow": "7h"]) { record, _ in completed(record).wayBackEnds },
             ready.decided(["cutover.maxPause": "1h"]) { next(frozen($0), $1) },
-            ready.refused(["cutover.freeze": "None", "wayBack": true]) { rules($0, $1.map(frozen)) },
+            ready.refused(["cutover.freeze": "None"]) { rules($0, $1.map(frozen)) },
+            ready.refused(["wayBack": true]) { rules($0, $1.map(completed)) },
             ready.decided(["cutover.source": nil]) { record, _ in
                 var migration = completed(record)
                 (migration.status.freezeTime, migration.status.frozenRevision) = (now, 100)

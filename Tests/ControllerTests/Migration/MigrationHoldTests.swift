@@ -114,28 +114,18 @@ struct MigrationHoldTests {
         }
     }
 
-    @Test("Before a source that answers after a failover is frozen, the freeze is stored and the record is held")
-    func returnedSource() async throws {
-        try await ControllerParts.run { parts in
-            _ = try await parts.importCluster("orders", at: ["http://127.0.0.1:1"])
-            var migration = try await migration("first", in: parts)
-            migration.status.phase = .completed
-            try await step(&migration, in: parts) { $0.lateWrites = .done(.freeze(isActive: false)) }
-            #expect(migration.isSourceFrozen && migration.wantsFreeze)
-            #expect(try await finalizers(parts) == [migration.sourceHold])
-        }
-    }
-
     @Test("A stored freeze is made again only with the finalizer, which a thaw that was not stored has removed")
     func unstoredThaw() {
         var migration = EtcdMigration()
         migration.metadata.finalizers = [EtcdMigration.finalizer]
-        migration.status.phase = .completed
-        migration.spec.cutover.source = .frozen
+        migration.status.phase = .cutOver
+        migration.spec.method = .snapshot
         migration.noteFreeze(at: Self.now)
         let freeze = MigrationJobID(.freeze, migration.status, isOpen: false)
         #expect(
-            MigrationStep.step(migration, MigrationFacts(), now: Self.now).effects == [.holdSource, .start(freeze)])
+            MigrationStep.step(migration, MigrationFacts(), now: Self.now).effects.starts(with: [
+                .holdSource, .start(freeze),
+            ]))
     }
 
     @Test("A failed attempt lifts the freeze only while its cut-over is recorded")
@@ -147,9 +137,6 @@ struct MigrationHoldTests {
             // Another controller has completed the cut-over, and the source stays frozen.
             let completed = try await write(running, in: parts) { $0.status.phase = .completed }
             await #expect(throws: MigrationFailure.self) { try await requireFreezeWanted(running, in: parts) }
-            // Without a cut-over it was a failover, after which a source that answers again is frozen.
-            try await requireFreezeWanted(completed, in: parts)
-            _ = try await write(completed, in: parts) { $0.status.frozenRevision = 100 }
             await #expect(throws: MigrationFailure.self) { try await requireFreezeWanted(completed, in: parts) }
         }
     }

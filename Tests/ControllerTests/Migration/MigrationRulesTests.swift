@@ -145,7 +145,7 @@ struct MigrationRulesTests {
         #expect(problems.allSatisfy { $0.message.contains("spec.rollbackWindow") })
     }
 
-    @Test("A way back is chosen before the cut-over, its rollback can be withdrawn, and its record is the controller's")
+    @Test("A way back needs its recording, its rollback can be withdrawn, and its record is the controller's")
     func secondMigration() {
         func rejected(
             _ phase: MigrationPhase, from: (inout EtcdMigration) -> Void = { _ in },
@@ -160,6 +160,7 @@ struct MigrationRulesTests {
         }
         #expect(rejected(.ready) { $0.wayBack = true } == [])
         #expect(rejected(.completed) { $0.wayBack = true } == ["spec.wayBack"])
+        #expect(rejected(.completed, from: { $0.status.wayBack = MigrationWayBack() }, to: { $0.wayBack = true }) == [])
         let waiting: (inout EtcdMigration) -> Void = {
             ($0.spec.goal, $0.spec.wayBack, $0.status.wayBack) = (.rolledBack, true, MigrationWayBack())
         }

@@ -149,22 +149,12 @@ struct SuccessionTests {
     }
 
     @Test(
-        "A failover raises the revision of Kubernetes' data, unless the migration has a number",
-        arguments: [(true, nil, 1_000_000_000), (false, nil, nil), (true, 0, nil), (false, 7, 7)]
-            as [(Bool, Int64?, Int64?)])
-    func failover(isKubernetes: Bool, wish: Int64?, amount: Int64?) {
+        "A failover raises the revision for every kind of client, unless the migration has a number",
+        arguments: [(nil, 1_000_000_000), (0, nil), (7, 7)] as [(Int64?, Int64?)])
+    func failover(wish: Int64?, amount: Int64?) {
         var migration = EtcdMigration()
         migration.spec.failoverRevisionBump = wish
-        #expect(FailoverRaise.rule(for: migration, isKubernetes: isKubernetes).amount == amount)
-    }
-
-    @Test("A failover raises the revision for the clients of a gateway, which keep their address")
-    func failoverBehindGateway() {
-        var migration = EtcdMigration()
-        migration.status.gateways = MigrationGateways()
-        #expect(FailoverRaise.rule(for: migration, isKubernetes: false).amount == 1_000_000_000)
-        migration.spec.failoverRevisionBump = 0
-        #expect(FailoverRaise.rule(for: migration, isKubernetes: false).amount == nil)
+        #expect(FailoverRaise.rule(for: migration).amount == amount)
     }
 
     @Test(

@@ -217,7 +217,7 @@ struct FeatureOperation {
 
     /// The writes to the destination are in the source after the rollback.
     private mutating func migrateAndReturn() async throws {
-        try await migrate(["--way-back"])
+        try await migrate([])
         try await verifier.waitForProgress()
         if stopsWriters { try await verifier.pause() }
         try await controller.succeed("migrate", "rollback", "orders-to-copy")

@@ -186,6 +186,7 @@ struct PastedRemedyTests {
             // After a cut-over, the destination has the newest data and must stay.
             try await fixture.succeed("migrate", "approve", "orders-to-next")
             try await fixture.succeed("delete", "em", "orders-to-next")
+            try await fixture.succeed("annotate", "ec", "orders", "\(ClusterRetirement.release)=next")
             #expect(try await Self.remedyForAnotherMigration(fixture) == "lodestone delete em orders-to-next")
         }
     }

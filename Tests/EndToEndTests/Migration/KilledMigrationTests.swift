@@ -40,7 +40,6 @@ struct KilledMigrationTests {
                 }
                 try await check(name, source, copy, await writer.end(), fixture)
                 for cluster in [copy, source] { try await fixture.succeed("delete", "ec", cluster, "--unprotect") }
-                try await fixture.succeed("delete", "em", name)
                 try await eventually("no member is left", timeout: .seconds(60)) { fixture.members.isEmpty }
             }
         }
@@ -64,6 +63,7 @@ struct KilledMigrationTests {
         #expect(migration.status.proof?.verdict == .equal, "\(migration.status)")
         let revision = try #require(migration.status.frozenRevision)
         let destination = try await fixture.waitForCluster(copy)
+        try await fixture.release(source, from: name)
         let old = try #require(try await fixture.record(EtcdCluster.self, source))
         var hashes: Set<String> = []
         for member in destination.status.members + old.status.members {

@@ -29,6 +29,7 @@ struct MigrationMethodTests {
             let revision = try #require(migration.status.frozenRevision)
             #expect(migration.status.proof?.leases == 1)
             let member = copy.status.members[0].endpoint
+            try await fixture.release("orders", from: "orders-to-orders2")
             #expect(try await Etcdctl.hash(member, at: revision) == Etcdctl.hash(endpoint, at: revision))
             #expect(try await Etcdctl.run(member, ["lease", "timetolive", String(lease), "--keys"]).contains("leased"))
             let keys = Set(
@@ -125,7 +126,7 @@ struct MigrationMethodTests {
         }
     }
 
-    @Test("The method Snapshot freezes and copies the source, verifies the copy and opens it")
+    @Test("The method Snapshot freezes and copies the source, verifies the copy, and has a way back")
     func snapshot() async throws {
         try await ControllerFixture.run { fixture, _ in
             try await fixture.apply(ControllerFixture.manifest("orders", size: 1))
@@ -133,8 +134,10 @@ struct MigrationMethodTests {
             try await fixture.succeed("load", "orders", "--keys", "500")
             try await fixture.succeed("migrate", "orders", "orders2", "--method", "Snapshot", "--automatic")
             let copy = try await fixture.waitForCluster("orders2").status.members[0].endpoint
-            #expect(try await Etcdctl.attempt(endpoint, ["put", "a", "b"]).errors.contains("corrupt cluster"))
-            #expect(try await Etcdctl.attempt(copy, ["put", "a", "b"]).status == 0)
+            try await fixture.awaitStop(of: "orders")
+            #expect(try await Etcdctl.attempt(copy, ["put", "after", "b"]).status == 0)
+            try await fixture.succeed("migrate", "rollback", "orders-to-orders2")
+            #expect(try await Etcdctl.run(endpoint, ["get", "after"]).contains("after"))
         }
     }
 
@@ -160,6 +163,7 @@ struct MigrationMethodTests {
             #expect(output.contains("failed over"), "\(output)")
             let copy = try await fixture.waitForCluster("standby").status.members[0].endpoint
             #expect(try await Etcdctl.run(copy, ["get", "late"]).contains("late"))
+            #expect(try await Etcdctl.attempt(copy, ["watch", "late", "--rev", "3"]).errors.contains("compacted"))
             #expect(try await Etcdctl.attempt(copy, ["put", "a", "b"]).status == 0)
         }
     }

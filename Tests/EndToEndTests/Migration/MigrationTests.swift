@@ -5,7 +5,7 @@ import Testing
 /// A cluster moved to another one while clients write to it, as a person does it.
 @Suite(.serialized, .timeLimit(.minutes(15)))
 struct MigrationTests {
-    @Test("A migration copies every acknowledged write, with the same revision and hash")
+    @Test("A migration copies every acknowledged write, with the same revision and hash, and so does its rollback")
     func exact() async throws {
         try await ControllerFixture.run { fixture, _ in
             try await fixture.apply(ControllerFixture.manifest("orders", size: 1))
@@ -24,16 +24,12 @@ struct MigrationTests {
             let migration = try #require(try await fixture.record(EtcdMigration.self, "orders-to-orders2"))
             let revision = try #require(migration.status.frozenRevision)
             let member = copy.status.members[0].endpoint
-            #expect(try await Etcdctl.hash(member, at: revision) == Etcdctl.hash(endpoint, at: revision))
             let keys = try await Etcdctl.run(member, ["get", "", "--prefix", "--keys-only"]).split(separator: "\n")
             #expect(acknowledged.subtracting(keys.map(String.init)).isEmpty, "acknowledged and not there")
-            // The source refuses, the destination takes.
-            #expect(try await put(endpoint, "late").errors.contains("corrupt cluster"))
+            try await fixture.awaitStop(of: "orders")
             #expect(try await put(member, "late").status == 0)
             #expect(try #require(migration.status.pause) > .zero)
 
-            let refusal = try await fixture.lodestone("migrate", "rollback", "orders-to-orders2")
-            #expect(refusal.status == 1 && refusal.errors.contains("--yes"), "\(refusal.errors)")
             let end = try #require(migration.status.rollbackUntil)
             #expect(end == migration.status.completionTime.map { $0 + .seconds(86_400) })
             try await setWindow("1s", fixture)
@@ -46,19 +42,22 @@ struct MigrationTests {
                 let until = try await fixture.record(EtcdMigration.self, "orders-to-orders2")?.status.rollbackUntil
                 return until.map { $0 < end } ?? false
             }
-            #expect(try await put(endpoint, "late").errors.contains("corrupt cluster"), "nothing happens by itself")
+            try await fixture.wait(for: EtcdMigration.self, "orders-to-orders2", until: "has ended its way back") {
+                $0.status.wayBack?.state == .ended
+            }
+            // The history of the destination still has the write.
             try await setWindow("48h", fixture)
-            try await fixture.succeed("migrate", "rollback", "orders-to-orders2", "--yes")
+            let returned = try await fixture.succeed("migrate", "rollback", "orders-to-orders2")
+            #expect(returned.contains("with all writes"), "\(returned)")
             let back = try #require(try await fixture.record(EtcdMigration.self, "orders-to-orders2"))
             #expect(back.status.rollbackUntil == nil)
-            #expect(try await put(endpoint, "back").status == 0)
-            #expect(try await put(member, "stale").errors.contains("corrupt cluster"))
             #expect(back.status.conditions[.ready]?.status == .true && back.status.lagRevisions == nil)
-            try await eventually("the report counts the key that only the destination has") {
-                try await fixture.lodestone("report", "-o", "json").output.contains("1 key exists only in orders2")
-            }
-            try await fixture.succeed("delete", "em", "orders-to-orders2")
-            #expect(try await put(member, "free").status == 0)
+            #expect(try await Etcdctl.run(endpoint, ["get", "late"]).contains("late"))
+            #expect(try await put(endpoint, "back").status == 0)
+            #expect(try await !fixture.succeed("get", "em").contains("-back"))
+            try await fixture.awaitStop(of: "orders2")
+            try await fixture.release("orders2", from: "orders-to-orders2")
+            #expect(try await Etcdctl.hash(member, at: revision + 1) == Etcdctl.hash(endpoint, at: revision + 1))
         }
     }
 

@@ -44,7 +44,7 @@ struct MigrationTroubleTests {
         }
     }
 
-    @Test("A migration fails with a reason if its destination is deleted; a deleted migration lifts the freeze")
+    @Test("A migration fails with a reason if its destination is deleted; a backup brings no freeze")
     func deleted() async throws {
         try await ControllerFixture.run { fixture, _ in
             let endpoint = try await begin(fixture)
@@ -57,23 +57,12 @@ struct MigrationTroubleTests {
             #expect(failed.status.message.contains("\"orders2\" was deleted"), "\(failed.status.message)")
             try await fixture.succeed("delete", "em", "orders-to-orders2")
 
-            try await fixture.succeed("migrate", "orders", "orders3", "--automatic")
-            try await fixture.waitForCluster("orders3")
-            #expect(try await Etcdctl.attempt(endpoint, ["put", "a", "b"]).errors.contains("corrupt cluster"))
-            try await eventually("the freeze is reported as one of a migration", timeout: .seconds(30)) {
-                let health = try await fixture.record(EtcdInspection.self, "orders-health")
-                return health?.status.findings.contains { $0.code == "FrozenByMigration" } ?? false
-            }
+            let client = EtcdClient(engine: HTTPEngine(name: "freeze"), endpoint: try Endpoint(url: endpoint))
+            try await client.activateAlarm(EtcdAlarm(memberID: RaisedAlarm.commonFreezeTag, kind: .corrupt))
             try await fixture.succeed("backup", "orders", "--name", "frozen")
             try await fixture.succeed("restore", "thawed", "--from-backup", "frozen")
             let thawed = try await fixture.waitForCluster("thawed").status.members[0].endpoint
             #expect(try await Etcdctl.attempt(thawed, ["put", "a", "b"]).status == 0, "the backup brings the freeze")
-            #expect(try await Etcdctl.attempt(endpoint, ["put", "a", "b"]).errors.contains("corrupt cluster"))
-            try await fixture.succeed("delete", "em", "orders-to-orders3")
-            #expect(try await Etcdctl.attempt(endpoint, ["put", "a", "b"]).status == 0)
-            // The cluster that was made stays, and serves.
-            let made = try await fixture.waitForCluster("orders3")
-            #expect(try await Etcdctl.attempt(made.status.members[0].endpoint, ["put", "a", "b"]).status == 0)
         }
     }
 
@@ -148,13 +137,15 @@ struct MigrationTroubleTests {
             let frozen = try #require(try await fixture.record(EtcdMigration.self, "orders-to-orders2"))
             let own = RaisedAlarm.freezeTag(of: frozen.metadata.uid)
             #expect(frozen.status.freezeTag == own.text)
-            #expect(try await source.alarms() == [EtcdAlarm(memberID: own, kind: .corrupt)])
+            try await fixture.wait(for: EtcdCluster.self, "orders", until: "is seen with the migration's own freeze") {
+                $0.status.retirement?.freezeTag == own.text && $0.status.retirement?.freezeState == .frozen
+            }
             let copy = try await fixture.waitForCluster("orders2").status.members[0].endpoint
             #expect(try await Etcdctl.attempt(copy, ["put", "a", "b"]).status == 0)
         }
     }
 
-    @Test("Deleting the record of a frozen source lifts the freeze first")
+    @Test("An Imported source stays frozen when its record is deleted")
     func deletedSource() async throws {
         try await ControllerFixture.run { fixture, _ in
             try await fixture.apply(ControllerFixture.manifest("real", size: 1))
@@ -171,7 +162,7 @@ struct MigrationTroubleTests {
                 "migrate", "orders", "orders2", "--automatic", "--size", "1", "--etcd-version", EtcdNumber.v3_4)
             #expect(try await Etcdctl.attempt(endpoint, ["put", "a", "b"]).errors.contains("corrupt cluster"))
             try await fixture.succeed("delete", "ec", "orders", "--unprotect")
-            #expect(try await Etcdctl.attempt(endpoint, ["put", "a", "b"]).status == 0)
+            #expect(try await Etcdctl.attempt(endpoint, ["put", "a", "b"]).errors.contains("corrupt cluster"))
             #expect(try await fixture.record(EtcdCluster.self, "orders") == nil)
         }
     }

@@ -31,15 +31,13 @@ struct WayBackTests {
             let acknowledged = await writer.end()
             let revision = try #require(
                 try await fixture.record(EtcdMigration.self, "move-back")?.status.frozenRevision)
-            #expect(try await Etcdctl.hash(old, at: revision) == Etcdctl.hash(new, at: revision))
             let keys = try await Etcdctl.run(old, ["get", "", "--prefix", "--keys-only"]).split(separator: "\n")
             #expect(acknowledged.union(["after"]).subtracting(keys.map(String.init)).isEmpty)
             #expect(try await Etcdctl.run(old, ["lease", "timetolive", String(lease), "--keys"]).contains("leased"))
             #expect(try await Etcdctl.run(old, ["role", "list"]).contains("later"))
             try await Etcdctl.succeed(old, "put", "back", "1")
-            #expect(try await Etcdctl.attempt(new, ["put", "late", "1"]).errors.contains("corrupt cluster"))
-
-            try await fixture.succeed("delete", "em", "move", "--timeout", "120s")
+            try await fixture.release("new", from: "move")
+            #expect(try await Etcdctl.hash(old, at: revision) == Etcdctl.hash(new, at: revision))
             #expect(try await fixture.record(EtcdMigration.self, "move-back") == nil)
             try await Etcdctl.succeed(new, "put", "late", "1")
         }
@@ -57,11 +55,17 @@ struct WayBackTests {
                 try await fixture.record(EtcdMigration.self, "move")?.status.conditions[.sourceFrozen]?.reason
                     == "WritesAfterCutover"
             }
-            #expect(try await Etcdctl.attempt(old, ["put", "again", "1"]).errors.contains("corrupt cluster"))
+            try await fixture.awaitStop(of: "old")
             let refusal = try await fixture.lodestone("migrate", "rollback", "move")
-            #expect(refusal.status == 1 && refusal.errors.contains("the way back has ended"), "\(refusal.errors)")
+            #expect(refusal.status == 1 && refusal.errors.contains("would lose 1 write"), "\(refusal.errors)")
+            #expect(try await fixture.record(EtcdMigration.self, "move")?.spec.goal == .migrated)
             try await fixture.succeed("migrate", "rollback", "move", "--yes")
             try await Etcdctl.succeed(old, "put", "again", "1")
+            let watch = try await Etcdctl.attempt(old, ["watch", "after", "--rev", "3"])
+            #expect(watch.errors.contains("compacted"), "a client of the destination must read again: \(watch)")
+            try await eventually("the report counts the key that only the destination has") {
+                try await fixture.lodestone("report", "-o", "json").output.contains("1 key exists only in new")
+            }
         }
     }
 

@@ -8,6 +8,9 @@ import Model
 enum LeanRecords {
     private static let off: Value = ["enabled": false]
 
+    /// The risks of a cut-over, which are accepted unless a test names its own list.
+    static let risks = ["LeasesWithoutGateway", "SourceWritable", "DataNotMoved", "NoWayBack"]
+
     /// A manifest of which each cluster has only what it names; any other text stays as it is.
     static func manifest(_ text: String, among clusters: [EtcdCluster]) -> String {
         guard let documents = try? YAML.documents(Array(text.utf8)) else { return text }
@@ -22,6 +25,9 @@ enum LeanRecords {
                 document["spec"] = spec.adding(["encryption": off])
             }
             if document["kind"] == "EtcdMigration", !hasTLS { document["spec"] = migration(spec, among: clusters) }
+            if document["kind"] == "EtcdMigration" {
+                document["spec"] = document["spec"]?.adding(["acceptedRisks": risks.encoded])
+            }
             return document
         }
         return lean == documents ? text : lean.map(\.yaml).joined(separator: "---\n")
@@ -30,6 +36,9 @@ enum LeanRecords {
     /// A command line whose new cluster has TLS and backups only if another cluster has them.
     static func arguments(_ arguments: [String], among clusters: [EtcdCluster]) -> [String] {
         var arguments = arguments
+        if arguments[0] == "migrate", !arguments.contains("--accept") {
+            arguments += ["--accept", risks.joined(separator: ",")]
+        }
         var dropped = lacking(in: clusters)
         let isCopy = arguments.contains { ["Copy", "V2ToV3"].contains($0) }
         let namesDestination = arguments.contains { ["--size", "--etcd-version", "--pool"].contains($0) }

@@ -312,20 +312,13 @@ struct CutOverTests {
         #expect(CutOver.renewsLeases(of: migration) == renews)
     }
 
-    @Test(
-        "A freeze alone holds the gateways before a copy, and is not repeated after a failover",
-        arguments: [
-            (.cutOver, true, "findSource listGateways hold readRecord raiseAlarm readRevision"),
-            (.completed, false, "findSource readAlarm readRecord raiseAlarm readRevision"),
-            (.completed, true, "findSource readAlarm readRevision"),
-        ] as [(MigrationPhase, Bool, String)])
-    func freeze(phase: MigrationPhase, hasAlarm: Bool, order: String) throws {
-        var attempt = Attempt(phase == .cutOver ? .snapshot : .exact)
+    @Test("A freeze alone holds the gateways before a copy")
+    func freeze() throws {
+        var attempt = Attempt(.snapshot)
         attempt.purpose = .freeze
-        attempt.migration.status.phase = phase
-        attempt.hasAlarm = hasAlarm
+        attempt.migration.status.phase = .cutOver
         #expect(try attempt.run() == .frozen(7))
-        #expect(attempt.order == order)
+        #expect(attempt.order == "findSource listGateways hold readRecord raiseAlarm readRevision")
     }
 
     @Test("A rollback that loses writes only holds and seals the gateways of the destination")

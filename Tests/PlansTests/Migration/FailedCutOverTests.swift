@@ -14,12 +14,14 @@ struct FailedCutOverTests {
         (migration.status.phase, migration.status.proof) = (.ready, MigrationProof())
         migration.status.proof?.verdict = .equal
         migration.status.proof?.time = now
+        migration.spec.acceptedRisks = [.noWayBack]
         return next(next(next(migration, .failed(MigrationFailure("Unsupported", "it has users", .over)))))
     }
 
     private func next(_ migration: EtcdMigration, _ verification: MigrationJobState = .none) -> EtcdMigration {
         var facts = MigrationFacts()
         (facts.destinationUID, facts.following, facts.verification) = ("uid", .underway, verification)
+        facts.surveyHarmlessSource()
         facts.progress = MigrationProgress()
         facts.progress?.isFollowing = true
         return MigrationStep.step(migration, facts, now: now).record

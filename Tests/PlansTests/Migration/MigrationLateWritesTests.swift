@@ -34,71 +34,48 @@ struct MigrationLateWritesTests {
 
     @Test("The source is watched after the cut-over, but not while the replication still writes")
     func watching() {
-        #expect(next(migration()) == .findLateWrites)
+        #expect(next(migration()) == .aftermath(.findLateWrites))
         #expect(next(migration()) { $0.following = .underway } == .endFormer)
         #expect(next(migration()) { $0.isFormerFollowing = true } == .endFormer)
-        #expect(next(migration()) { $0.lateWrites = .underway } == .idle)
+        #expect(next(migration()) { $0.lateWrites = .underway } == .aftermath(.idle))
         let found = MigrationJobState.done(.late(revision: 110, writes(conflicts: 1)))
         #expect(
-            next(migration()) { $0.lateWrites = found } == .takeLateWrites(revision: 110, writes(conflicts: 1)))
+            next(migration()) { $0.lateWrites = found }
+                == .aftermath(.takeLateWrites(revision: 110, writes(conflicts: 1))))
         // After a failover, the source may be restarted.
         let failedOver = migration {
             $0.status.frozenRevision = nil
             $0.spec.goal = .failedOver
         }
-        #expect(next(failedOver) == .findLateWrites)
+        #expect(next(failedOver) == .aftermath(.findLateWrites))
         #expect(next(migration { $0.status.removedKeys = 5 }) == .rest)
         #expect(next(migration()) { $0.isSourceGone = true } == .rest)
     }
 
-    @Test("A source that answers again after a failover is frozen, and Released does not lift the freeze")
-    func returned() {
-        func lost(_ change: (inout EtcdMigration) -> Void = { _ in }) -> EtcdMigration {
-            migration {
-                // A manifest that is applied again has reset the goal.
-                $0.status.frozenRevision = nil
+    @Test("The writes to a retired source are copied only if it is not frozen and has some, and never after a failover")
+    func retired() {
+        func decision(seen: Int64, _ change: (inout EtcdMigration) -> Void = { _ in }) -> MigrationPlan.Decision {
+            var retirement = ClusterRetirement()
+            retirement.revision = 100
+            retirement.seenRevision = seen
+            let left = migration {
+                $0.spec.sourceRef.name = "a"
+                $0.spec.cutover.source = .frozen
+                $0.status.retiredCluster = "a"
                 change(&$0)
             }
+            return next(left) { $0.sourceRetirement = retirement }
         }
-        #expect(next(lost()) { $0.lateWrites = .done(.ended) } == .rest)
-        #expect(next(lost()) { $0.lateWrites = .done(.freeze(isActive: false)) } == .freezeReturned)
-        let frozen = lost { $0.noteFreeze(at: Timestamp(secondsSinceEpoch: 1)) }
-        #expect(next(frozen) == .freezeSource)
-        #expect(next(frozen) { $0.freeze = .underway } == .idle)
-        #expect(next(frozen) { $0.freeze = .done(.frozen(120)) } == .takeLateWrites(revision: 120, nil))
-        // It is not frozen, and the record must not say so.
-        let refusal = MigrationJobState.failed(MigrationFailure("Unsupported", "it requires users", .over))
-        #expect(next(frozen) { $0.freeze = refusal } == .thaw)
-        #expect(next(frozen) { $0.isSourceLeaving = true } == .thaw)
-
-        var decided = frozen
-        decided.spec.goal = .rolledBack
-        decided.status.rollback = MigrationRollback()
-        #expect(next(decided) == .thaw)
-        var part = frozen
-        part.spec.selection = [MigrationSelection()]
-        #expect(next(part) == .thaw, "its other keys are in use")
-    }
-
-    @Test("A returned source is not frozen if its other keys are in use, or if it has been in use for long")
-    func inUse() {
-        func mayFreeze(_ change: (inout EtcdMigration) -> Void) -> Bool {
-            migration {
-                $0.status.freezeTag = $0.freezeTag.text
-                change(&$0)
-            }.mayFreezeReturned
-        }
-        #expect(mayFreeze { _ in })
-        #expect(!mayFreeze { $0.status.freezeTag = "" }, "an earlier version left it to its clients")
-        #expect(!mayFreeze { $0.spec.selection = [MigrationSelection()] })
-        #expect(!mayFreeze { $0.spec.cutover.freeze = MigrationFreeze.none })
-        #expect(!mayFreeze { $0.status.lateWrites = writes(conflicts: 0) })
+        #expect(decision(seen: 101) == .aftermath(.findLateWrites))
+        #expect(decision(seen: 100) == .rest)
+        #expect(decision(seen: 101) { $0.noteFreeze(at: Timestamp(secondsSinceEpoch: 1)) } == .rest)
+        #expect(decision(seen: 101) { $0.status.frozenRevision = nil } == .rest)
     }
 
     @Test("A removal that the spec no longer asks for ends, and its beginning stays known")
     func endedRemoval() {
-        #expect(next(migration()) { $0.removal = .underway } == .endLateWrites)
-        #expect(next(migration()) { $0.removal = .done(.removed(7)) } == .removed(7))
+        #expect(next(migration()) { $0.removal = .underway } == .aftermath(.endLateWrites))
+        #expect(next(migration()) { $0.removal = .done(.removed(7)) } == .aftermath(.removed(7)))
         var removing = migration { $0.spec.cutover.source = .removed }
         removing.metadata.finalizers = [EtcdMigration.finalizer]
         #expect(!removing.status.lacksMovedKeys)
@@ -109,16 +86,17 @@ struct MigrationLateWritesTests {
     @Test("Moved keys are removed only when no conflict is left")
     func removal() {
         let removing = migration { $0.spec.cutover.source = .removed }
-        #expect(next(removing) { $0.lateWrites = .underway } == .endLateWrites)
-        #expect(next(removing) == .remove)
+        #expect(next(removing) { $0.lateWrites = .underway } == .aftermath(.endLateWrites))
+        #expect(next(removing) == .aftermath(.remove))
         let found = MigrationJobState.done(.late(revision: 110, writes(conflicts: 1)))
-        #expect(next(removing) { $0.removal = found } == .takeLateWrites(revision: 110, writes(conflicts: 1)))
-        #expect(next(removing) { $0.removal = .done(.removed(7)) } == .removed(7))
+        #expect(
+            next(removing) { $0.removal = found } == .aftermath(.takeLateWrites(revision: 110, writes(conflicts: 1))))
+        #expect(next(removing) { $0.removal = .done(.removed(7)) } == .aftermath(.removed(7)))
         let accepted = migration {
             $0.spec.cutover.source = .removed
             $0.status.proof?.verdict = .different
         }
-        #expect(next(accepted) == .findLateWrites, "nothing is removed, so late writes are still copied")
+        #expect(next(accepted) == .aftermath(.findLateWrites), "nothing is removed, so late writes are still copied")
     }
 
     @Test("Changes of a source that should not change are reported")

@@ -27,6 +27,7 @@ struct MigrationPlanTests {
     ) -> MigrationFacts {
         var facts = MigrationFacts()
         facts.destinationUID = "uid"
+        facts.surveyHarmlessSource()
         if let restore {
             facts.restore = ClusterRestoreStatus()
             facts.restore?.phase = restore
@@ -150,6 +151,7 @@ struct MigrationPlanTests {
             $0.status.proof = proof(.equal)
             $0.spec.cutover.mode = .automatic
             $0.spec.method = .copy
+            $0.spec.acceptedRisks = [.noWayBack]
         }
         #expect(next(copy, facts(nil)) == .verify)
         #expect(next(copy, facts(nil) { ($0.verification, $0.isVerified) = (.underway, true) }) == .freeze)
@@ -171,6 +173,24 @@ struct MigrationPlanTests {
         var spec = EtcdMigrationSpec()
         spec.verification.accept = accept
         #expect(MigrationPlan.allows(proof, spec) == isAllowed)
+    }
+
+    @Test(
+        "A wanted cut-over waits for the survey, and then for each risk", arguments: [MigrationPhase.ready, .opening])
+    func risks(phase: MigrationPhase) {
+        var approved = migration(phase) { $0.spec.cutover.approved = true }
+        approved.status.proof = proof(.equal)
+        func decision(renewed: Int64?) -> MigrationPlan.Decision {
+            next(approved, facts(.opening, isOpen: true) { $0.survey.renewedLeases = renewed })
+        }
+        let onward: MigrationPlan.Decision = phase == .ready ? .advance(.opening) : .verify
+        #expect(decision(renewed: nil) == .wait("finding out whether clients renew leases at orders"))
+        #expect(decision(renewed: 1) == .awaitAcceptance)
+        #expect(decision(renewed: 0) == onward)
+        approved.spec.acceptedRisks = [.sourceWritable]
+        #expect(decision(renewed: 1) == .awaitAcceptance)
+        approved.spec.acceptedRisks = [.leasesWithoutGateway]
+        #expect(decision(renewed: 1) == onward && decision(renewed: nil) == onward)
     }
 
     @Test("A freeze without a cut-over is lifted, in every phase", arguments: MigrationPhase.allCases)

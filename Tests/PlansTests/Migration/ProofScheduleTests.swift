@@ -16,6 +16,7 @@ struct ProofScheduleTests {
         migration.spec.cutover.mode = mode
         (migration.status.phase, migration.status.cutoverFailures) = (.replaying, failures)
         (facts.destinationUID, facts.following, facts.sourceSize) = ("uid", .underway, mebibytes << 20)
+        facts.surveyHarmlessSource()
         facts.progress = MigrationProgress()
         facts.progress?.isFollowing = true
         #expect(MigrationPlan.next(migration, facts, at: .now) == (isLeft ? .advance(.opening) : .prove))

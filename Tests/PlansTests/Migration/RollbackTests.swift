@@ -13,18 +13,21 @@ struct RollbackTests {
         var migration = EtcdMigration()
         var results: [MigrationJobID.Kind: MigrationJobState] = [
             .lookAtDestination: .done(.destination(.frozen(revision: 400))), .thaw: .done(.thawed),
-            .thawDestination: .done(.thawed), .tidy: .done(.ended),
+            .thawDestination: .done(.thawed), .tidy: .done(.ended), .raiseRevision: .done(.raised(402)),
         ]
         var started: [MigrationJobID.Kind] = []
         var hasSource = true
+        /// What the pass of a retired cluster has seen there.
+        var seen: (freeze: MigrationFreezeState, revision: Int64?) = (.frozen, 400)
         var now = RollbackTests.start
-        private var jobs: [String: MigrationJobState] = [:]
+        private var jobs: [MigrationJobID: MigrationJobState] = [:]
 
         init(_ change: (inout EtcdMigration) -> Void = { _ in }) {
             migration.metadata = ObjectMeta(name: "move")
             migration.metadata.finalizers = [EtcdMigration.finalizer]
             (migration.spec.sourceRef.name, migration.spec.destinationRef.name) = ("a", "b")
             migration.spec.goal = .rolledBack
+            migration.spec.acceptedRisks = [.lostWrites]
             migration.applyDefaults()
             (migration.status.phase, migration.status.frozenRevision, migration.status.lagRevisions) = (
                 .completed, 100, 0
@@ -40,19 +43,34 @@ struct RollbackTests {
 
         subscript(type: ConditionType) -> Condition? { migration.status.conditions[type] }
 
+        /// The record of a cluster that has carried out its order, except that it never stops.
+        private func cluster(_ name: String) -> EtcdCluster {
+            var cluster = EtcdCluster()
+            cluster.metadata.name = name
+            cluster.metadata.uid = "uid"
+            guard let order = RetirementOrder(of: migration, for: cluster) else { return cluster }
+            var retirement = ClusterRetirement()
+            retirement.migrationUID = migration.metadata.uid
+            retirement.state = order.need == .serveMigration ? .returning : .answering
+            retirement.freezeState = seen.freeze
+            retirement.seenRevision = seen.revision
+            retirement.revision = order.revision ?? seen.revision
+            cluster.status.retirement = retirement
+            return cluster
+        }
+
         mutating func pass(times: Int, each pause: Duration = .zero) {
-            var destination = EtcdCluster()
-            destination.metadata.uid = "uid"
             for _ in 0..<times {
-                let source = hasSource ? EtcdCluster() : nil
+                let source = hasSource ? cluster("a") : nil
+                let destination = cluster("b")
                 let facts = MigrationFacts(migration, source: source, destination: destination, jobs: jobs)
                 let step = MigrationStep.step(migration, facts, now: now)
                 (migration, now) = (step.record, now + pause)
                 for effect in step.effects {
-                    if case .forget(let name) = effect { jobs[name] = nil }
+                    if case .forget(let id) = effect { jobs[id] = nil }
                     if case .forgetJobs = effect { jobs = [:] }
                     guard case .start(let id) = effect, let result = results[id.kind] else { continue }
-                    jobs[id.name] = result
+                    jobs[id] = result
                     started.append(id.kind)
                 }
             }
@@ -60,19 +78,24 @@ struct RollbackTests {
 
         mutating func delete() {
             migration.metadata.deletionTimestamp = now
-            migration.status.leases = nil
-            pass(times: 10)
+            for _ in 0..<15 {
+                migration.status.leases = nil
+                pass(times: 1)
+            }
         }
     }
 
     @Test("The destination is frozen before the source is released, and its newer keys are counted once")
     func order() {
         var run = Run()
+        run.seen.revision = 100
         run.pass(times: 1)
+        run.seen.revision = 400
         #expect(run.migration.isDestinationFrozen && run.started.isEmpty, "the freeze is stored first")
         #expect(run[.ready]?.reason == "RollingBack")
         run.pass(times: 20, each: .seconds(5))
-        #expect(run.started.starts(with: [.lookAtDestination, .thaw]))
+        #expect(run.started.starts(with: [.lookAtDestination, .thaw, .raiseRevision]))
+        #expect(run.migration.status.retiredCluster == "b" && run.migration.status.raiseTo == nil)
         #expect(run.started.count { $0 == .countNewerKeys } == 1)
         #expect(run[.ready]?.status == .true && run[.ready]?.reason == "RolledBack")
         #expect(run[.destinationFrozen]?.status == .true)
@@ -88,10 +111,11 @@ struct RollbackTests {
         run.results[.lookAtDestination] = .failed(Self.silence)
         run.pass(times: 10, each: .seconds(1))
         #expect(!run.started.contains(.thaw))
+        run.seen = (.unknown, nil)
         run.pass(times: 15, each: .seconds(1))
         #expect(run.migration.status.phase == .rolledBack && run[.destinationFrozen]?.reason == "DestinationSilent")
         #expect(run[.proven]?.status == .unknown)
-        run.results[.lookAtDestination] = .done(.destination(.frozen(revision: 400)))
+        run.seen = (.frozen, 400)
         run.pass(times: 4)
         #expect(run[.destinationFrozen]?.status == .true)
     }
@@ -119,7 +143,7 @@ struct RollbackTests {
         }
         run.hasSource = cause != "alone"
         run.results[.lookAtDestination] = .done(.destination(.writable(revision: 400)))
-        for _ in 0..<12 {
+        for _ in 0..<16 {
             run.pass(times: 1)
             #expect(!run.migration.isDestinationFrozen)
         }
@@ -127,26 +151,57 @@ struct RollbackTests {
         #expect(run.migration.status.rollback?.newerKeys?.created == 300)
     }
 
-    @Test("A freeze that a person has lifted is reported, and not set again")
-    func lifted() {
-        var run = Run()
+    @Test(
+        "Without acceptance, a rollback is refused with its count, or if that is unknown",
+        arguments: [
+            (.done(.loss(300)), "would lose 300 writes to b"), (.failed(silence), "an unknown number of writes to b"),
+        ] as [(MigrationJobState, String)])
+    func refused(count: MigrationJobState, words: String) {
+        var run = Run { $0.spec.acceptedRisks = [.noWayBack] }
+        run.seen.revision = 100
+        run.results[.countLoss] = count
+        run.pass(times: 10, each: .seconds(10))
+        #expect(Set(run.started) == [.countLoss] && run.migration.status.retiredCluster == "a")
+        #expect(run[.ready]?.reason == "RollbackRefused" && run[.ready]?.message.contains(words) == true)
+        run.migration.spec.acceptedRisks = [.lostWrites]
         run.pass(times: 12)
-        run.results[.lookAtDestination] = .done(.destination(.writable(revision: 400)))
-        run.pass(times: 4)
-        #expect(run[.destinationFrozen]?.reason == "FreezeLifted" && !run.migration.awaitsDestinationFreeze)
+        #expect(run.migration.status.phase == .rolledBack)
+    }
+
+    @Test("A rollback that loses nothing needs no acceptance, and raises no revision")
+    func harmless() {
+        var run = Run { $0.spec.acceptedRisks = [] }
+        run.seen.revision = 100
+        run.results[.countLoss] = .done(.loss(0))
+        run.pass(times: 14)
+        #expect(run.started.starts(with: [.countLoss, .lookAtDestination, .countLoss, .thaw]))
+        #expect(run[.ready]?.reason == "RolledBack" && !run.started.contains(.raiseRevision))
+    }
+
+    @Test("A write just before the freeze of the destination undoes the attempt, and the source is never released")
+    func overtaken() {
+        var run = Run { $0.spec.acceptedRisks = [] }
+        run.seen.revision = 100
+        run.results[.countLoss] = .done(.loss(0))
+        run.pass(times: 3)
+        run.results[.countLoss] = .done(.loss(1))
+        run.pass(times: 12)
+        #expect(run.started == [.countLoss, .lookAtDestination, .countLoss, .thawDestination])
+        #expect(run[.ready]?.reason == "RollbackRefused" && run.migration.status.rollback == nil)
+        #expect(run.migration.isSourceFrozen && run.migration.status.retiredCluster == "a")
     }
 
     @Test(
-        "The deletion lifts the freeze; it waits for a silent destination only if that is known to be frozen",
-        arguments: [(true, true, true), (true, false, false), (false, false, true)])
-    func deletion(wasFrozen: Bool, answers: Bool, isDeleted: Bool) {
+        "A deletion undoes a rollback before its decision, completes it afterwards, and lifts no retired cluster's freeze",
+        arguments: [(0, "a"), (3, "a"), (4, "b"), (15, "b")])
+    func deletion(passes: Int, retired: String) {
         var run = Run()
-        if !wasFrozen { run.results[.lookAtDestination] = .failed(Self.silence) }
-        if !answers { run.results[.thawDestination] = .failed(Self.silence) }
-        run.pass(times: 15, each: .seconds(5))
+        run.seen.revision = 100
+        run.pass(times: passes)
         run.delete()
-        #expect(run.started.contains(.thawDestination))
-        #expect(run.migration.metadata.finalizers.isEmpty == isDeleted)
+        #expect(run.migration.metadata.finalizers.isEmpty && run.migration.status.retiredCluster == retired)
+        #expect(run.started.contains(.thaw) == (retired == "b"))
+        #expect(run.started.contains(.thawDestination) == (passes == 3))
     }
 
     @Test("The freeze of a rollback keeps another migration from cutting over")
@@ -155,7 +210,7 @@ struct RollbackTests {
         other.metadata = ObjectMeta(name: "other")
         (other.metadata.uid, other.spec.sourceRef.name) = ("other", "b")
         run.pass(times: 12)
-        #expect(other.otherFreeze(among: [run.migration])?.description.contains("delete em move") == true)
+        #expect(other.otherFreeze(among: [run.migration])?.description.contains("has left b; use a") == true)
     }
 
     @Test("A source whose freeze is gone is reported before any client writes to it")
@@ -164,13 +219,12 @@ struct RollbackTests {
             $0.spec.goal = .migrated
             $0.status.sourceRevision = 100
         }
-        let looks: [(MigrationJobState, ConditionStatus, String, Int64?)] = [
-            (.done(.late(revision: 100, nil)), .true, "Completed", 0),
-            (.failed(Self.silence), .unknown, "Completed", nil),
-            (.done(.unfrozen(revision: 100)), .false, "FreezeLifted", nil),
+        let looks: [(MigrationFreezeState, ConditionStatus, String, Int64?)] = [
+            (.frozen, .true, "Completed", 0), (.unknown, .unknown, "Completed", nil),
+            (.notFrozen, .false, "FreezeLifted", nil),
         ]
-        for (result, frozen, reason, lag) in looks {
-            run.results[.lateWrites] = result
+        for (state, frozen, reason, lag) in looks {
+            run.seen = (state, 100)
             run.pass(times: 2)
             #expect(run[.sourceFrozen]?.status == frozen && run[.ready]?.reason == reason)
             #expect(run.migration.status.lagRevisions == lag)

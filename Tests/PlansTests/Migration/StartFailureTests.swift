@@ -19,7 +19,8 @@ struct StartFailureTests {
         cluster.status.lastOperation = LastOperation(
             type: "Restore", state: "Error", description: "invalid value", at: Self.now)
         let facts = MigrationFacts(
-            migration, source: EtcdCluster(), destination: cluster, jobs: ["record-1": .underway])
+            migration, source: EtcdCluster(), destination: cluster,
+            jobs: [MigrationJobID(.record, migration.status, isOpen: false): .underway])
         return MigrationStep.step(migration, facts, now: Self.now).record
     }
 

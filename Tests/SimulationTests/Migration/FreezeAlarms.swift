@@ -6,8 +6,6 @@ final class FreezeAlarms: Activity {
     private var delayed: [(time: Timestamp, raft: Raft, tag: MemberID)] = []
     /// The active alarms that a delayed request has raised, or whose only answer was lost.
     private(set) var late: Set<MemberID> = []
-    /// When an alarm last rejected the write of a client, by the name of the cluster.
-    var rejections: [String: Timestamp] = [:]
 
     init(in life: Life) { self.life = life }
 

@@ -19,6 +19,8 @@ final class LockClients: Activity {
 
     let holder: Client
     let contender: Client
+    /// Whether the holder may learn that its lease has ended, as it does if it was cut off for that long.
+    var mayLoseLease = false
     private unowned let story: MigrationStory
 
     init(_ story: MigrationStory, holder: Client, contender: Client) {
@@ -78,11 +80,13 @@ final class LockClients: Activity {
         let canWrite = raft.state.alarms.isEmpty && instance?.holdsWrites != true
         if lessor.renew([client.lease], at: life.now).isEmpty {
             life.require(
-                client.lease == 0 || client === contender, .leasesKept, "the holder's lease has ended at \(name)")
+                client.lease == 0 || client === contender || mayLoseLease, .leasesKept,
+                "the holder's lease has ended at \(name)")
             guard canWrite else { return }
             client.lease = Int64(life.serialNumber())
             lessor.ends[client.lease] = life.now + Lessor.timeToLive
         }
+        if instance != nil { model.gatewayLeases.insert(client.lease) }
         if lessor.owner == nil, canWrite { lessor.owner = client.lease }
         client.holdsUntil = lessor.owner == client.lease ? life.now + Lessor.timeToLive : life.now
         client.nextTurn = life.now + .seconds(life.draw(3...7))

@@ -26,15 +26,17 @@ final class MigrationJobs {
     }
 
     private static let lasting: [MigrationJobID.Kind] = [
-        .record, .follow, .keepLeases, .keepSourceLeases, .verify, .lateWrites, .bridgeLeases,
+        .record, .follow, .keepLeases, .keepSourceLeases, .verify, .lateWrites, .bridgeLeases, .survey, .awaitQuiet,
     ]
 
     let owner: ObjectMeta
     var progress: MigrationProgress?
     var leases: LeaseReport?
     var claims: [Int64: Timestamp] = [:]
-    /// The names of the verifications that have done their bulk.
-    var verified: Set<String> = []
+    var survey = SourceSurvey()
+    var oldSource: OldSourceState?
+    /// The verifications that have done their bulk.
+    var verified: Set<MigrationJobID> = []
     private let life: Life
     private let hasFaults: () -> Bool
     private var entries: [Entry] = []
@@ -43,24 +45,26 @@ final class MigrationJobs {
         (self.owner, self.life, self.hasFaults) = (owner, life, hasFaults)
     }
 
-    var states: [String: MigrationJobState] { Dictionary(uniqueKeysWithValues: entries.map { ($0.id.name, $0.state) }) }
+    var states: [MigrationJobID: MigrationJobState] {
+        Dictionary(uniqueKeysWithValues: entries.map { ($0.id, $0.state) })
+    }
     var nextEvent: Timestamp? { entries.reduce(nil) { earlier($0, $1.due) } }
 
     func runs(_ kind: MigrationJobID.Kind) -> Bool { entries.contains { $0.id.kind == kind && $0.state.isUnderway } }
 
     func start(_ id: MigrationJobID, _ job: MigrationJob) {
-        forget(id.name)
-        guard !entries.contains(where: { $0.id.name == id.name }) else { return }
+        forget(id)
+        guard !entries.contains(where: { $0.id == id }) else { return }
         life.count("job \(id.kind)", "\(owner.name): the job \"\(id.name)\" starts")
         let entry = Entry(id, job)
         entry.due = nextTurn()
         entries.append(entry)
     }
 
-    /// Discards a result, or cancels a job; all of them without a name.
-    func forget(_ name: String? = nil) {
-        entries.removeAll { $0.id.name == name ?? $0.id.name && !$0.state.isUnderway }
-        for entry in entries where entry.id.name == name ?? entry.id.name {
+    /// Discards a result, or cancels a job; all of them without an argument.
+    func forget(_ id: MigrationJobID? = nil) {
+        entries.removeAll { $0.id == id ?? $0.id && !$0.state.isUnderway }
+        for entry in entries where entry.id == id ?? entry.id {
             entry.isCancelled = true
             entry.due = entry.due ?? nextTurn()
         }
@@ -72,6 +76,8 @@ final class MigrationJobs {
         entries = []
         progress = nil
         verified = []
+        survey = SourceSurvey()
+        oldSource = nil
         (leases, claims) = (nil, [:])
     }
 

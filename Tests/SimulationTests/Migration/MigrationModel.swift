@@ -20,6 +20,8 @@ final class MigrationModel: Activity {
     var checkpoints: [String: Int64] = [:]
     /// By the name of the cluster; only ``LockClients`` have leases.
     var lessors: [String: Lessor] = [:]
+    /// The leases that clients have renewed through a gateway.
+    var gatewayLeases: Set<Int64> = []
     /// Whether the job for the leases does its work.
     var bridgesLeases = true
     /// Gets the result of each pass that has not failed.
@@ -90,6 +92,8 @@ final class MigrationModel: Activity {
             && new.cutoverFailures == old.cutoverFailures && new.frozenRevision == old.frozenRevision
             && new.gateways == old.gateways && new.wayBack?.state == old.wayBack?.state
             && new.wayBack?.closeTime == old.wayBack?.closeTime && new.lateWrites == old.lateWrites
+            && new.retiredCluster == old.retiredCluster && new.raiseTo == old.raiseTo
+            && new.rollbackLoss?.writes == old.rollbackLoss?.writes
             && new.rollback == old.rollback && new.freezeState == old.freezeState
             && new.leases == old.leases && new.conditions[.sourceServes] == old.conditions[.sourceServes]
             && migration.metadata.finalizers == base.metadata.finalizers
@@ -102,6 +106,10 @@ final class MigrationModel: Activity {
         let board = MigrationJobs(of: migration.metadata, in: life) { [unowned self] in hasFaults }
         boards.append(board)
         return board
+    }
+
+    func carriedLeases(at cluster: String) -> Set<Int64> {
+        Set(boards.compactMap(\.leases).filter { $0.serving == cluster }.flatMap(\.carriedIDs))
     }
 
     /// Wakes the migrations whose freezes an observation of a cluster has seen.
@@ -140,7 +148,9 @@ final class MigrationModel: Activity {
         facts.progress = jobs.progress
         facts.leases = jobs.leases
         facts.seesFreeze = seenFreezes.contains(migration.freezeTag)
-        facts.isVerified = jobs.verified.contains(work.verificationName)
+        facts.isVerified = jobs.verified.contains(work.verificationID)
+        facts.survey = jobs.survey
+        facts.oldSource = jobs.oldSource
         if let name = migration.spec.reverses?.name ?? migration.status.wayBack.map({ _ in migration.wayBackName }) {
             facts.partner = store.migrations[name]
         }
@@ -164,7 +174,7 @@ final class MigrationModel: Activity {
         let (jobs, source) = (jobs(of: migration), migration.spec.sourceRef.name)
         switch effect {
         case .start(let id): jobs.start(id, MigrationWork(migration, controller).job(id.kind))
-        case .forget(let name): jobs.forget(name)
+        case .forget(let id): jobs.forget(id)
         case .forgetJobs: jobs.forget()
         case .forgetProgress: jobs.progress = nil
         case .forgetFreeze, .forgetMigration: seenFreezes.remove(migration.freezeTag)
@@ -190,7 +200,8 @@ final class MigrationModel: Activity {
             life.require(isLocal, .modelled, "the finalizer on a destination")
         case .releaseDestination:
             let raft = store.clusters[migration.spec.destinationRef.name].flatMap(controller.world.raft(of:))
-            guard raft?.isFrozen(by: migration.rollbackTag) == true, !alarms.late.contains(migration.rollbackTag)
+            guard !migration.hasRetiredDestination, raft?.isFrozen(by: migration.rollbackTag) == true,
+                !alarms.late.contains(migration.rollbackTag)
             else { return }
             life.require(migration.status.rollback?.frozenRevision == nil, .converges, "a known freeze is left behind")
             alarms.abandon(migration.rollbackTag)

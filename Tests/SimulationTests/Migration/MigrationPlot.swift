@@ -45,7 +45,9 @@ struct MigrationPlot {
             if life.chance(50) { story.controller.kill() }
             story.simulator.run(for: .seconds(life.draw(1...4)))
             story.wish(.failedOver)
-        case .cancellation, .rollback: story.wish(story.phase == .completed ? .rolledBack : .cancelled)
+        case .cancellation, .rollback:
+            story.wish(story.phase == .completed ? .rolledBack : .cancelled)
+            if story.phase == .completed, life.chance(50) { story.acceptLoss() }
         case .deletion: story.delete()
         case .deletionOfSource: story.deleteSource()
         }

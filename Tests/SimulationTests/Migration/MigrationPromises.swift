@@ -17,6 +17,14 @@ final class MigrationPromises: Activity {
     private let source: Raft
     private var sourceRevision: Int64
     private var hasCompleted = false
+    /// Whether an administrator has lifted a freeze of the source.
+    var wasDisarmed = false
+    /// Whether a way back may have lifted the freeze of the source.
+    private(set) var hasFollowed = false
+    /// Whether the cut-over has left the source frozen.
+    private var wasFrozen = false
+    /// The cluster that must be retired, by the last records of the migration and its way back.
+    private var left: String?
     /// Whether the rollback has had to release the source without a freeze of the destination.
     private var wasDestinationSilent = false
     /// The cluster to which the gateways belong.
@@ -71,7 +79,7 @@ final class MigrationPromises: Activity {
     /// In a rollback, a source that was frozen takes writes only beside a frozen destination, or a status that says why not.
     private func checkEndsInRollback() {
         guard let migration, migration.spec.goal == .rolledBack, migration.metadata.deletionTimestamp == nil,
-            !isSourceLeaving, hasCompleted, migration.status.wayBack == nil, migration.status.frozenRevision != nil,
+            !isSourceLeaving, hasCompleted, !hasFollowed, !wasDisarmed, migration.status.frozenRevision != nil,
             migration.spec.cutover.freeze == .alarm, migration.spec.cutover.source == .frozen,
             !source.isFrozen(by: migration.freezeTag), new.raft?.isFrozen(by: migration.rollbackTag) == false
         else { return }
@@ -82,14 +90,12 @@ final class MigrationPromises: Activity {
         wasDestinationSilent = true
     }
 
+    /// A retired source takes no write, with or without its migration, until a way back or a person opens it.
     private func checkSourceAfterCutOver() {
         defer { sourceRevision = source.state.keys.revision }
-        guard source.state.keys.revision > sourceRevision, let migration, hasCompleted, Self.staysFrozen(migration),
-            migration.status.wayBack == nil, !migration.status.hasFailedOver
-        else { return }
-        life.require(
-            migration.spec.goal == .rolledBack || migration.metadata.deletionTimestamp != nil || isSourceLeaving,
-            .oneWriter, "the source takes a write after the cut-over")
+        if let migration { wasFrozen = Self.staysFrozen(migration) && !migration.status.hasFailedOver }
+        guard source.state.keys.revision > sourceRevision, left == "old", wasFrozen else { return }
+        life.require(hasFollowed || wasDisarmed, .oneWriter, "the source takes a write after the cut-over")
     }
 
     // MARK: When a record is stored
@@ -101,7 +107,8 @@ final class MigrationPromises: Activity {
             "the destination serves before the cut-over")
         // The members of a Local cluster stop with its record.
         guard cluster == nil, former?.spec.provider == .imported else { return }
-        life.require(!isFrozenInTime(source), .converges, "the record of a frozen source is removed")
+        life.require(
+            !isFrozenInTime(source) || left == "old", .converges, "the record of a frozen source is removed")
     }
 
     private func check(migration stored: EtcdMigration?, after former: EtcdMigration?) {
@@ -111,9 +118,16 @@ final class MigrationPromises: Activity {
                 former.spec.reverses == nil ? "deleted" : "the way back is deleted", "\(former.metadata.name) is gone")
             let isFrozen = ends(of: former).from?.isFrozen(by: former.freezeTag) ?? false
             let isExcused =
-                model.alarms.late.contains(former.freezeTag)
+                model.alarms.late.contains(former.freezeTag) || former.hasRetiredSource
+                || former.status.phase == .rolledBack
                 || old.record?.spec.provider != .imported && isSourceLeaving
             return life.require(!isFrozen || isExcused, .converges, "the freeze outlives its migration")
+        }
+        if stored.spec.reverses != nil, stored.status.phase == .replaying { hasFollowed = true }
+        if stored.status.retiredCluster != former.status.retiredCluster {
+            // The end of the first migration's order follows that of the way back.
+            let isHandedOver = stored.status.wayBack?.state == .returned
+            if !isHandedOver { left = stored.status.retiredCluster.isEmpty ? nil : stored.status.retiredCluster }
         }
         if let state = stored.status.wayBack?.state, state != former.status.wayBack?.state {
             life.count(state.rawValue)
@@ -159,9 +173,11 @@ final class MigrationPromises: Activity {
     private func checkRollback(of migration: EtcdMigration) {
         let hasReturned = migration.status.wayBack?.state == .returned
         if migration.status.wayBack != nil, !hasReturned { life.count("lossy rollback") }
-        // After its cut-over, the way back may have been deleted with its freeze.
+        // A destination that cannot be frozen is an accepted risk.
         life.require(
-            !migration.spec.wayBack || hasReturned || source.state.keys.continues(new.raft?.state.keys ?? Keyspace()),
+            migration.acceptsLostWrites || hasReturned || isSourceLeaving
+                || migration.status.rollback?.freezeTime == nil
+                || Set(new.raft?.state.keys.writes ?? []).isSubset(of: source.state.keys.writes),
             .writesKept, "the rollback loses writes without a confirmation")
         guard hasGateways, !isSourceLeaving, !hasReturned else { return }
         home = "old"
@@ -204,93 +220,81 @@ final class MigrationPromises: Activity {
         if let instance = simulator.world.gateways.first(where: { $0.cluster.name != home || $0.holdsWrites }) {
             return (.converges, "\(instance.name) has \(instance.cluster.name), holding: \(instance.holdsWrites)")
         }
+        if let breach = breach(at: old, source) ?? new.raft.flatMap({ breach(at: new, $0) }) { return breach }
         let isHeld = old.record?.metadata.finalizers.contains { $0.hasPrefix(EtcdMigration.finalizer) } ?? false
         guard let migration else {
-            let isLeft =
-                isHeld || back != nil || old.record != nil && isFrozenInTime(source) || isFrozenInTime(new.raft)
-            return isLeft ? (.converges, "a finalizer, a freeze or the way back outlives the migration") : nil
+            return isHeld || back != nil ? (.converges, "a finalizer or the way back outlives the migration") : nil
         }
         let status = migration.status
         guard status.phase.isOver, migration.metadata.deletionTimestamp == nil, back?.metadata.deletionTimestamp == nil,
-            !status.isSwitchingGateways
+            !status.isSwitchingGateways, status.raiseTo == nil
         else { return (.converges, "the migration stays \(status.phase.rawValue): \(status.message)") }
-        if status.phase == .completed, migration.spec.goal == .rolledBack,
-            status.wayBack == nil || !migration.spec.wayBack
-        {
-            return (.converges, "the migration is not rolled back: \(status.message)")
+        if status.phase == .completed, migration.spec.goal == .rolledBack {
+            return (.converges, "the migration is not rolled back: \(status.conditions[.ready]?.message ?? "")")
         }
         guard
             status.phase != .completed || new.record?.spec.restore == nil
                 || new.record?.status.restore?.phase == .succeeded
         else { return (.converges, "the destination does not serve") }
-        if let breach = breach(atDestinationOf: migration) { return breach }
-        return status.wayBack == nil ? breach(atSourceOf: migration, isHeld: isHeld) : breach(ofWayBack: migration)
+        if isHeld, status.wayBack?.isActive != true { return (.converges, "the finalizer stays on the source") }
+        return breach(afterRollback: migration) ?? breach(afterCutOver: migration) ?? breach(ofWayBack: migration)
     }
 
-    /// After a rollback, the destination is frozen or the status says that it is not, and its newer keys are counted.
-    private func breach(atDestinationOf migration: EtcdMigration) -> Breach? {
+    /// Only the cluster that was left is retired: frozen if it can be, and stopped if it is Local.
+    private func breach(at cluster: SimulatedCluster, _ raft: Raft) -> Breach? {
+        guard let record = cluster.record, record.metadata.deletionTimestamp == nil else { return nil }
+        guard left == cluster.name else {
+            let isFree = record.status.retirement == nil && !isFrozenInTime(raft)
+            return isFree ? nil : (.converges, "\(cluster.name) stays retired or frozen")
+        }
+        guard let retirement = record.status.retirement else { return (.oneWriter, "\(cluster.name) is not retired") }
+        guard cluster !== old || migration?.status.wayBack?.state != .inStep else { return nil }
+        guard record.spec.provider == .imported else {
+            let isSilent = retirement.state == .stopped && !cluster.homes.contains(where: \.servesClients)
+            return isSilent ? nil : (.oneWriter, "\(cluster.name) still answers: \(retirement)")
+        }
+        // An alarm would weaken the permission checks.
+        let mustFreeze = !retirement.freezeTag.isEmpty && !raft.state.keys.users.isEnabled
+        guard retirement.state == .answering, !mustFreeze || raft.state.alarms.contains(where: \.isFreeze) else {
+            return (.oneWriter, "\(cluster.name) is not frozen: \(retirement)")
+        }
+        return nil
+    }
+
+    /// After a rollback without a way back, the keys that only the destination has are counted.
+    private func breach(afterRollback migration: EtcdMigration) -> Breach? {
         let status = migration.status
         guard status.phase == .rolledBack else { return nil }
         guard status.conditions[.ready]?.status == .true else { return (.converges, "the rollback is not Ready") }
-        guard old.record != nil, let raft = new.raft, status.wayBack?.state != .returned || back == nil else {
-            return nil
-        }
-        let isFrozen = raft.isFrozen(by: migration.rollbackTag)
-        // Another alarm prevents the freeze, unless a delayed request raises it afterwards.
-        let others = raft.state.alarms.map(\.memberID).filter { $0 != migration.rollbackTag }
-        let mustFreeze =
-            migration.spec.cutover.freeze == .alarm && status.wayBack?.state != .returned
-            && !raft.state.keys.users.isEnabled && others.allSatisfy { isFrozen && model.alarms.late.contains($0) }
-        guard isFrozen == mustFreeze, status.conditions[.destinationFrozen]?.status == (isFrozen ? .true : .false)
-        else {
-            return (.oneWriter, "the destination is \(isFrozen ? "" : "not ")frozen: \(status.conditions)")
-        }
+        guard old.record != nil, let raft = new.raft, status.wayBack?.state != .returned else { return nil }
         let newer = Int64(Set(raft.state.keys.writes).subtracting(source.state.keys.writes).count)
-        return status.rollback?.newerKeys?.created == newer
+        // A destination that is not frozen can take a write just before it stops.
+        let isExact = migration.isDestinationFrozen || new.record?.status.retirement == nil
+        return status.rollback?.newerKeys.map { $0.created == newer || !isExact } == true
             ? nil : (.oneWriter, "\(newer) keys exist only in the destination, but the status does not count them")
     }
 
-    private func breach(atSourceOf migration: EtcdMigration, isHeld: Bool) -> Breach? {
-        guard let record = old.record else { return nil }
-        let (status, keys) = (migration.status, source.state.keys)
-        // An alarm would weaken the permission checks of a source that returns after a failover.
-        let staysFrozen = Self.staysFrozen(migration) && !keys.users.isEnabled
-        guard source.isFrozen(by: migration.freezeTag) == staysFrozen else {
-            return staysFrozen ? (.oneWriter, "the source is not frozen") : (.converges, "the source stays frozen")
-        }
-        guard isHeld == (staysFrozen && record.spec.provider == .imported), migration.isSourceFrozen == staysFrozen
-        else {
-            return (.converges, "the records do not show whether the source is frozen")
-        }
-        guard status.phase == .completed else { return nil }
-        // Later writes to the source are copied, or a condition shows them.
-        let isShown =
-            status.conditions.contains { $0.reason == "WritesAfterCutover" }
-            && status.lateWrites?.revision == keys.revision
-        let missing = Set(keys.writes).subtracting(new.raft?.state.keys.writes ?? []).count
-        return missing == 0 || isShown ? nil : (.oneWriter, "the destination lacks \(missing) writes of the source")
+    /// Later writes to the source are copied, or a condition shows them.
+    private func breach(afterCutOver migration: EtcdMigration) -> Breach? {
+        guard migration.status.phase == .completed, let record = old.record else { return nil }
+        let missing = Set(source.state.keys.writes).subtracting(new.raft?.state.keys.writes ?? []).count
+        let isShown = migration.status.conditions.contains { $0.reason == "WritesAfterCutover" }
+        // The risk SourceWritable includes a write between the last look and the stop.
+        let isAccepted = migration.spec.cutover.freeze != .alarm && record.status.retirement?.state == .stopped
+        return missing == 0 || isShown || isAccepted
+            ? nil : (.oneWriter, "the destination lacks \(missing) writes of the source")
     }
 
     private func breach(ofWayBack migration: EtcdMigration) -> Breach? {
-        let (status, state) = (migration.status, migration.status.wayBack?.state)
-        let (keys, followed) = (source.state.keys, new.raft?.state.keys ?? Keyspace())
-        let isSourceFrozen = source.isFrozen(by: migration.freezeTag)
-        let isDestinationFrozen = back.map { new.raft?.isFrozen(by: $0.freezeTag) == true } ?? isFrozenInTime(new.raft)
-        guard status.phase == .completed else {
-            if isSourceFrozen, old.record != nil { return (.converges, "the source is frozen after the rollback") }
-            guard state == .returned else { return nil }
-            return isDestinationFrozen == (back != nil)
-                ? nil : (.oneWriter, "the destination is \(isDestinationFrozen ? "" : "not ")frozen after the rollback")
-        }
-        if isDestinationFrozen { return (.converges, "the destination is frozen") }
-        guard state == .broken || state == .ended else {
-            let isInStep = state == .inStep && migration.spec.goal == .migrated && keys.writes == followed.writes
-            return isInStep ? nil : (.converges, "the way back stays \(String(describing: status.wayBack))")
-        }
-        if back != nil { return (.converges, "the way back stays") }
-        guard old.record != nil else { return nil }
-        guard isSourceFrozen else { return (.oneWriter, "the old source is not frozen again") }
-        return followed.continues(keys) || status.conditions[.sourceFrozen]?.reason == "WritesAfterCutover"
-            ? nil : (.oneWriter, "writes to the old source are not reported")
+        guard migration.status.phase == .completed, let wayBack = migration.status.wayBack else { return nil }
+        let followed = new.raft?.state.keys ?? Keyspace()
+        let isSound =
+            switch wayBack.state {
+            case .recording: !migration.spec.wayBack && wayBack.recorded == followed.revision
+            case .inStep: migration.spec.wayBack && source.state.keys.writes == followed.writes
+            case .broken, .ended: back == nil
+            case .waiting, .notInStep, .returning, .returned: false
+            }
+        return isSound ? nil : (.converges, "the way back stays \(wayBack)")
     }
 }

@@ -10,7 +10,7 @@ import Testing
             "the status is not stored", "source lost", "lost answer", "late alarm", "no lag", "event LeftoverFreeze",
             "event SourceReturned", "event SourceReleased", "event LateWrites", "event FilledAnew",
             "event WritesAfterCutover", "job applyRecorded", "job keepLeases", "a successor is reached",
-            "event DestinationFrozen", "job countNewerKeys",
+            "event DestinationFrozen", "job countNewerKeys", "job countLoss", "event RevisionRaised",
         ]
 
         private static let turns: [MigrationPlot.Turn] = [

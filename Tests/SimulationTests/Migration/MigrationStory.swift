@@ -9,7 +9,7 @@ final class MigrationStory {
     let new: SimulatedCluster
     /// The etcd cluster of the source, which outlives its record.
     let source: Raft
-    private let promises: MigrationPromises
+    let promises: MigrationPromises
     /// The clients that the source served and rejected at the start.
     private let reach: Reach
     /// How often clients write directly to the members of the source, in percent.
@@ -60,6 +60,8 @@ final class MigrationStory {
         migration.metadata = ObjectMeta(name: MigrationPromises.name)
         migration.spec.sourceRef = LocalReference(name: "old")
         migration.spec.destinationRef = LocalReference(name: "new")
+        // Each risk has its own lives in ``RetirementSimulationTests``.
+        migration.spec.acceptedRisks = [.leasesWithoutGateway, .sourceWritable, .noWayBack]
         configure(&migration.spec)
         // The clients of a gateway without TLS have no certificates, so their user does what `GatewayWithoutTLS` advises.
         if !simulator.store.gateways.all.isEmpty, new.record == nil,
@@ -160,6 +162,19 @@ final class MigrationStory {
         edit("sets the goal \(goal.rawValue)") { $0.goal = goal }
     }
 
+    func acceptLoss() {
+        guard migration?.acceptsLostWrites == false else { return }
+        edit("accepts the loss of writes") { $0.acceptedRisks.append(.lostWrites) }
+    }
+
+    /// An administrator disarms all alarms of the source.
+    func disarm() {
+        guard source.hasQuorum, !source.state.alarms.isEmpty else { return }
+        life.count("the alarm is disarmed", "FAULT an administrator disarms the alarm of the source")
+        promises.wasDisarmed = true
+        source.commit { $0.alarms = [] }
+    }
+
     func delete(_ name: String = MigrationPromises.name) {
         life.note("USER deletes \(name)")
         simulator.store.migrations.delete(name)
@@ -199,7 +214,10 @@ final class MigrationStory {
         // Clients that were forgotten write for a while, and then all rest.
         simulator.run(for: .seconds(5))
         for cluster in [old, new] { cluster.clients.writeChance = 0 }
-        simulator.run(atMost: 400) { promises.breach == nil }
+        simulator.run(atMost: 400) {
+            if migration?.isRollbackRefused == true { acceptLoss() }
+            return promises.breach == nil
+        }
         if let breach = promises.breach { return life.require(false, breach.invariant, breach.detail) }
         checkSuccessor()
     }

@@ -18,7 +18,7 @@ struct MigrationWork {
     var jobs: MigrationJobs { model.jobs(of: migration) }
     var sourceRecord: EtcdCluster? { controller.store.clusters[migration.spec.sourceRef.name] }
     var destinationRecord: EtcdCluster? { controller.store.clusters[migration.spec.destinationRef.name] }
-    var verificationName: String { MigrationJobID(.verify, migration.status, isOpen: false).name }
+    var verificationID: MigrationJobID { MigrationJobID(.verify, migration.status, isOpen: false) }
 
     func source() throws -> MigrationEnd { try MigrationEnd(sourceRecord, controller) }
     func destination() throws -> MigrationEnd { try MigrationEnd(destinationRecord, controller) }
@@ -45,6 +45,10 @@ struct MigrationWork {
         case .lookAtDestination: MigrationJob { .destination(try lookAtDestination()) }
         case .thawDestination: MigrationJob(proceed: thawDestination)
         case .countNewerKeys: MigrationJob(proceed: countNewerKeys)
+        case .countLoss: MigrationJob(proceed: countLoss)
+        case .raiseRevision: MigrationJob(proceed: raiseRevision)
+        case .survey: SurveyModel(self).job
+        case .awaitQuiet: oldSource(since: life.now)
         case .lookAtSource: CutOverModel(.look, self).job
         case .watchSource: CutOverModel(.watch, self).job
         case .stopGateways: CutOverModel(.lossyFailover, self).job
@@ -99,7 +103,7 @@ struct MigrationWork {
     }
 
     private func verification() -> MigrationJob {
-        let (name, end) = (verificationName, life.now + .seconds(300))
+        let (name, end) = (verificationID, life.now + .seconds(300))
         return MigrationJob {
             guard !jobs.verified.contains(name) else { return life.now < end ? nil : .ended }
             let proof = try compare(try source(), try destination())
@@ -196,7 +200,40 @@ struct MigrationWork {
         return .newerKeys(keys, duration: .milliseconds(10))
     }
 
+    private func countLoss() throws -> MigrationResult? {
+        let end = try destination()
+        let keys = try end.keys()
+        guard migration.hasRetiredSource, let common = migration.destinationRevisionAtMove else {
+            return .loss(Int64(Set(keys.writes).subtracting(try source().keys().writes).count))
+        }
+        let raise = migration.status.hasFailedOver ? end.record.status.restore?.revisionBump ?? 0 : 0
+        return .loss(max(0, keys.revision - common - raise))
+    }
+
+    private func raiseRevision() throws -> MigrationResult? {
+        let raft = try (migration.status.phase == .rolledBack ? source() : destination()).reach()
+        let missing = (migration.status.raiseTo ?? 0) + 1 - raft.state.keys.revision
+        guard missing <= 500_000 else { throw MigrationFailure("RevisionNotRaised", "it is too far behind", .over) }
+        guard raft.state.alarms.isEmpty else { throw MigrationFailure("RequestRefused", "it is frozen", .again) }
+        raft.commit { $0.keys = $0.keys.raised(by: max(1, missing)) }
+        return .raised(raft.state.keys.revision)
+    }
+
     // MARK: After the cut-over
+
+    private func oldSource(since start: Timestamp) -> MigrationJob {
+        MigrationJob {
+            guard let raft = try? destination().raft else {
+                jobs.oldSource = .blocked("the old source does not serve")
+                return nil
+            }
+            let last = max(raft.lastRejection ?? start, start)
+            jobs.oldSource = life.now - last >= .seconds(12) ? .quiet : last > start ? .hasWriters : .observed
+            return nil
+        } end: {
+            jobs.oldSource = nil
+        }
+    }
 
     /// Points one more record to the new cluster; the result comes when all do.
     private func switchNextGateway() -> MigrationResult? {
@@ -222,12 +259,8 @@ struct MigrationWork {
     private func lateWrites(until end: Timestamp) -> MigrationJob {
         MigrationJob {
             let status = migration.status
-            guard !status.hasFailedOver else { return try awaitReturn(until: end) }
             let keys = try source().keys()
-            guard !migration.isSourceFrozen else {
-                return try source().raft.isFrozen(by: migration.freezeTag)
-                    ? .late(revision: keys.revision, status.lateWrites) : .unfrozen(revision: keys.revision)
-            }
+            guard !status.hasFailedOver else { return .late(revision: keys.revision, status.lateWrites) }
             let destination = try destination().raft
             var writes = status.lateWrites ?? MigrationLateWrites()
             let count = keys.revision - max(writes.revision, migration.commonRevision ?? 0)
@@ -238,18 +271,6 @@ struct MigrationWork {
             writes.revision = keys.revision
             return .late(revision: keys.revision, writes)
         }
-    }
-
-    private func awaitReturn(until end: Timestamp) throws -> MigrationResult? {
-        let state: Raft.State
-        do {
-            state = try source().raft.state
-        } catch let failure as MigrationFailure where failure.reason == "ClusterUnavailable" {
-            return life.now < end ? nil : .ended
-        }
-        let canFreeze = !state.keys.users.isEnabled && state.alarms.allSatisfy { $0.memberID == migration.freezeTag }
-        return migration.mayFreezeReturned && canFreeze
-            ? .freeze(isActive: false) : .late(revision: state.keys.revision, migration.status.lateWrites)
     }
 }
 

@@ -35,18 +35,14 @@ final class ReplicationModel {
 
     private func record() throws -> MigrationResult? {
         let source = try source ?? work.source()
-        if isWayBack { destination = try destination ?? work.destination() }
         self.source = source
         if source.serves {
-            try record(source.raft.state.keys, after: (destination ?? source).raft.state.keys.revision)
+            let keys = source.raft.state.keys
+            try record(keys, after: isWayBack ? migration.status.applied ?? 0 : keys.revision)
         }
         report.hearsSource = source.serves
-        if isWayBack {
-            let rejection = work.model.alarms.rejections[migration.spec.destinationRef.name]
-            report.isDestinationQuiet = rejection.map { work.life.now - $0 > .seconds(5) } ?? true
-        } else {
-            report.recordedAfter = spool?.base
-        }
+        report.recordedAfter = spool?.base
+        if isWayBack { report.recorded = spool?.keys.revision }
         work.jobs.progress = report
         return nil
     }

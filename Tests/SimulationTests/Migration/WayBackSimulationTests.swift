@@ -16,7 +16,7 @@ import Testing
         static func live(_ life: Life) {
             guard let story = MigrationStory(MigrationStory.world(life), hasGateways: life.chance(15)) else { return }
             story.begin { spec in
-                spec.wayBack = true
+                spec.wayBack = life.index % 3 > 0
                 spec.cutover.mode = .automatic
                 spec.rollbackWindow = .seconds(life.either(40, 86400, 86400, 86400))
             }
@@ -27,7 +27,7 @@ import Testing
             story.simulator.add(leases)
             story.beginFaults()
             let forgottenUntil = life.now + .seconds(life.either(0, 3, 12))
-            let turn = life.draw(5...25)
+            let turn = life.draw(5...35)
             for second in 0..<turn + life.draw(5...25) where !life.hasFailed {
                 if life.now < forgottenUntil { writeToOldSource(story) }
                 if second == turn { act(life.index % 10, in: story) }
@@ -38,8 +38,7 @@ import Testing
         }
 
         private static func writeToOldSource(_ story: MigrationStory) {
-            guard !story.isSourceLost, !story.old.clients.write(to: story.source) else { return }
-            story.controller.migrations.alarms.rejections["old"] = story.life.now
+            if story.source.hasQuorum { story.old.clients.write(to: story.source) }
         }
 
         private static func disturb(_ story: MigrationStory) {
@@ -60,15 +59,17 @@ import Testing
             case 0, 1: story.delete()
             case 2: story.delete(MigrationPromises.backName)
             case _ where story.phase != .completed: break
-            case 3: story.edit("ends the way back") { $0.wayBack = false }
-            case 4, 5: story.edit("rolls back with loss") { ($0.goal, $0.wayBack) = (.rolledBack, false) }
+            case 3: story.edit("lets the way back only record") { $0.wayBack = false }
+            case 4, 5:
+                story.wish(.rolledBack)
+                story.acceptLoss()
             case 9:
                 story.set(story.new, isLost: true)
                 story.life.note("FAULT a client falls back to the old source")
                 writeToOldSource(story)
                 story.controller.kill()
             case 10: story.deleteSource()
-            case 11 where story.migration?.spec.wayBack == true:
+            case 11 where story.migration?.status.rollback?.decisionTime == nil:
                 story.edit("withdraws the rollback") { $0.goal = .migrated }
             default: story.edit("rolls back") { $0.goal = .rolledBack }
             }
@@ -98,11 +99,12 @@ import Testing
 
         func work() {
             let life = story.life
-            if wereRenewed { renewal = life.now }
+            // Members that start give each lease its whole time again.
+            if wereRenewed || story.isSourceLost { renewal = life.now }
             wereRenewed = areRenewed
             guard life.now - renewal > Self.timeToLive, !story.isSourceLost,
                 let migration = story.migration, migration.metadata.deletionTimestamp == nil,
-                [.waiting, .inStep, .notInStep].contains(migration.status.wayBack?.state),
+                [.recording, .waiting, .inStep, .notInStep].contains(migration.status.wayBack?.state),
                 let back = story.back, !back.status.phase.isOver, back.metadata.deletionTimestamp == nil
             else { return }
             life.count("expiry", "a lease expires at the old source")

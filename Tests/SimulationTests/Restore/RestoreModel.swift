@@ -23,7 +23,6 @@ final class RestoreModel {
     /// A migration that is only a script, with the keys of its source; it stands in place of those in the store.
     var migration: EtcdMigration?
     var migrated = Keyspace()
-    var isKubernetes = false
     /// How often a job fails for a reason that passes, in percent.
     var failures = 0
     /// Whether the members get other keys than the snapshot has, which only their verification shows.
@@ -103,11 +102,6 @@ final class RestoreModel {
                 facts.failure = error as? RestoreFailure ?? RestoreFailure(delayedBy: error)
             }
         case .start(let name, let restore): start(name, restore, cluster)
-        case .askForKubernetes(let name, _):
-            jobs.start(name) { [unowned self] in
-                try interfere()
-                return RestoreResult(isKubernetes: isKubernetes)
-            }
         case .endJobs:
             facts.areJobsGone = jobs.nextEnd == nil || life.chance(70)
             if facts.areJobsGone { jobs.cancelAll() }

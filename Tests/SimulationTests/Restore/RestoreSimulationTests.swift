@@ -183,7 +183,7 @@ private final class MigrationScript {
         (self.simulator, restore) = (simulator, simulator.controller.restores)
         var migration = EtcdMigration()
         migration.spec.destinationRef = LocalReference(name: "orders")
-        (restore.migration, restore.isKubernetes) = (migration, simulator.life.chance(75))
+        restore.migration = migration
     }
 
     private var life: Life { simulator.life }
@@ -264,8 +264,8 @@ private final class MigrationScript {
         let isRaised = keys.compactRevision > restore.migrated.revision
         if isRaised { life.count("the revision is raised") }
         life.require(
-            isRaised || !isFailover || !restore.isKubernetes || life.counts["event RevisionNotRaised"] != nil,
-            .revisionsRise, "after the failover, clients of Kubernetes find revision \(keys.revision) and no warning")
+            isRaised || !isFailover || life.counts["event RevisionNotRaised"] != nil,
+            .revisionsRise, "after the failover, clients find revision \(keys.revision) and no warning")
         life.require(!isRaised || isFailover, .revisionsRise, "the revision is raised after a cut-over")
     }
 }

@@ -30,7 +30,10 @@ final class Clients {
     /// Returns whether the write was acknowledged; an alarm rejects it.
     @discardableResult
     func write(to raft: Raft) -> Bool {
-        guard raft.state.alarms.isEmpty else { return false }
+        guard raft.state.alarms.isEmpty else {
+            raft.lastRejection = life.now
+            return false
+        }
         let number = life.serialNumber()
         raft.commit { state in
             state.keys.writes.append(number)

@@ -105,6 +105,9 @@ final class Raft {
         voters.count { $0.id != absent && home(of: $0.id) != nil } * 2 > voters.count
     }
 
+    /// When an alarm last rejected the write of a client.
+    var lastRejection: Timestamp?
+
     /// Commits one entry.
     func commit(_ change: (inout State) -> Void) {
         change(&state)

@@ -6,7 +6,7 @@ import Replication
 /// Waits for writes to the source after the cut-over, and copies them to the destination if no client changed the
 /// keys there.
 ///
-/// A frozen or lost source should not change. If it does, a person must decide which writes count.
+/// After a failover it only reads the revision, because a person must decide which writes count.
 struct LateWritesJob: MigrationJob {
     let work: MigrationWork
 
@@ -14,41 +14,12 @@ struct LateWritesJob: MigrationJob {
     private static let span = Duration.seconds(30)
 
     func run() async throws -> MigrationResult {
-        guard !migration.status.hasFailedOver else { return try await awaitReturn() }
         let source = try await work.source()
-        guard !migration.isSourceFrozen else {
-            let tag: MemberID = migration.hasCommonFreeze ? SourceFreeze.commonTag : migration.freezeTag
-            let isFrozen: Bool = try await source.isFrozen(by: tag)
-            let revision: Int64 = try await work.revision(of: source)
-            return isFrozen ? .late(revision: revision, migration.status.lateWrites) : .unfrozen(revision: revision)
+        guard !migration.status.hasFailedOver else {
+            return .late(revision: try await work.revision(of: source), migration.status.lateWrites)
         }
         let found = try await lateWrites(of: source).run(after: handled, for: Self.span)
         return .late(revision: found.revision, note(found))
-    }
-
-    /// Waits for a lost source after a failover, because its clients write to it as soon as it answers.
-    private func awaitReturn() async throws -> MigrationResult {
-        let end = clock.instant + Self.span
-        while true {
-            do {
-                let source = try await work.source()
-                if try await canFreeze(source) { return .freeze(isActive: false) }
-                return .late(revision: try await work.revision(of: source), migration.status.lateWrites)
-            } catch  where MigrationFailure(error).reason == MigrationFailure.clusterUnavailable {
-                guard clock.instant < end else { return .ended }
-                try await clock.sleep(for: .seconds(1))
-            }
-        }
-    }
-
-    /// Whether a source that answers again after a failover can be frozen.
-    ///
-    /// The freeze must neither weaken permission checks nor hide another alarm.
-    private func canFreeze(_ source: MigrationEnd) async throws -> Bool {
-        guard migration.mayFreezeReturned,
-            source.samples.flatMap(\.alarms).allSatisfy({ $0.memberID == migration.freezeTag })
-        else { return false }
-        return try await !work.freeze(of: source).hasAuthentication()
     }
 
     /// The revision of the source up to which late writes were handled.

@@ -179,9 +179,7 @@ private final class LeaseBridge: Sendable {
                 try await work.clock.sleep(for: .milliseconds(500))
                 continue
             }
-            let readings: [Int64: LeaseReading] = found.mapValues {
-                LeaseReading(granted: $0.granted, remaining: $0.remaining, term: $0.header.raftTerm)
-            }
+            let readings: [Int64: LeaseReading] = found.mapValues(LeaseReading.init)
             ledger.withLock { $0.takeLooks(at: ids, readings, during: asked...now) }
             let due: (ids: [Int64], ifSucceeded: [Int64]) = ledger.withLock {
                 $0.dueKeeping(afterLooksAt: ids, at: now)
@@ -210,7 +208,7 @@ private final class LeaseBridge: Sendable {
     }
 
     private func claim(_ ends: [Int64: Timestamp]) {
-        guard work.migration.spec.wayBack else { return }
+        guard work.migration.spec.keepsWayBack else { return }
         work.claims.replace(with: ends.mapValues { start.instant + ($0 - start.time) })
     }
 

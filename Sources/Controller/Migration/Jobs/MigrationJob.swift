@@ -33,14 +33,14 @@ struct QueuedMigrationJob: Job {
     /// Replications of many standbys must not keep a freeze from being lifted.
     var resource: String { isLasting || id.kind == .bridgeLeases ? "replication" : "" }
     private var isLasting: Bool {
-        [.follow, .record, .keepLeases, .lateWrites, .verify, .keepSourceLeases].contains(id.kind)
+        [.follow, .record, .keepLeases, .lateWrites, .verify, .keepSourceLeases, .survey, .awaitQuiet].contains(id.kind)
     }
 
     @concurrent func run(_ handle: JobHandle<Never>) async throws -> MigrationResult {
         guard isLasting else { return try await make(migration, handle.clock).run() }
         // The recording runs while the destination is created.
         let spec = migration.spec
-        let clusters = [spec.sourceRef.name] + (id.kind == .record ? [] : [spec.destinationRef.name])
+        let clusters = [spec.sourceRef.name] + ([.record, .survey].contains(id.kind) ? [] : [spec.destinationRef.name])
         let source: JobSource<EtcdMigration> = JobSource(record: migration, clusters: clusters) {
             settings(of: $0).encoded
         }
@@ -58,6 +58,7 @@ struct QueuedMigrationJob: Job {
         var spec: EtcdMigrationSpec = record.spec
         (spec.goal, spec.paused) = (migration.spec.goal, migration.spec.paused)
         (spec.cutover.approved, spec.cutover.source) = (migration.spec.cutover.approved, migration.spec.cutover.source)
+        spec.acceptedRisks = migration.spec.acceptedRisks
         return spec
     }
 }
@@ -103,7 +104,7 @@ struct MigrationWork: Sendable {
 
     /// The leases of the old source that the jobs of a way back leave alone; for other migrations, none.
     var claims: LeaseClaims {
-        guard migration.spec.wayBack || migration.spec.reverses != nil else { return LeaseClaims() }
+        guard migration.spec.keepsWayBack || migration.spec.reverses != nil else { return LeaseClaims() }
         return board.claims(
             of: migration.spec.reverses?.name ?? migration.metadata.name, in: migration.metadata.namespace)
     }

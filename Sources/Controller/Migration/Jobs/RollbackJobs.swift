@@ -61,6 +61,52 @@ struct DestinationThawJob: MigrationJob {
     }
 }
 
+/// Counts the writes that only the destination has, before a rollback without a way back.
+///
+/// A retired source may be stopped, but then each newer revision of the destination is one of its clients.
+struct LossCountJob: MigrationJob {
+    let work: MigrationWork
+
+    func run() async throws -> MigrationResult {
+        let destination: MigrationEnd = try await work.destination()
+        let revision: Int64 = try await destination.revision()
+        guard migration.hasRetiredSource, let common = migration.destinationRevisionAtMove else {
+            return .loss(try await NewerKeysJob(work: work).count(at: destination, revision: revision).count)
+        }
+        let raise: Int64 = migration.status.hasFailedOver ? destination.cluster.status.restore?.revisionBump ?? 0 : 0
+        return .loss(max(0, revision - common - raise))
+    }
+}
+
+/// Makes the cluster that serves after a loss of writes pass the revisions that clients have seen, and ends their watches.
+struct RevisionRaiseJob: MigrationJob {
+    let work: MigrationWork
+
+    /// Each revision takes one write, and the clients of gateways wait meanwhile.
+    private static let most: Int64 = 500_000
+
+    func run() async throws -> MigrationResult {
+        let serving: MigrationEnd =
+            migration.status.phase == .rolledBack ? try await work.source() : try await work.destination()
+        let goal: Int64 = (migration.status.raiseTo ?? 0) + 1
+        let missing: Int64 = goal - (try await serving.revision())
+        guard missing <= Self.most else {
+            throw MigrationFailure(
+                "RevisionNotRaised",
+                "\(serving.cluster.metadata.name) is \(missing.counted("revision")) behind, and can add at most \(Self.most)",
+                .over)
+        }
+        let reached: Int64 = try await work.pad(serving, to: goal)
+        let padding: RevisionPadding = RevisionPadding(serving.endpoints, name: work.copyName)
+        // The destination of a copy keeps its state until the migration is deleted.
+        if migration.status.phase == .rolledBack || migration.spec.method != .copy {
+            try await CopyState(work.copyName).remove(from: serving.endpoints)
+        }
+        try await padding.endWatches(before: reached)
+        return .raised(reached)
+    }
+}
+
 /// Counts the keys that the destination has written since the cut-over, and that the source lacks.
 struct NewerKeysJob: MigrationJob {
     let work: MigrationWork
@@ -68,17 +114,24 @@ struct NewerKeysJob: MigrationJob {
     func run() async throws -> MigrationResult {
         let start: ContinuousClock.Instant = clock.instant
         let destination: MigrationEnd = try await work.destination()
-        var keys: MigrationNewerKeys = MigrationNewerKeys()
-        keys.revision = try await destination.revision()
-        if keys.revision != migration.status.rollback?.commonRevision {
-            let found: NewerKeys = try await count(at: destination, revision: keys.revision)
-            (keys.created, keys.changed, keys.deleted) = (found.created, found.changed, found.deleted)
-        }
+        let keys: MigrationNewerKeys = try await count(at: destination, revision: try await destination.revision())
         return .newerKeys(keys, duration: clock.instant - start)
     }
 
-    private func count(at destination: MigrationEnd, revision: Int64) async throws -> NewerKeys {
-        let common: Int64? = migration.status.rollback?.commonRevision
+    fileprivate func count(at destination: MigrationEnd, revision: Int64) async throws -> MigrationNewerKeys {
+        let common: Int64? = migration.status.rollback?.commonRevision ?? migration.destinationRevisionAtMove
+        var keys: MigrationNewerKeys = MigrationNewerKeys()
+        keys.revision = revision
+        if revision != common {
+            let found: NewerKeys = try await compare(destination, after: common, upTo: revision)
+            (keys.created, keys.changed, keys.deleted) = (found.created, found.changed, found.deleted)
+        }
+        return keys
+    }
+
+    private func compare(_ destination: MigrationEnd, after common: Int64?, upTo revision: Int64) async throws
+        -> NewerKeys
+    {
         guard migration.spec.method == .v2ToV3 else {
             let source: MigrationEnd = try await work.source()
             return try await NewerKeys(

@@ -1,86 +1,141 @@
 import ControllerRuntime
+import Etcd
 import Model
 import Plans
 import Replication
-import Synchronization
 
 /// Renews the leases of the source from the cut-over until it follows the destination.
 struct SourceLeaseJob: MigrationJob {
     let work: MigrationWork
 
     func run() async throws -> MigrationResult {
+        var failures: Int = 0
         while true {
             do {
-                let source = OldSource(try await work.source().endpoints)
-                while true {
-                    try await source.renewLeases(sparing: work.claims)
-                    // No lease of etcd lives for less than 2 seconds by default.
-                    try await clock.sleep(for: .milliseconds(500))
-                }
+                let leases: ClusterLeases = ClusterLeases(try await work.source().endpoints)
+                failures = 0
+                try await keep(leases)
             } catch {
-                // The way back reports a source that does not answer.
-                try await clock.sleep(for: .milliseconds(200))
+                // A rollback reports a source that does not answer; until then its owner may have stopped it.
+                failures += 1
+                try await clock.sleep(for: failures < 150 ? .milliseconds(200) : .seconds(2))
             }
+        }
+    }
+
+    /// Renews each lease after a quarter of its time.
+    private func keep(_ leases: ClusterLeases) async throws {
+        var due: [Int64: ContinuousClock.Instant] = [:]
+        var nextList: ContinuousClock.Instant = clock.instant
+        while true {
+            let now: ContinuousClock.Instant = clock.instant
+            if now >= nextList {
+                due = try await leases.list().ids.reduce(into: [:]) { $0[$1] = due[$1] ?? now }
+                // A frozen cluster grants no lease.
+                nextList =
+                    now + (migration.spec.cutover.freeze == .alarm && !due.isEmpty ? .seconds(5) : .seconds(1))
+                    + .milliseconds(due.count / 2)
+            }
+            let ids: [Int64] = work.claims.unclaimed(due.filter { $0.value <= now }.map(\.key))
+            let lives: [Int64: Duration] = ids.isEmpty ? [:] : try await leases.renew(ids, silence: .seconds(3))
+            // A new leader revives an expired lease.
+            for id in ids { due[id] = now + (lives[id].map { $0 / 4 } ?? .seconds(1)) }
+            // No lease of etcd lives for less than 2 seconds by default.
+            try await clock.sleep(for: .milliseconds(400))
         }
     }
 }
 
-/// Records the changes for an old source that is still frozen, and reports when its clients have left.
-///
-/// Just after a cut-over, clients repeat their writes at the old source. One that succeeded would end the way back.
+/// Records the changes for an old source that does not follow; it needs only the cluster that serves.
 struct WayBackRecordingJob: MigrationJob {
     let work: MigrationWork
 
     func run() async throws -> MigrationResult {
-        let (source, old) = (try await work.source(), try await work.destination())
-        var options: ExactReplication.Options = ExactReplication.Options()
-        options.care = work.care(of: source)
-        let replication = ExactReplication(
-            source: source.endpoints, destination: old.endpoints, spool: try await work.spool(), options: options)
-        let progress = Mutex(MigrationProgress())
-        let report: @Sendable ((inout MigrationProgress) -> Void) -> Void = { change in
-            progress.withLock { progress in
-                change(&progress)
-                work.report(progress)
-            }
-        }
+        let source: MigrationEnd = try await work.source()
         defer { work.endReports() }
         do {
-            try await withThrowingTaskGroup(of: Void.self) { group in
-                defer { group.cancelAll() }
-                group.addTask {
-                    try await replication.record { seen in
-                        report { ($0.sourceRevision, $0.hearsSource) = (seen.sourceRevision, seen.failure == nil) }
-                    }
-                }
-                group.addTask {
-                    try await awaitQuiet(OldSource(old.endpoints))
-                    report { $0.isDestinationQuiet = true }
-                }
-                while try await group.next() != nil {}
-            }
+            try await record(source)
+        } catch let error as ReplicationError where error.code == .spool {
+            throw MigrationFailure("NoSpace", "the controller cannot record the changes: \(error.detail)", .over)
         } catch let error as ReplicationError {
             throw MigrationFailure(onWayBack: error, of: migration)
         }
         return .ended
     }
 
-    private func awaitQuiet(_ old: OldSource) async throws {
-        let rest = MigrationPlan.rest(within: migration.spec.cutover.maxPause ?? MigrationCutover.usualPause)
-        var (rejected, since) = (try await old.rejectedWrites(), clock.instant)
-        while clock.instant - since < rest {
-            try await clock.sleep(for: min(rest / 4, .seconds(1)))
-            let present = try await old.rejectedWrites()
-            if present != rejected { (rejected, since) = (present, clock.instant) }
+    private func record(_ source: MigrationEnd) async throws {
+        let spool: RevisionSpool = try await work.spool()
+        let common: Int64 = migration.status.applied ?? 0
+        if spool.clusterID == 0, let id = ClusterID(text: source.clusterID) {
+            try spool.begin(clusterID: id, base: common)
         }
-        let expired = try await old.expiredLeases()
-        guard expired == 0 else {
-            throw MigrationFailure(
-                "LeasesExpired",
-                "\(expired.counted("lease")) of \(migration.spec.destinationRef.name) expired while no controller renewed them",
-                .over)
+        var options: SourceRecorder.Options = SourceRecorder.Options()
+        options.care = work.care(of: source)
+        try await SourceRecorder(source.endpoints, into: spool, known: common, options: options).run { seen in
+            var progress: MigrationProgress = MigrationProgress()
+            progress.sourceRevision = seen.sourceRevision
+            progress.recorded = seen.spooled
+            progress.recordedAfter = seen.isSynced ? seen.base : nil
+            progress.hearsSource = seen.isSynced && seen.failure == nil
+            progress.failure = seen.failure?.description
+            work.report(progress)
         }
     }
+}
+
+/// Reports whether the freeze of the old source can be lifted, so that it follows.
+///
+/// Clients that have not moved repeat their writes there, and one that succeeded would end the way back. So would a lease
+/// that has expired under the freeze, because etcd then deletes its keys.
+struct OldSourceJob: MigrationJob {
+    let work: MigrationWork
+
+    func run() async throws -> MigrationResult {
+        defer { work.board.note(oldSource: nil, of: migration) }
+        while true {
+            do {
+                try await watch(try await work.destination())
+            } catch {
+                try Task.checkCancellation()
+                report(.blocked("\(migration.spec.destinationRef.name) must serve again: \(MigrationFailure(error))"))
+                try await clock.sleep(for: .milliseconds(500))
+            }
+        }
+    }
+
+    private func watch(_ end: MigrationEnd) async throws {
+        let old: OldSource = OldSource(end.endpoints)
+        let rest: Duration = MigrationPlan.rest(within: migration.spec.cutover.maxPause ?? MigrationCutover.usualPause)
+        var rejected: [Int64] = try await old.rejectedWrites()
+        var since: ContinuousClock.Instant = clock.instant
+        report(.observed)
+        while true {
+            try await clock.sleep(for: min(rest / 4, .seconds(1)))
+            let present: [Int64] = try await old.rejectedWrites()
+            if present != rejected {
+                rejected = present
+                since = clock.instant
+                report(.hasWriters)
+            } else if clock.instant - since >= rest {
+                report(try await leases(of: old, in: end.cluster))
+            }
+        }
+    }
+
+    private func leases(of old: OldSource, in cluster: EtcdCluster) async throws -> OldSourceState {
+        let expired: Int = try await old.expiredLeases()
+        guard expired > 0 else { return .quiet }
+        guard try await !old.reviveLeases() else { return .observed }
+        let name: String = cluster.metadata.name
+        let restart: String =
+            cluster.spec.provider == .local
+            ? "run \(cluster.metadata.command("restart \(name)"))" : "restart its member"
+        return .blocked(
+            "\(expired.counted("lease")) of \(name) expired while no controller renewed them; to revive them, \(restart). "
+                + "The rollback then continues")
+    }
+
+    private func report(_ state: OldSourceState) { work.board.note(oldSource: state, of: migration) }
 }
 
 /// Freezes the old source again when it has stopped following, and finds out whether it has revisions of its own.

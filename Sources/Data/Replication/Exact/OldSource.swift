@@ -1,5 +1,6 @@
 public import Archive
 public import Etcd
+import Model
 import Transport
 
 /// The source of a completed migration, which is to follow the destination, or has followed it.
@@ -11,11 +12,11 @@ public struct OldSource: Sendable {
     /// Renews all leases once; their clients do that at the destination now.
     ///
     /// - Throws: `ReplicationError`.
-    public func renewLeases(sparing claims: LeaseClaims = LeaseClaims()) async throws {
+    public func renewLeases() async throws {
         do throws(EtcdError) {
             try await endpoints.perform { (client) throws(EtcdError) in
                 _ = try await client.leaseKeepAliveOnce(
-                    each: claims.unclaimed(try await client.leases()), silence: .seconds(3))
+                    each: try await client.leases(), silence: .seconds(3))
             }
         } catch {
             throw ReplicationError(error, ClusterHead.name(endpoints))
@@ -27,6 +28,24 @@ public struct OldSource: Sendable {
     /// - Throws: `ReplicationError`.
     public func expiredLeases() async throws -> Int {
         try await LeaseSurvey.readAll(in: endpoints).values.count { !$0.exists && !$0.keys.isEmpty }
+    }
+
+    /// Moves the leadership, because a new leader gives each lease its whole time, also one that has expired.
+    ///
+    /// - Returns: false if no other member serves.
+    /// - Throws: `ReplicationError`.
+    public func reviveLeases() async throws -> Bool {
+        do throws(EtcdError) {
+            var members: [(client: EtcdClient, status: EtcdStatus)] = []
+            for client in endpoints.clients { members.append((client, try await client.status())) }
+            guard let leader = members.first(where: { $0.status.header.memberID == $0.status.leader }),
+                let other = members.first(where: { $0.status.header.memberID != leader.status.leader })
+            else { return members.count > 1 }
+            try await leader.client.moveLeader(to: other.status.header.memberID)
+            return true
+        } catch {
+            throw ReplicationError(error, ClusterHead.name(endpoints))
+        }
     }
 
     /// How many writes of clients the freeze has rejected so far; members that do not show the number are left out.

@@ -22,8 +22,10 @@ public final class ClusterLeases: Sendable {
     public func list() async throws(EtcdError) -> List {
         let targets: [Int64: Int64] = try await targets()
         let (header, ids): (ResponseHeader, [Int64]) = try await endpoints.perform { (client) throws(EtcdError) in
-            // A member lists its own leases, so it must first apply all that is committed.
-            _ = try await client.latestRevision(timeout: Self.timeout)
+            // A member lists its own leases, so it must first apply all that is committed. A call of Range would look
+            // like a forgotten reader of a retired cluster.
+            let read: Transaction = Transaction(then: [.range(RangeRequest(.key("health"), content: .countOnly))])
+            _ = try await client.commit(read, timeout: Self.timeout)
             return try await client.leaseList(timeout: Self.timeout)
         }
         let all: Set<Int64> = Set(ids)

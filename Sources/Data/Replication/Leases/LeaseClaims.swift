@@ -10,7 +10,7 @@ public final class LeaseClaims: Sendable {
 
     public func replace(with claims: [Int64: ContinuousClock.Instant]) { ends.withLock { $0 = claims } }
 
-    func unclaimed(_ ids: [Int64]) -> [Int64] {
+    public func unclaimed(_ ids: [Int64]) -> [Int64] {
         let now: ContinuousClock.Instant = .now
         return ends.withLock { ends in ids.filter { ends[$0] ?? now <= now } }
     }

@@ -1,13 +1,13 @@
 import Etcd
-import Model
+package import Model
 import Synchronization
-import Transport
+package import Transport
 
 /// Looks for one key in the v2 store of a member.
 ///
 /// etcd lists only whole directories, and keeps those that have become empty. So the search goes down one directory at a
 /// time, and later rounds read only the key that it has found.
-final class V2StoreSearch: Sendable {
+package final class V2StoreSearch: Sendable {
     /// What shows that the store has keys: a key, or a directory that is too large to be searched.
     private struct Proof {
         let path: EtcdV2Path
@@ -25,8 +25,12 @@ final class V2StoreSearch: Sendable {
     /// By the URL of the member.
     private let proofs: Mutex<[String: Proof]> = Mutex([:])
 
+    package init() {}
+
     /// What the v2 store of a member holds; the store has users of its own, so no password is sent.
-    func content(at endpoint: Endpoint, timeout: Duration, on engine: HTTPEngine) async -> Evidence<V2StoreContent> {
+    package func content(at endpoint: Endpoint, timeout: Duration, on engine: HTTPEngine) async -> Evidence<
+        V2StoreContent
+    > {
         let now: ContinuousClock.Instant = .now
         let former: Proof? = proofs.withLock { $0[endpoint.url] }.flatMap { now < $0.end ? $0 : nil }
         if let former, !former.isKey { return .answered(former.content) }

@@ -234,12 +234,14 @@ package struct LeaseLedger: Sendable {
     }
 
     package func report(at now: Timestamp) -> LeaseReport {
-        let carried: [MovedLease] = leases.filter { isCarried($0.key, $0.value, at: now) }.map(\.value)
+        let carriedByID: [Int64: MovedLease] = leases.filter { isCarried($0.key, $0.value, at: now) }
+        let carried: [MovedLease] = Array(carriedByID.values)
         let renewed: [MovedLease] = leases.values.filter { $0.isRenewed(at: now) }
         // A source that stays in use grants new leases all the time.
         let isUndecided: Bool = now - start < MovedLease.patience && carried.contains { $0.isUndecided(at: now) }
         var report: LeaseReport = LeaseReport(serving: orders.serving, moved: movedCount)
         report.carried = served.map { _ in Int64(carried.count) }
+        report.carriedIDs = Set(carriedByID.keys)
         report.hearsFormer = now - (formerList?.time ?? start) < Self.freshness
         if formerList != nil, report.hearsFormer,
             !renewed.isEmpty || !isUndecided
@@ -262,10 +264,12 @@ package struct LeaseLedger: Sendable {
 /// The figures of a ``LeaseLedger``; nil stands for unknown.
 package struct LeaseReport: Sendable, Equatable {
     /// The name of the serving cluster.
-    var serving: String
+    package var serving: String
     /// How many leases it had at the first look.
     var moved: Int64?
     var carried: Int64?
+    /// The leases whose renewals at the serving cluster may be those of the controller.
+    package var carriedIDs: Set<Int64> = []
     var hearsFormer: Bool = true
     /// How many leases clients renew at the former cluster.
     var renewed: Int64?

@@ -18,7 +18,7 @@ package struct LeaseOrders: Sendable, Equatable {
 
     /// The name of the serving cluster.
     package var serving: String = ""
-    /// Whether the former cluster has no record any more, or is being deleted.
+    /// Whether the former cluster has no record any more, is being deleted, or is retired and stopped.
     package var isFormerGone: Bool = false
     /// Nil while the clients cannot arrive yet.
     var arrivalEnd: Timestamp?
@@ -43,7 +43,9 @@ package struct LeaseOrders: Sendable, Equatable {
         let (spec, status): (EtcdMigrationSpec, EtcdMigrationStatus) = (migration.spec, migration.status)
         guard let leases = status.leases, !all.contains(where: migration.hasReturned) else { return nil }
         (serving, arrivalEnd, wasQuiet) = (leases.to, leases.arrivalEnd, leases.carried == 0)
-        isFormerGone = former == nil || former?.metadata.deletionTimestamp != nil
+        isFormerGone =
+            former == nil || former?.metadata.deletionTimestamp != nil
+            || former?.status.retirement?.state == .stopped
         isWhole = spec.selection.isEmpty
         isFormerInUse = spec.cutover.source != .frozen
         renewed = (migration.metadata.annotations[Self.annotation] ?? "").split(separator: ",").compactMap {

@@ -14,7 +14,8 @@ enum LeaseStep {
         )
         migration.metadata.annotations[LeaseOrders.annotation] = nil
         // No client of a v2 store knows the leases that its keys get.
-        guard migration.spec.method != .v2ToV3, phase == .completed || phase == .rolledBack && migration.returnsWithLoss
+        guard migration.spec.method != .v2ToV3,
+            phase == .completed || phase == .rolledBack && migration.makesPlainRollback
         else { return close(&migration.status) }
         var leases: MigrationLeases = MigrationLeases()
         (leases.from, leases.to) = phase == .completed ? (source, destination) : (destination, source)
@@ -25,15 +26,9 @@ enum LeaseStep {
     /// Starts or stops the job and stores its figures; returns `outcome`, or an earlier time for the next pass.
     static func follow(_ draft: inout MigrationStep, after outcome: Outcome) -> Outcome {
         if isOver(draft) { close(&draft.status) }
-        let job: MigrationJobID = draft.job(.bridgeLeases)
-        let state: MigrationJobState = draft.facts.jobs[job.name] ?? .none
         // The job logs in during the cut-over, before all clients do.
         let isNear: Bool = draft.status.phase == .cutOver && draft.spec.method != .v2ToV3
-        if draft.status.leases != nil || isNear {
-            if !state.isUnderway { draft.step.effects.append(.start(job)) }
-        } else if state != .none {
-            draft.forget([.bridgeLeases])
-        }
+        draft.keep(.bridgeLeases, running: draft.status.leases != nil || isNear)
         guard let leases = update(&draft) else { return outcome }
         let isArriving: Bool = leases.arrivalEnd.map { draft.now <= $0 } ?? true
         let pause: Duration =
@@ -47,7 +42,7 @@ enum LeaseStep {
     static func beforeDeletion(_ draft: inout MigrationStep) -> Outcome? {
         guard let leases = draft.status.leases else { return nil }
         let (metadata, report): (ObjectMeta, LeaseReport?) = (draft.step.record.metadata, report(draft))
-        guard metadata.annotations[EtcdMigration.abandonedSource] == nil, !isOver(draft), report?.isNeeded != false
+        guard !draft.step.record.isAbandoned, !isOver(draft), report?.isNeeded != false
         else {
             if let carried = report?.carried, carried > 0 {
                 draft.step.warning(
@@ -63,7 +58,7 @@ enum LeaseStep {
             let command: ShellCommand = metadata.command(
                 "annotate em \(metadata.name) \(EtcdMigration.abandonedSource)=true")
             let message: String =
-                "\(stragglers(renewed, leases)). To give up their locks and leave \(leases.from) as it is, run \(command); a freeze then stays until `lodestone alarm disarm`"
+                "\(stragglers(renewed, leases)). To give up their locks, run \(command)"
             if draft.status.message != message { draft.step.warning("DeletionBlocked", message) }
             draft.status.message = message
         } else if report?.carried != nil {
@@ -79,8 +74,9 @@ enum LeaseStep {
         let (hasFormer, hasServing): (Bool, Bool) =
             isBack ? (facts.hasDestination, facts.hasSource) : (facts.hasSource, facts.hasDestination)
         let hasArrived: Bool = leases.arrivalEnd.map { $0 < draft.now } ?? false
+        let isStopped: Bool = (isBack ? facts.destinationRetirement : facts.sourceRetirement)?.state == .stopped
         return !hasServing || draft.step.record.hasReturned(by: facts.partner)
-            || hasArrived && (!hasFormer || draft.status.removedKeys != nil && leases.carried == 0)
+            || hasArrived && (!hasFormer || isStopped || draft.status.removedKeys != nil && leases.carried == 0)
     }
 
     /// Only the finding about ended leases stays.

@@ -13,6 +13,9 @@ enum RollbackFigures {
             Condition(.destinationFrozen, status, reason: reason, message: message)
         }
         guard state != .gone else { return condition(.false, "DestinationGone", "EtcdCluster \(name) is deleted") }
+        guard state != .stopped else {
+            return condition(.true, "Stopped", "\(name) is retired, and its members are stopped")
+        }
         return switch rollback.freezeState {
         case .frozen: condition(.true, "FrozenByMigration", "\(name) is frozen, and rejects all writes")
         case .lifted: condition(.false, "FreezeLifted", "\(name) accepts writes, because its freeze was lifted by hand")

@@ -13,15 +13,24 @@ package enum DestinationLook: Sendable, Equatable {
 
 /// Decides the steps of a rollback that no way back performs, and of the time after it.
 ///
-/// The order is that of a cut-over: the gateways are sealed, the destination is frozen, the source is released, and the
-/// gateways switch. Afterwards the migration reads the freeze again, and counts the keys that only the destination has.
-/// A freeze that a person has lifted is reported and not set again, because that person may have chosen the destination.
+/// Unless the spec accepts a loss, the destination must have no newer write: before anything is stopped, and again once
+/// it is frozen. The order is that of a cut-over: the gateways are sealed, the destination is frozen, the decision is
+/// stored, the source is released, and the gateways switch. Until the decision, the rollback can be abandoned.
+/// Afterwards the migration counts the keys that only the destination has.
 enum RollbackPlan {
     enum Decision: Equatable {
+        /// Take the next step of the job that counts the writes which would be lost.
+        case countLoss
         /// Store that the rollback begins; with the reason if the destination is not to be frozen.
         case begin(sparing: String?)
-        /// Take the next step of the job that freezes the destination, or reads its freeze.
+        /// Take the next step of the job that freezes the destination, or reads its revision.
         case look
+        /// Store that the loss is unknown, for this cause.
+        case refuse(String)
+        /// Store that the source serves again.
+        case decide
+        /// Store that the destination keeps serving.
+        case abandon
         /// Take the next step of the job that counts the newer keys.
         case count
         /// Take the next step to lift the freeze of the destination.
@@ -31,43 +40,66 @@ enum RollbackPlan {
     /// How long a rollback retries a destination that does not answer, which may be electing a leader.
     static let patience: Duration = .seconds(15)
 
-    /// The next step of a completed migration with the goal RolledBack.
-    static func next(_ migration: EtcdMigration, _ facts: MigrationFacts, at now: Timestamp) -> MigrationPlan.Decision {
+    /// The next step of a completed migration; nil if it neither wants a rollback nor has begun one.
+    static func next(_ migration: EtcdMigration, _ facts: MigrationFacts, at now: Timestamp) -> MigrationPlan.Decision?
+    {
         let status: EtcdMigrationStatus = migration.status
-        guard let rollback = status.rollback else {
-            guard facts.hasSource else { return .rollback(.begin(sparing: withoutSource)) }
-            return GatewayHandover.sealing(migration, facts, at: now)
-                ?? .rollback(
-                    .begin(sparing: facts.hasDestination ? migration.reasonToSpareDestination : "it is deleted"))
-        }
+        guard let rollback = status.rollback else { return beginning(migration, facts, at: now) }
+        guard rollback.decisionTime == nil else { return ending(migration, facts) }
+        guard facts.hasSource else { return .rollback(migration.isDestinationFrozen ? .lift : .decide) }
+        guard migration.beginsPlainRollback else { return .rollback(migration.isDestinationFrozen ? .lift : .abandon) }
         if migration.isDestinationFrozen {
-            guard facts.hasSource, facts.hasDestination else { return .rollback(.lift) }
+            guard facts.hasDestination else { return .rollback(.lift) }
             if waitsForFreeze(rollback, isSourceFrozen: status.freezeTime != nil, at: now) { return .rollback(.look) }
         }
-        guard status.freezeTime == nil else { return MigrationPlan.thaw(facts) }
-        let (source, destination): (String, String) = (
-            migration.spec.sourceRef.name, migration.spec.destinationRef.name
-        )
-        return .end(
-            .rolledBack,
-            facts.hasSource
-                ? "\(source) accepts writes again; later writes to \(destination) exist only there"
-                : "\(source) is deleted, so clients and gateways stay at \(destination)")
+        // A destination that is yet to be frozen can still get writes.
+        if migration.isDestinationFrozen, rollback.freezeState != .frozen, !migration.acceptsLostWrites {
+            return .rollback(.refuse(rollback.message.isEmpty ? "it does not answer" : rollback.message))
+        }
+        return .rollback(migration.acceptsLostWrites || facts.lossCount == .done(.loss(0)) ? .decide : .countLoss)
+    }
+
+    private static func beginning(
+        _ migration: EtcdMigration, _ facts: MigrationFacts, at now: Timestamp
+    ) -> MigrationPlan.Decision? {
+        let status: EtcdMigrationStatus = migration.status
+        let hasSeal: Bool = facts.jobs.keys.contains { $0.kind == .sealGateways }
+        guard migration.wantsPlainRollback else {
+            return hasSeal || status.rollbackLoss != nil || status.nextCutoverTime != nil ? .rollback(.abandon) : nil
+        }
+        guard facts.hasSource else { return .rollback(.begin(sparing: withoutSource)) }
+        // The gateways of an abandoned attempt are released first.
+        if status.nextCutoverTime != nil, let step = GatewayHandover.sealing(migration, facts, at: now) { return step }
+        guard migration.beginsPlainRollback else { return .rollback(hasSeal ? .abandon : .countLoss) }
+        guard !facts.isSourceKept else { return .wait("starting \(migration.spec.sourceRef.name)") }
+        return GatewayHandover.sealing(migration, facts, at: now)
+            ?? .rollback(.begin(sparing: facts.hasDestination ? migration.reasonToSpareDestination : "it is deleted"))
+    }
+
+    private static func ending(_ migration: EtcdMigration, _ facts: MigrationFacts) -> MigrationPlan.Decision {
+        guard migration.status.freezeTime == nil else { return MigrationPlan.thaw(facts) }
+        let source: String = migration.spec.sourceRef.name
+        let destination: String = migration.spec.destinationRef.name
+        guard facts.hasSource else {
+            return .end(.rolledBack, "\(source) is deleted, so clients and gateways stay at \(destination)")
+        }
+        let rest: String =
+            migration.status.rollbackLoss?.writes == 0
+            ? "\(destination) had no newer write" : "later writes to \(destination) exist only there"
+        return .end(.rolledBack, "\(source) accepts writes again; \(rest)")
     }
 
     /// The next step after a rollback.
     static func afterwards(_ migration: EtcdMigration, _ facts: MigrationFacts) -> MigrationPlan.Decision {
-        guard let rollback = migration.status.rollback else {
-            guard migration.status.wayBack?.state == .returned else {
-                // Clients may have used the destination for long since.
-                return .rollback(.begin(sparing: "an earlier version of Lodestone made the rollback"))
-            }
-            // The way back keeps its own source frozen.
-            guard migration.wayBack(among: facts.partner) == nil else { return .rest }
-            return .rollback(.begin(sparing: "EtcdMigration \(migration.wayBackName) was deleted"))
+        guard migration.status.rollback != nil else {
+            // The way back has retired its own source.
+            guard migration.status.wayBack?.state != .returned else { return .rest }
+            // Clients may have used the destination for long since.
+            return .rollback(.begin(sparing: "an earlier version of Lodestone made the rollback"))
         }
-        let isOnlyCluster: Bool = !facts.hasSource && rollback.frozenRevision == nil
-        if migration.isDestinationFrozen, !facts.hasDestination || isOnlyCluster { return .rollback(.lift) }
+        if migration.isDestinationFrozen, !migration.hasRetiredDestination, !facts.hasDestination {
+            return .rollback(.lift)
+        }
         guard facts.hasDestination else { return .rest }
         return .rollback(facts.newerKeys == .none ? .look : .count)
     }
@@ -97,6 +129,7 @@ extension EtcdMigration {
     /// Whether the destination is to be frozen, and has not been frozen before.
     package var awaitsDestinationFreeze: Bool {
         isDestinationFrozen && status.rollback?.frozenRevision == nil && metadata.deletionTimestamp == nil
+            && beginsPlainRollback && status.rollback?.decisionTime == nil
     }
 
     /// Requires that the record which is stored now still asks for the freeze of the destination.

@@ -1,4 +1,4 @@
-import Model
+package import Model
 
 /// Turns the decisions of ``RollbackPlan`` into the status and the effects of a migration.
 enum RollbackStep {
@@ -8,7 +8,11 @@ enum RollbackStep {
     static func take(_ decision: RollbackPlan.Decision, _ draft: inout MigrationStep) -> Outcome {
         switch decision {
         case .begin(let reason): begin(sparing: reason, &draft)
-        case .look: look(&draft)
+        case .countLoss: countLoss(&draft)
+        case .look: draft.step.record.hasRetiredDestination ? lookAtRetired(&draft) : look(&draft)
+        case .refuse(let cause): refuse(cause, &draft)
+        case .decide: decide(&draft)
+        case .abandon: abandon(&draft)
         case .count: count(&draft)
         case .lift: lift(&draft)
         }
@@ -18,9 +22,7 @@ enum RollbackStep {
         let migration: EtcdMigration = draft.step.record
         var rollback: MigrationRollback = MigrationRollback()
         rollback.startTime = draft.now.wholeSeconds
-        rollback.commonRevision =
-            migration.spec.method.restoresDestination
-            ? migration.commonRevision ?? migration.status.applied : migration.status.proof?.destinationRevision
+        rollback.commonRevision = migration.destinationRevisionAtMove
         if let reason {
             (rollback.freezeState, rollback.message) = (.notFrozen, reason)
         } else {
@@ -28,12 +30,106 @@ enum RollbackStep {
             draft.step.effects.append(.holdDestination)
         }
         // Late writes must not be copied to the destination any more.
-        draft.forget([.lateWrites])
+        draft.forget([.lateWrites, .countLoss])
+        // The pass of a retired source may have frozen it just before it stopped doing so.
+        if migration.hasRetiredSource, draft.facts.hasSource, migration.spec.cutover.freeze == .alarm,
+            migration.status.freezeTime == nil
+        {
+            draft.noteFreeze()
+        }
         (draft.status.rollback, draft.status.nextCutoverTime) = (rollback, nil)
         return .again(after: .zero, because: "the freeze of the destination is stored before it is made")
     }
 
+    /// Stores the count; a refused rollback repeats it, because the destination keeps serving.
+    private static func countLoss(_ draft: inout MigrationStep) -> Outcome {
+        let former: MigrationRollbackLoss? = draft.status.rollbackLoss
+        var loss: MigrationRollbackLoss = MigrationRollbackLoss()
+        loss.time = draft.now.wholeSeconds
+        switch draft.facts.lossCount {
+        case .underway:
+            return .again(after: MigrationStep.watchInterval, because: "the end of the job wakes the record")
+        case .done(.loss(let count)): loss.writes = count
+        case .failed(let failure): loss.cause = failure.description
+        case .none, .done:
+            let due: Timestamp? = former?.writes == 0 ? nil : former?.time.map { $0 + MigrationStep.watchInterval }
+            guard let due, due > draft.now else { return draft.start(.countLoss) }
+            return .again(after: due - draft.now, because: "the rollback is refused")
+        }
+        draft.forget([.countLoss])
+        let wasRefused: Bool = draft.step.record.isRollbackRefused
+        draft.status.rollbackLoss = loss
+        if draft.step.record.isRollbackRefused, WayBackPlan.mayRestart(draft.step.record, draft.facts, at: draft.now) {
+            return WayBackStep.take(.restart, &draft)
+        }
+        if draft.step.record.isRollbackRefused, !wasRefused {
+            draft.step.warning("RollbackRefused", MigrationMessage.ofRefusal(draft.step.record))
+        }
+        return .again(after: .zero, because: "the loss is counted")
+    }
+
+    private static func refuse(_ cause: String, _ draft: inout MigrationStep) -> Outcome {
+        var loss: MigrationRollbackLoss = MigrationRollbackLoss()
+        loss.cause = cause
+        loss.time = draft.now.wholeSeconds
+        draft.status.rollbackLoss = loss
+        draft.step.warning("RollbackRefused", MigrationMessage.ofRefusal(draft.step.record))
+        return .again(after: .zero, because: "the refusal is stored before the attempt is undone")
+    }
+
+    /// From here on the rollback is completed, also if the migration is deleted.
+    private static func decide(_ draft: inout MigrationStep) -> Outcome {
+        let migration: EtcdMigration = draft.step.record
+        let now: Timestamp = draft.now.wholeSeconds
+        draft.forget([.countLoss])
+        draft.status.rollback?.decisionTime = now
+        if migration.acceptsLostWrites { draft.status.rollbackLoss = nil }
+        draft.status.retiredCluster = ""
+        guard draft.facts.hasSource else { return .again(after: .zero, because: "the rollback has no source") }
+        if migration.spec.movesGateways, migration.spec.conflictPolicy == .refuse, draft.facts.hasDestination {
+            draft.status.retiredCluster = migration.spec.destinationRef.name
+            draft.step.effects.append(.releaseDestination)
+        }
+        return .again(after: .zero, because: "the decision is stored before the source is released")
+    }
+
+    /// The revision that the source must pass after a rollback; nil if no client can have seen a later one than it has.
+    static func revisionToPass(_ migration: EtcdMigration, _ facts: MigrationFacts) -> Int64? {
+        guard let rollback = migration.status.rollback, migration.status.rollbackLoss?.writes != 0, facts.hasSource,
+            migration.spec.movesGateways
+        else { return nil }
+        if let frozen = rollback.frozenRevision { return frozen == rollback.commonRevision ? nil : frozen }
+        let seen: [Int64?] = [facts.destinationRevision, rollback.commonRevision]
+        return (seen.compactMap(\.self).max() ?? 0) + AftermathStep.unseenRevisions
+    }
+
+    /// Ends an attempt, so that its gateways are released and the next one has another hold.
+    private static func abandon(_ draft: inout MigrationStep) -> Outcome {
+        let migration: EtcdMigration = draft.step.record
+        draft.forget([.sealGateways, .releaseGateways, .countLoss, .lookAtDestination])
+        draft.status.rollback = nil
+        draft.status.cutoverFailures += 1
+        draft.status.conditions.removeAll { $0.type == .destinationFrozen }
+        let hasGateways: Bool = !GatewayHandover.moving(migration, among: draft.facts.gateways).isEmpty
+        draft.status.nextCutoverTime = migration.wantsPlainRollback && hasGateways ? draft.now.wholeSeconds : nil
+        if !migration.wantsPlainRollback { draft.status.rollbackLoss = nil }
+        return .again(after: .zero, because: "the destination keeps serving")
+    }
+
     // MARK: The freeze
+
+    /// Counts the newer keys of a retired destination whenever its own pass has seen another revision.
+    private static func lookAtRetired(_ draft: inout MigrationStep) -> Outcome {
+        guard let rollback = draft.status.rollback, let retirement = draft.facts.destinationRetirement,
+            retirement.state == .answering, let revision = retirement.seenRevision,
+            revision != rollback.newerKeys?.revision
+        else { return draft.rest() }
+        // A way back that is ending can still copy some of the keys.
+        guard draft.step.record.wayBack(among: draft.facts.partner) == nil,
+            rollback.nextCountTime ?? draft.now <= draft.now
+        else { return draft.rest(for: retryInterval) }
+        return draft.start(.countNewerKeys)
+    }
 
     private static func look(_ draft: inout MigrationStep) -> Outcome {
         guard var rollback = draft.status.rollback else { return .settled }
@@ -59,7 +155,7 @@ enum RollbackStep {
             return draft.rest(for: retryInterval)
         }
         if hasChanged, rollback.nextCountTime ?? draft.now <= draft.now { return draft.start(.countNewerKeys) }
-        return draft.rest(for: draft.step.record.awaitsDestinationFreeze ? retryInterval : MigrationStep.watchInterval)
+        return draft.rest()
     }
 
     /// Returns the revision of the destination.
@@ -100,17 +196,19 @@ enum RollbackStep {
 
     /// Takes the next step to lift the freeze of the destination.
     ///
-    /// A destination that does not answer is waited for only if it is known to be frozen.
+    /// A deletion waits for a destination that does not answer only if it is known to be frozen.
     static func lift(_ draft: inout MigrationStep) -> Outcome {
         guard draft.facts.destinationLook == .none else {
             return draft.stop([.lookAtDestination], because: "the freeze of the destination is stopping")
         }
         let (metadata, name): (ObjectMeta, String) = (draft.step.record.metadata, draft.spec.destinationRef.name)
-        let isAbandoned: Bool = metadata.annotations[EtcdMigration.abandonedSource] != nil
+        let mayBeFrozen: Bool =
+            draft.status.rollback?.frozenRevision != nil
+            || metadata.deletionTimestamp == nil && draft.facts.hasDestination
         switch draft.facts.destinationThaw {
         case .none: return draft.start(.thawDestination)
         case .underway: return .again(after: MigrationStep.pollInterval, because: "the destination is being released")
-        case .failed(let failure) where draft.status.rollback?.frozenRevision != nil && !isAbandoned:
+        case .failed(let failure) where mayBeFrozen && !draft.step.record.isAbandoned:
             draft.forget([.thawDestination])
             draft.status.message =
                 "\(name) is still frozen: \(failure); if it no longer exists, run "
@@ -153,5 +251,12 @@ enum RollbackStep {
         draft.status.rollback = rollback
         draft.forget([.countNewerKeys])
         return draft.rest(for: MigrationStep.watchInterval)
+    }
+}
+
+extension EtcdMigration {
+    /// The revision of the destination after which its writes are newer than those of the source.
+    package var destinationRevisionAtMove: Int64? {
+        spec.method.restoresDestination ? commonRevision ?? status.applied : status.proof?.destinationRevision
     }
 }

@@ -12,8 +12,16 @@ enum WayBackFigures {
         wayBack.migration = back.metadata.name
         wayBack.applied = status.applied ?? wayBack.applied
         wayBack.lagRevisions = status.phase.isOver ? nil : status.lagRevisions
+        wayBack.recorded = status.conditions[.wayBack]?.status == .true ? status.recorded : nil
+        // A rollback shows the risks for which its cut-over waits.
+        migration.status.risks = back.awaitsAcceptance ? status.risks : []
         switch status.phase {
-        case .preflight, .seeding: (wayBack.state, wayBack.message) = (.waiting, status.message)
+        case .preflight, .seeding:
+            let isWanted: Bool = migration.wantsSourceToFollow || back.spec.goal == .failedOver
+            wayBack.state = isWanted ? .waiting : .recording
+            wayBack.message = isWanted ? status.message : status.conditions[.wayBack]?.message ?? wayBack.message
+        // The old source has never followed, and the next step ends the way back.
+        case .failed where wayBack.state == .recording, .cancelled where wayBack.state == .recording: break
         case .cutOver, .completed, .rolledBack: (wayBack.state, wayBack.message) = (.returning, status.message)
         case .failed, .cancelled, .opening: (wayBack.state, wayBack.message) = (.notInStep, status.message)
         case .replaying, .ready:
@@ -40,7 +48,8 @@ enum WayBackFigures {
     /// The condition; nil without a way back.
     static func condition(_ status: EtcdMigrationStatus) -> Condition? {
         status.wayBack.map {
-            Condition(.wayBack, $0.state == .inStep ? .true : .false, reason: $0.state.rawValue, message: $0.message)
+            let isSound: Bool = $0.state == .inStep || $0.state == .recording && $0.recorded != nil
+            return Condition(.wayBack, isSound ? .true : .false, reason: $0.state.rawValue, message: $0.message)
         }
     }
 }

@@ -25,13 +25,21 @@ enum WayBackStep {
             draft.noteFreeze()
             return .again(after: .zero, because: "the freeze is stored before it is made")
         case .repeatJob(let kind):
-            if case .failed(let failure) = draft.facts.jobs[draft.job(kind).name] {
+            if case .failed(let failure) = draft.state(of: kind) {
                 draft.step.warning(failure.reason, "the way back waits for the source: \(failure)")
             }
             draft.forget([kind])
             return .again(after: .seconds(2), because: "the job is repeated")
         case .closed(let revision, let common, let isFrozen):
             return closed(at: revision, common: common, isFrozen: isFrozen, &draft)
+        case .restart:
+            draft.status.wayBack = MigrationWayBack(of: draft.step.record)
+            draft.status.rollbackLoss = nil
+            return .again(after: .zero, because: "the way back is stored before its record is created")
+        case .record:
+            // The end of the job wakes the record.
+            let isHeard: Bool = draft.facts.progress?.hearsSource == true
+            return .again(after: isHeard ? .seconds(5) : MigrationStep.pollInterval, because: "changes are recorded")
         case .skipCheck:
             draft.forget([.freeze])
             let now = draft.now.wholeSeconds
@@ -42,25 +50,35 @@ enum WayBackStep {
 
     /// Notes that the old source accepts the writes of the way back.
     static func thawed(_ draft: inout MigrationStep) -> Outcome {
-        if draft.status.message.hasSuffix(MigrationStep.frozenNote) {
-            draft.status.message.removeLast(MigrationStep.frozenNote.count)
-        }
         draft.step.normal(
             "SourceFollows",
             "the source is not frozen any more, so that it can follow \(draft.spec.destinationRef.name)")
         return .again(after: .zero, because: "the source can follow")
     }
 
-    /// Renews the leases of the old source from the cut-over until it follows.
+    /// Runs the jobs that look after the old source until it follows.
     ///
-    /// Its clients renew them at the destination, and an expiry would be a revision that the destination does not have.
-    static func keepLeases(_ draft: inout MigrationStep) {
-        let (job, status) = (draft.job(.keepSourceLeases), draft.status)
-        let isWaiting = status.wayBack.map { $0.isActive && $0.lagRevisions == nil } ?? false
-        let isNeeded = draft.spec.wayBack && (status.phase == .cutOver || status.phase == .completed && isWaiting)
-        let state = draft.facts.jobs[job.name] ?? .none
-        if isNeeded, !state.isUnderway { draft.step.effects.append(.start(job)) }
-        if !isNeeded, state != .none { draft.forget([.keepSourceLeases]) }
+    /// Its clients renew their leases at the destination, and an expiry would be a revision that the destination does not
+    /// have. Members that are stopped give each lease its whole time again when they start.
+    static func keepJobs(_ draft: inout MigrationStep) {
+        let status: EtcdMigrationStatus = draft.status
+        let isWaiting: Bool =
+            status.phase == .completed && status.wayBack.map { $0.isActive && $0.lagRevisions == nil } ?? false
+        let hasLeases: Bool = draft.spec.keepsWayBack && draft.facts.sourceRetirement?.state != .stopped
+        draft.keep(.keepSourceLeases, running: hasLeases && (status.phase == .cutOver || isWaiting))
+        guard draft.spec.reverses != nil else { return }
+        let awaitsThaw: Bool = draft.facts.partner.map { $0.wantsSourceToFollow && $0.isSourceFrozen } ?? false
+        draft.keep(.awaitQuiet, running: status.phase == .seeding && awaitsThaw && !draft.facts.isDestinationKept)
+        guard status.phase == .seeding else { return draft.status.conditions.removeAll { $0.type == .wayBack } }
+        let isRecording: Bool = draft.facts.recording.isUnderway && draft.facts.progress?.hearsSource == true
+        let name: String = draft.spec.sourceRef.name
+        let cause: String? = status.failures > 0 ? status.conditions[.ready]?.message : draft.facts.progress?.failure
+        draft.set(
+            Condition(
+                .wayBack, isRecording ? .true : .false, reason: MigrationWayBackState.recording.rawValue,
+                message: isRecording
+                    ? "the changes of \(name) are recorded; a rollback keeps all writes"
+                    : "the changes of \(name) are not recorded now" + (cause.map { ": \($0)" } ?? "")))
     }
 
     /// Orders the deletion of both records; nil if this one need not wait for the other.
@@ -70,13 +88,11 @@ enum WayBackStep {
             // Otherwise the first migration would freeze the cluster that serves again.
             let isUnseen =
                 draft.status.phase == .completed && partner.status.wayBack?.isActive == true
-                && partner.metadata.deletionTimestamp == nil
             return isUnseen ? .again(after: MigrationStep.pollInterval, because: "the rollback is stored first") : nil
         }
         guard let back = draft.step.record.wayBack(among: partner) else { return nil }
         if back.metadata.deletionTimestamp == nil { draft.step.effects.append(.deleteWayBack(back)) }
-        draft.status.message =
-            "the way back is deleted first; see \(back.metadata.command("describe em \(back.metadata.name)"))"
+        draft.status.message = "the way back is deleted first: \(back.status.message)"
         return .again(after: MigrationStep.pollInterval, because: draft.status.message)
     }
 
@@ -88,6 +104,9 @@ enum WayBackStep {
             message += back.pause.map { "; writes were stopped for \($0.goText)" } ?? ""
         }
         draft.status.gateways = back.gateways
+        if let failed = back.conditions[.revisionRaised] { draft.set(failed) }
+        // The way back has retired the destination.
+        draft.status.retiredCluster = ""
         draft.status.wayBack?.state = .returned
         draft.status.wayBack?.message = message
         draft.status.wayBack?.lagRevisions = nil
@@ -95,18 +114,15 @@ enum WayBackStep {
     }
 
     private static func end(_ state: MigrationWayBackState, _ why: String, _ draft: inout MigrationStep) -> Outcome {
-        let metadata = draft.step.record.metadata
-        let message =
-            "\(why); \(draft.spec.sourceRef.name) does not follow any more. To return with all writes, migrate "
-            + "\(draft.spec.destinationRef.name) to a new cluster; to return without them, run "
-            + "\(metadata.command("migrate rollback \(metadata.name) --yes"))"
         draft.status.wayBack?.state = state
-        draft.status.wayBack?.message = message
+        draft.status.wayBack?.message = why
+        draft.status.wayBack?.recorded = nil
+        draft.status.risks = []
         draft.status.wayBack?.lagRevisions = nil
         if state == .broken {
-            draft.step.warning("WayBackBroken", message)
+            draft.step.warning("WayBackBroken", "\(why); a rollback would lose writes")
         } else {
-            draft.step.normal("WayBackEnded", message)
+            draft.step.normal("WayBackEnded", why)
         }
         return .again(after: .zero, because: "the end of the way back is stored before the source is checked")
     }
@@ -122,9 +138,6 @@ enum WayBackStep {
         if !isFrozen, draft.status.freezeTime != nil {
             draft.step.effects.append(.releaseSource)
             draft.step.record.noteThaw()
-        }
-        if isFrozen, !draft.status.message.hasSuffix(MigrationStep.frozenNote) {
-            draft.status.message += MigrationStep.frozenNote
         }
         if revision > common {
             draft.step.warning("WritesAfterCutover", "the source changed from revision \(common) to \(revision)")

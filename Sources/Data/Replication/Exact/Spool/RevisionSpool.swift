@@ -89,6 +89,11 @@ public final class RevisionSpool: Sendable {
         if descriptor >= 0 { close(descriptor) }
     }
 
+    /// Whether the disk of a directory has room for the first segment of a recording.
+    public static func hasRoom(in directory: String) -> Bool {
+        (try? SpoolFile.requireRoom(for: Options().segmentByteCount, in: directory)) != nil
+    }
+
     /// The cluster ID of the source; 0 while nothing is recorded.
     public var clusterID: ClusterID { state.withLock { $0.clusterID } }
 

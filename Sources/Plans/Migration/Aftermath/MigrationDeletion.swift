@@ -2,7 +2,21 @@ import Model
 
 /// The steps of a migration whose record is being deleted.
 enum MigrationDeletion {
-    /// Lifts the freeze in every phase; without the record, its reason would be unknown.
+    /// The next step of work that would leave clients without a cluster if it ended now; nil if there is none.
+    static func unfinishedWork(
+        _ migration: EtcdMigration, _ facts: MigrationFacts, at now: Timestamp
+    ) -> MigrationPlan.Decision? {
+        if migration.status.raiseTo != nil { return .aftermath(.raiseRevision) }
+        if let switching = GatewayHandover.switching(migration, facts) { return switching }
+        guard migration.status.phase == .completed else { return nil }
+        if migration.status.wayBack?.isActive == true, migration.hasReturned(by: facts.partner) {
+            return WayBackPlan.next(migration, facts, at: now)
+        }
+        let isDecided: Bool = migration.status.rollback?.decisionTime != nil
+        return isDecided && !migration.isAbandoned ? RollbackPlan.next(migration, facts, at: now) : nil
+    }
+
+    /// Lifts each freeze but that of a retired cluster, whose own record keeps the reason.
     static func finalize(_ draft: inout MigrationStep) -> Outcome {
         if draft.facts.isSourceServing { (draft.status.recorded, draft.status.recordedElsewhere) = (nil, nil) }
         // A destination that has not started to serve yet would mistake the deletion for the end of the migration.
@@ -12,8 +26,13 @@ enum MigrationDeletion {
             return .again(after: MigrationStep.pollInterval, because: "the destination must serve first")
         }
         if let waiting = WayBackStep.beforeDeletion(&draft) { return waiting }
-        if draft.step.record.isDestinationFrozen { return RollbackStep.lift(&draft) }
-        if let waiting = liftLastFreeze(&draft) { return waiting }
+        let migration: EtcdMigration = draft.step.record
+        if migration.isDestinationFrozen, !migration.hasRetiredDestination { return RollbackStep.lift(&draft) }
+        if !migration.hasRetiredSource, let waiting = liftLastFreeze(&draft) { return waiting }
+        if draft.facts.isOrderPending, !migration.isAbandoned {
+            draft.status.message = "the deletion waits until the clusters have stored which of them is retired"
+            return .again(after: MigrationStep.pollInterval, because: draft.status.message)
+        }
         switch draft.facts.tidying {
         case .none:
             draft.endFollowing()
@@ -34,6 +53,7 @@ enum MigrationDeletion {
         draft.step.effects += [
             isLastCopy ? .quarantineChanges(reason: reason) : .removeChanges, .releaseSource, .forgetMigration,
         ]
+        if migration.hasRetiredDestination { draft.step.effects.append(.releaseDestination) }
         draft.step.record.metadata.finalizers.removeAll { $0 == EtcdMigration.finalizer }
         return .settled
     }
@@ -46,7 +66,7 @@ enum MigrationDeletion {
             draft.noteFreeze()
             return .again(after: .zero, because: "the freeze is stored before it is lifted")
         }
-        guard draft.step.record.metadata.annotations[EtcdMigration.abandonedSource] == nil else {
+        guard !draft.step.record.isAbandoned else {
             draft.step.warning(
                 "SourceAbandoned", "the source may still be frozen; the controller does not lift the freeze")
             dropFreeze(&draft)
@@ -86,4 +106,9 @@ enum MigrationDeletion {
         draft.step.effects.append(.forgetFreeze)
         draft.step.record.noteThaw()
     }
+}
+
+extension EtcdMigration {
+    /// Whether a user has given up the clusters and the leases for which the deletion would wait.
+    var isAbandoned: Bool { metadata.annotations[EtcdMigration.abandonedSource] != nil }
 }
