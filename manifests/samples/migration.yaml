@@ -19,6 +19,7 @@ spec:
     mode: Manual
     # Undo a cut-over that takes longer, and retry it later.
     maxPause: 30s
-    # The source keeps rejecting writes, so that a forgotten client cannot write to the old cluster.
+    # The source is retired, so that a forgotten client gets an error.
     source: Frozen
+  # For this time, the changes of the destination are recorded, so that a rollback keeps them.
   rollbackWindow: 24h
