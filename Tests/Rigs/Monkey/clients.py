@@ -22,7 +22,7 @@ class Clients:
         self.acknowledged, self.sent, self.forfeited = [], {}, set()
         self.paused = self.idle = self.is_distrusting = False
         self.last, self.error = time.time(), ''
-        self.seen, self.watched, self.position, self.watched_cluster = {}, [], 0, None
+        self.seen, self.watched, self.position = {}, [], 0
         self.lease, self.renewed = 0, 0
 
     def start(self):
@@ -62,17 +62,13 @@ class Clients:
             self.sent[key] = time.time()
             revision = etcd.put(key, value)
             self.last = time.time()
-            if self.acknowledged and revision <= self.acknowledged[-1].revision and not self.life.reuses_revisions:
+            if self.acknowledged and revision <= self.acknowledged[-1].revision:
                 self.life.complain('order', f'{key} got revision {revision} after {self.acknowledged[-1]}')
             self.acknowledged.append(Write(key, value, revision, self.last, cluster))
             yield time.sleep(0.1)
 
-    def watch(self, etcd, cluster):
-        """Continues after the last event; at the present after a compaction, or where the manual asks for a restart."""
-        if self.life.reuses_revisions and cluster != self.watched_cluster:
-            self.check_skips([write for write in self.expected() if write.cluster != cluster])
-            self.position, self.watched = 0, []
-        self.watched_cluster = cluster
+    def watch(self, etcd, _):
+        """Continues after the last event, or at the present after a compaction."""
         self.position = self.position or etcd.revision()
         request = encode(*below('w/'), (3, self.position + 1))
         for answer in etcd.answers('Watch/Watch', (1, request), stays_open=True):
@@ -122,11 +118,8 @@ class Clients:
         last = self.acknowledged[-1].revision
         if not within(60, lambda: self.position >= last):
             self.life.complain('watch', f'the watch stays at revision {self.position}, before {last}')
-        self.check_skips(self.expected())
-
-    def check_skips(self, expected):
         watched = list(self.watched)
-        skipped = [w for w in missing(expected, self.seen) if any(w.revision in span for span in watched)]
+        skipped = [w for w in missing(self.expected(), self.seen) if any(w.revision in span for span in watched)]
         self.life.judged['events'] += len(watched)
         if skipped:
             self.life.complain('watch', f'the watch has skipped {len(skipped)} writes, such as {skipped[0]}')

@@ -64,6 +64,13 @@ def header_text(text):
     return (bytes([len(text)]) if len(text) < 127 else b'\x7f' + varint(len(text) - 127)) + text
 
 
+def call_headers(method, authority, token=None):
+    headers = {b':method': b'POST', b':scheme': b'http', b':path': b'/etcdserverpb.' + method.encode(),
+               b':authority': authority.encode(), b'content-type': b'application/grpc', b'te': b'trailers',
+               b'token': token}
+    return b''.join(b'\0' + header_text(name) + header_text(value) for name, value in headers.items() if value)
+
+
 def below(prefix):
     return (1, prefix.encode()), (2, prefix.encode() + b'\xff')
 
@@ -111,23 +118,25 @@ class Etcd:
             data += part
         return data
 
+    def next_frame(self):
+        """Also confirms settings and pings."""
+        head = self.read(9)
+        kind, flags, stream = struct.unpack('>BBI', head[3:])
+        body = self.read(int.from_bytes(head[:3], 'big'))
+        if kind in (4, 6) and not flags & 1:
+            self.socket.sendall(frame(kind, 1, 0, body if kind == 6 else b''))
+        return kind, flags, stream, body
+
     def answers(self, method, *fields, stays_open=False):
         """Sends one request, which must fit into one frame, and yields the answers."""
         self.stream += 2
-        headers = {b':method': b'POST', b':scheme': b'http', b':path': b'/etcdserverpb.' + method.encode(),
-                   b':authority': self.authority.encode(), b'content-type': b'application/grpc', b'te': b'trailers',
-                   b'token': self.token}
-        block = b''.join(b'\0' + header_text(name) + header_text(value) for name, value in headers.items() if value)
+        block = call_headers(method, self.authority, self.token)
         request, data = encode(*fields), b''
         message = struct.pack('>BI', 0, len(request)) + request
         self.socket.sendall(frame(1, 4, self.stream, block) + frame(0, not stays_open, self.stream, message))
         while True:
-            head = self.read(9)
-            kind, flags, stream = struct.unpack('>BBI', head[3:])
-            body = self.read(int.from_bytes(head[:3], 'big'))
-            if kind in (4, 6) and not flags & 1:
-                self.socket.sendall(frame(kind, 1, 0, body if kind == 6 else b''))
-            elif stream == self.stream and kind == 3:
+            kind, flags, stream, body = self.next_frame()
+            if stream == self.stream and kind == 3:
                 raise Refused('reset')
             elif stream == self.stream and kind in (0, 1):
                 data += body if kind == 0 else b''

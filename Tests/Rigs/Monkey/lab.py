@@ -24,7 +24,7 @@ class SetUpFailed(Exception):
 
 
 class Lab:
-    def __init__(self, out, log):
+    def __init__(self, out, log, in_memory=True):
         self.out, self.log = out, log
         self.root = f'{out}/memory'
         self.data = f'{self.root}/controller0'
@@ -33,7 +33,9 @@ class Lab:
         self.environment = {'PATH': os.environ['PATH'], 'HOME': self.root, 'NO_COLOR': '1',
                             'LODESTONE_KUBECONFIG': f'{self.data}/kubeconfig'}
         shell('ip', 'link', 'set', 'lo', 'up')
-        mount_memory(self.root)
+        os.makedirs(self.root, exist_ok=True)
+        if in_memory:
+            mount_memory(self.root)
 
     def start(self, place):
         if place in ('local', 'imported'):

@@ -40,7 +40,7 @@ class Life:
         self.troubles, self.timers, self.calm_since = set(), [], 0
         # What the life has done, as far as it changes what is right.
         self.had_users = 'users' in plan.features
-        self.reuses_revisions = self.may_hold = False
+        self.may_hold = False
         self.objects_lost_at = 0
         self.log_released_until = 0  # A short retention of the log may have taken the earlier times.
         self.tolerated = set()

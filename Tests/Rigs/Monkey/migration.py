@@ -1,16 +1,20 @@
 """A migration or a standby, as its owner leads it, beside two clients that contend for a lock."""
 import contextlib
 import itertools
+import json
 import random
+import re
 import threading
 import time
 
 from etcd import Etcd, encode, first
-from records import dig
+from records import condition, dig
 from system import within
 
 LEASE_SECONDS = 30
 LAG_SECONDS = 45
+# The printed command that accepts risks, and their names.
+ACCEPTANCE = r'lodestone (migrate \w+ [\w-]+ --accept ([\w,]+)[^`"\\]*)'
 
 
 class Contender:
@@ -37,14 +41,15 @@ class Contender:
 class Contest:
     """One client takes the lock before the move and renews it. The other takes it as soon as it is free."""
 
-    def __init__(self, life, chance):
-        self.life, self.key = life, f'lock/{life.step}/'
-        delays = chance.choice([(LAG_SECONDS, 0), (LAG_SECONDS, 0), (0, LAG_SECONDS)])
-        self.holder, self.rival = (Contender(life, chance.choice([(), ('--members',)]), delay) for delay in delays)
+    def __init__(self, move, holder, rival, seconds=LEASE_SECONDS, name='lock'):
+        """Holder and rival are the options and the delay of a contender."""
+        life = self.life = move.life
+        self.move, self.key, self.seconds = move, f'{name}/{life.step}/', seconds
+        self.holder, self.rival = Contender(life, *holder), Contender(life, *rival)
         self.lease, self.is_over, self.home = 0, False, life.current
         self.confirmed = self.controlled = time.time()
         with contextlib.suppress(OSError), life.connect() as etcd:
-            lease = etcd.grant(LEASE_SECONDS)
+            lease = etcd.grant(seconds)
             etcd.put(self.key, 'holder', lease)
             self.lease = lease
             for work in ((self.holder, self.hold), (self.rival, self.grab)):
@@ -57,10 +62,10 @@ class Contest:
                     work(etcd)
             except OSError:
                 contender.access = None
-            if time.time() - self.confirmed > LEASE_SECONDS * 2 / 3:
+            if time.time() - self.confirmed > self.seconds * 2 / 3:
                 self.end('the holder has given up, because its renewals fail')
-            elif time.time() - self.controlled > LEASE_SECONDS * 2 / 3:
-                self.end('no controller has run for most of the time to live')
+            elif time.time() - self.controlled > self.seconds * 2 / 3 and 'LeasesWithoutGateway' in self.move.accepted:
+                self.end('no controller has run for most of the time to live, and the spec accepts that risk')
             elif self.life.lab.get('em'):
                 self.controlled = time.time()
             time.sleep(2)
@@ -77,7 +82,7 @@ class Contest:
         key = self.key.encode()
         is_absent, put = encode((2, 1), (3, key), (5, 0)), encode((2, encode((1, key), (2, b'rival'))))
         if first(etcd.call('KV/Txn', (1, is_absent), (2, put)), 2) and not self.is_over:
-            if (age := time.time() - self.confirmed) < LEASE_SECONDS:
+            if (age := time.time() - self.confirmed) < self.seconds:
                 self.life.complain('lock', f'a second client has got the lock at {self.rival.cluster}, {age:.0f} s '
                                            f'after {self.holder.cluster} confirmed it to the first')
 
@@ -91,7 +96,7 @@ class Contest:
 
 
 def is_switching(status):
-    return 'gateways' in status and not status['gateways'].get('switched')
+    return 'raiseTo' in status or 'gateways' in status and not status['gateways'].get('switched')
 
 
 class Migration:
@@ -102,9 +107,12 @@ class Migration:
         self.goal = self.safe = None
         self.may_lose = False
         self.moving = threading.Lock()
-        self.contest = Contest(life, random.Random(f'{life.plan.seed} {life.step}'))
+        self.accepted = set()  # The risks that Lodestone has printed, and the owner has accepted.
+        own = random.Random(f'{life.plan.seed} {life.step}')
+        delays = own.choice([(LAG_SECONDS, 0), (LAG_SECONDS, 0), (0, LAG_SECONDS)])
+        self.contest = Contest(self, *((own.choice([(), ('--members',)]), delay) for delay in delays))
         self.spec = {'sourceRef': {'name': self.source}, 'destinationRef': {'name': self.destination},
-                     'wayBack': not is_standby and chance.random() < 0.7,
+                     'wayBack': not is_standby and chance.random() < 0.3,
                      'destination': {'size': chance.choice([1, 1, 3])},
                      'cutover': {'mode': 'Never' if is_standby else 'Manual'}}
         # Otherwise the destination gets TLS, and a gateway without it holds the cut-over until the owner acts.
@@ -129,8 +137,20 @@ class Migration:
         return dig(self.lab.get('em', self.name), 'status', {})
 
     def ask(self, verb, goal, *options):
-        if self.lab.run('migrate', verb, self.name, '--wait=false', *options):
+        code, said = self.lab.command('migrate', verb, self.name, '--wait=false', *options)
+        if not code or self.accept(said):
             self.goal = goal
+
+    def accept(self, text):
+        """Runs the printed command that accepts risks. The owner never gives up writes that a rollback can keep."""
+        found = re.search(ACCEPTANCE, text)
+        if not found or 'LostWrites' in (risks := found[2].split(',')):
+            return False
+        if unfounded := set(risks) - {'LeasesWithoutGateway', *['SourceWritable'] * ('freeze' in self.spec['cutover'])}:
+            self.life.complain('risk', f'{self.name} asks to accept {sorted(unfounded)}')
+        self.accepted.update(risks)
+        self.life.judged['risks'] += 1
+        return self.lab.run(*found[1].split(), '--wait=false')
 
     def advance(self, chance):
         """Cuts over or cancels; later, rolls back or finishes."""
@@ -139,8 +159,8 @@ class Migration:
         is_moved = phase == self.goal == 'Completed' and not is_switching(status)
         if phase in ('Cancelled', 'RolledBack', 'Failed') or is_moved and chance.random() < 0.3:
             self.end()
-        elif is_moved and self.spec['wayBack']:
-            self.ask('rollback', 'RolledBack')
+        elif is_moved and not self.is_standby:
+            self.ask('rollback', 'RolledBack', '--yes')
         elif self.goal:
             return
         elif chance.random() < 0.15:
@@ -153,8 +173,12 @@ class Migration:
             self.ask('failover', 'Completed', '--lose-writes' if self.may_lose else '--yes')
 
     def follow(self):
-        """Moves the client to the cluster that serves, or waits for the thread that is doing so."""
+        """Accepts risks, and moves the client to the cluster that serves; or waits for the thread that does so."""
         with self.moving:
+            record = self.lab.get('em', self.name)
+            if (ready := condition(record, 'Ready')).get('reason') == 'RisksNotAccepted':
+                if ready.get('observedGeneration') == record['metadata']['generation']:
+                    self.accept(ready['message']) or self.accept(json.dumps(record['status']))
             self.move_client()
 
     def move_client(self):
@@ -163,18 +187,20 @@ class Migration:
         if target and target != life.current and not is_switching(status):
             life.log(f'  the client moves to {target}')
             is_lossy = self.safe is not None and 'frozenRevision' not in status
-            if is_lossy:  # Only what the standby has confirmed must survive.
-                life.reuses_revisions |= not self.lab.all('eg')
-                if not self.may_lose:
-                    self.contest.end('the source was lost')
+            if is_lossy and not self.may_lose:
+                self.contest.end('the source was lost')
             life.current, life.history = target, []
-            if is_lossy:
+            if is_lossy:  # Only what the standby has confirmed must survive.
                 time.sleep(4)  # The last write to the source ends.
                 life.clients.forfeit(self.safe, self.source)
 
     def end_contest(self):
         within(LAG_SECONDS + 20, self.contest.has_settled)
         self.contest.end('the migration ends')
+
+    def delete(self):
+        if not self.lab.insist('delete', 'em', self.name, '--ignore-not-found', '--timeout', '60s'):
+            self.life.complain('stuck', f'{self.name} cannot be deleted')
 
     def end(self):
         within(60, lambda: not is_switching(self.status()))
@@ -183,9 +209,9 @@ class Migration:
         life = self.life
         unused = self.source if life.current == self.destination else self.destination
         within(20, lambda: life.clients.acknowledged[-1].cluster == life.current)
-        if not (self.lab.insist('delete', 'em', self.name, '--ignore-not-found', '--timeout', '60s')
-                and self.lab.insist('delete', 'ec', unused, '--unprotect', '--ignore-not-found', '--wait=false')):
-            life.complain('stuck', f'{self.name} or {unused} cannot be deleted')
+        self.delete()
+        if not self.lab.insist('delete', 'ec', unused, '--unprotect', '--ignore-not-found', '--wait=false'):
+            life.complain('stuck', f'{unused} cannot be deleted')
         life.migration = None
 
 

@@ -15,7 +15,8 @@ EVERYWHERE = {'field': 12, 'backup': 3, 'restore_time': 3, 'restore_keys': 3, 'o
               'apply_again': 6}
 LOCAL = {'scale': 8, 'upgrade': 6, 'setting': 5, 'bad_setting': 2, 'switch_users': 4, 'revert': 5, 'migrate': 9,
          'hibernate': 3, 'delete': 3, 'wipe': 6, 'lose_majority': 4, 'kill_gateway': 2,
-         'disable_users': 1.5, 'grant_role': 0.5, 'lift_freeze': 1, 'write_after_rollback': 1}
+         'disable_users': 1.5, 'grant_role': 0.5, 'lift_freeze': 1, 'write_after_rollback': 1,
+         'forget_clients': 1.5, 'stop_controller': 1.5, 'undo_move': 1.5}
 MACHINES = {**LOCAL, 'lose_machine': 8, 'drain': 4}
 CAUSES = {'fill_disk': 2, 'take_port': 2, 'leave_force_flag': 2, 'stale_peer_url': 2, 'remove_member': 2,
           'forget_learner': 2, 'stop_service': 2, 'expire_certificate': 2}
@@ -28,8 +29,8 @@ Step = collections.namedtuple('Step', 'number name pause seed')
 
 
 class Plan:
-    def __init__(self, seed, count, versions, weights):
-        """A weight replaces that of a place or a step, or the probability of a feature."""
+    def __init__(self, seed, count, versions, weights, script=()):
+        """A weight replaces that of a place or a step, or the probability of a feature. A script names first steps."""
         chance = random.Random(seed)
 
         def draw(table):
@@ -47,6 +48,7 @@ class Plan:
         # Each step has its own seed, so it draws the same when other steps are left out.
         self.steps = [Step(number, draw({**EVERYWHERE, **STEPS[self.place]}),
                            chance.choice([0, 0.3, 1, 2, 3, 5, 8, 12, 20]), chance.random()) for number in range(count)]
+        self.steps[:len(script)] = [step._replace(name=name, pause=0) for step, name in zip(self.steps, script)]
         is_short = random.Random(f'defaults {seed}').random() < weights.get('defaults', MANIFESTS['defaults'])
         if is_short and self.place != 'imported':
             self.features = self.features & {'gateway', 'standby', 'large'} | {'defaults', 'tls', 'log'}

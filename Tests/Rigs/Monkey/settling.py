@@ -69,7 +69,8 @@ def difference(life):
 
 def follow_remedy(life, text):
     """Does what a message asks for, as a person would, but each thing at most twice; returns whether it did."""
-    commands = [command for _, command in COMMAND.findall(text)]
+    # The owner of a migration decides about its risks.
+    commands = [] if '--accept' in text else [command for _, command in COMMAND.findall(text)]
     needs_gateway = 'set spec.cutover.freeze to Gateway' in text
     needs_tls = f'turn TLS on at {life.current} first' in text and not life.has('tls')
     note = f'a person had to act: {text[:420]}'

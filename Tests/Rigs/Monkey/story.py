@@ -19,6 +19,7 @@ from age.start import grow_old
 from etcd import PASSWORD
 from lab import SetUpFailed
 from nodes import causes, nights, splits
+from retired import steps as retirements
 from specs import fields
 from specs.protection import OFF
 from status import hands
@@ -27,7 +28,7 @@ from system import within
 
 STEPS = {name.removeprefix('step_'): step
          for module in (clients, divergence, faults, fields, imported, merging, migration, operations, restores,
-                        storages, nights, causes, splits, hands)
+                        storages, nights, causes, splits, hands, retirements)
          for name, step in vars(module).items() if name.startswith('step_')}
 
 

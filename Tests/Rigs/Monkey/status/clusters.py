@@ -77,6 +77,23 @@ def progressing(claim: dict, record: dict, scene: Scene) -> Iterator[Wrong]:
             yield Wrong(f'UpToDate, but {difference}', PASS)
 
 
+def retired(record: dict, scene: Scene) -> Iterator[Wrong]:
+    """A retired cluster is not inspected, so its record claims only this."""
+    truth, shown = scene.truths[name_of(record)], dig(record, 'status.retirement', {})
+    if condition(record, 'Ready').get('status') == 'True':
+        yield Wrong('Ready is True', RECORD)
+    if condition(record, 'Available').get('status') == 'True' and truth.is_down:
+        yield Wrong('Available is True, but no member serves', PROBE)
+    if scene.reported('clusters', name_of(record)).get('state') == 'OK':
+        yield Wrong('the report says OK', RECORD)
+    if name_of(record) == scene.life.current:
+        yield Wrong('the clients were sent there', PASS)
+    if shown.get('state') == 'Stopped' and truth.serving:
+        yield Wrong(f'Stopped, but {sorted(truth.serving)} serve', PASS)
+    if shown.get('freezeTag') and truth.has_alarm('CORRUPT') is False:
+        yield Wrong('it answers without its freeze', PASS)
+
+
 def paused(claim: dict, record: dict, _: Scene) -> Iterator[Wrong]:
     if (claim.get('status') == 'True') != dig(record, 'spec.paused', False):
         yield Wrong(f'{claim.get("status", "missing")}, but spec.paused is {dig(record, "spec.paused")}', PASS)

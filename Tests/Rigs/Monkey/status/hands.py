@@ -6,7 +6,6 @@ from typing import Any
 
 from etcd import Etcd, decode, encode, first
 from life import Life
-from migration import Migration, is_switching
 from operations import step_switch_users
 from records import condition
 from settling import difference
@@ -95,64 +94,3 @@ def step_disable_users(life: Life, chance: random.Random) -> None:
 
 def step_grant_role(life: Life, chance: random.Random) -> None:
     change_users(life, chance, lambda etcd: etcd.call('Auth/UserGrantRole', (1, b'app'), (2, b'root')))
-
-
-def has_reached(move: Migration, phase: str) -> bool:
-    def is_there() -> bool:
-        status = move.status()
-        return status.get('phase') == phase and not is_switching(status)
-    if found := within(150, is_there):
-        move.follow()
-    return found
-
-
-def cut_over(life: Life, chance: random.Random) -> Migration | None:
-    """A migration without a way back that has completed. No lock is safe from what follows, so none is contested."""
-    move = Migration(life, chance, is_standby=False)
-    move.contest.end('a person changes etcd by hand')
-    move.spec.update(wayBack=False, destination={'size': 1})
-    move.apply()
-    if life.migration:
-        move.ask('approve', 'Completed')
-    return move if move.goal and has_reached(move, 'Completed') else None
-
-
-def step_lift_freeze(life: Life, chance: random.Random) -> None:
-    """After a cut-over, a person disarms the alarm of the source, and sometimes writes there."""
-    count = chance.choice([0, 5])
-    if not is_calm(life) or not (move := cut_over(life, chance)):
-        return
-    # A client that is still at the source would lose its writes.
-    if within(60, lambda: life.clients.acknowledged[-1].cluster == move.destination):
-        if by_hand(life, move.source, lambda etcd: (disarm(etcd), write_keys(etcd, f'hand/{life.step}/', count))):
-            life.judged['changes by hand'] += 1
-            life.status.await_verdict()
-    move.end()
-
-
-def step_write_after_rollback(life: Life, chance: random.Random) -> None:
-    """A rollback leaves keys at the destination; then a person writes more there, after lifting its freeze.
-
-    The clients pause meanwhile, because the rollback would lose their writes.
-    """
-    count, prefix = chance.choice([1, 40, 300]), f'hand/{life.step}/'
-    if not is_calm(life):
-        return
-    life.clients.pause()
-    move = cut_over(life, chance)
-    if move and by_hand(life, move.destination, lambda etcd: write_keys(etcd, f'{prefix}before/', count)):
-        move.ask('rollback', 'RolledBack', '--yes')
-    if not move or move.goal != 'RolledBack':
-        return life.clients.resume()
-    if not has_reached(move, 'RolledBack'):
-        return life.complain('stuck', f'the rollback does not end: {move.status().get("message")}')
-    life.clients.resume()
-    life.status.left_behind[move.name] = count
-    life.status.await_verdict()
-    if not life.complaints:
-        del life.status.left_behind[move.name]
-        if by_hand(life, move.destination, lambda etcd: (disarm(etcd), write_keys(etcd, f'{prefix}after/', 7))):
-            life.judged['changes by hand'] += 1
-            life.status.left_behind[move.name] = count + 7
-            life.status.await_verdict()
-    move.end()

@@ -65,7 +65,9 @@ def destination_frozen(claim: dict, record: dict, scene: Scene) -> Iterator[Wron
         yield Wrong(f'{claim["status"]} {claim["reason"]}, but etcd has {"an" if is_frozen else "no"} alarm', FREEZE)
     if dig(record, 'status.phase') != 'RolledBack':
         return
-    has_warning = any(dig(found, 'finding.severity', 'Info') != 'Info' for found in scene.report.get('migrations', []))
+    findings = [found.get('finding', {}) for found in scene.report.get('migrations', [])]
+    findings += scene.reported('clusters', destination.name).get('findings', [])
+    has_warning = any(finding.get('severity', 'Info') != 'Info' for finding in findings)
     # Where gateways stop the writes, a way back has returned the clients and all their keys.
     is_fenced = dig(record, 'spec.cutover.freeze') == 'Gateway' and dig(record, 'status.wayBack.state') == 'Returned'
     if source and not (has_warning or is_frozen or is_fenced or source.has_alarm('CORRUPT')):
@@ -97,9 +99,13 @@ def synced(claim: dict, record: dict, scene: Scene) -> Iterator[Wrong]:
 
 def way_back(claim: dict, record: dict, scene: Scene) -> Iterator[Wrong]:
     source, destination = end(record, scene, 'source'), end(record, scene, 'destination')
-    if claim.get('status') == 'True' and source and (span := destination and destination.span('revision', AGE)):
-        if (revision := source.witness.figures['revision']) < span[0]:
-            yield Wrong('True, but the source is far behind', FREEZE, f'{revision}, not in {span}')
+    if claim.get('status') != 'True' or not (span := destination and destination.span('revision', AGE)):
+        return
+    if claim.get('reason') == 'Recording':
+        if not span[0] <= (recorded := dig(record, 'status.wayBack.recorded', 0)) <= span[1]:
+            yield Wrong('True, but no recent revision is recorded', FREEZE, f'{recorded}, not in {span}')
+    elif source and (revision := source.witness.figures['revision']) < span[0]:
+        yield Wrong('True, but the source is far behind', FREEZE, f'{revision}, not in {span}')
 
 
 def cut_over(claim: dict, record: dict, _: Scene) -> Iterator[Wrong]:
@@ -120,7 +126,8 @@ def figures(record: dict, scene: Scene) -> Iterator[Wrong]:
     if not source or 'applied' not in status:
         return
     revision = source.witness.figures['revision']
-    if status['phase'] == 'Completed' and 'wayBack' not in status and revision > status.get('frozenRevision', revision):
+    is_left = status['phase'] == 'Completed' and dig(status, 'wayBack.state', 'Recording') == 'Recording'
+    if is_left and revision > status.get('frozenRevision', revision):
         for where in (where for where in lags if lags[where] == 0):
             yield Wrong(f'{where} has the lag 0, but the source has changed since its freeze', FREEZE)
     if status['phase'] in ('Replaying', 'Ready') and lags and (span := source.span('revision', AGE)):

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from life import Life
 from records import condition, dig, seconds_of
-from status import figures, moves
+from status import clusters, figures, moves
 from status.doubts import RECORD, Doubts, Wrong
 from status.scene import Scene, is_deleted, name_of
 from status.table import CONDITIONS
@@ -66,6 +66,9 @@ class StatusOracle:
             if (kind, claim['type']) not in CONDITIONS:
                 yield claim['type'], Wrong('status/table.py has no entry for this condition', RECORD)
         if 'status' not in record or kind == 'EtcdCluster' and name_of(record) not in scene.truths:
+            return
+        if dig(record, 'status.phase') == 'Retired':
+            yield from (('retirement', wrong) for wrong in clusters.retired(record, scene))
             return
         for (owner, name), judge in CONDITIONS.items():
             if owner == kind and callable(judge) and is_deleted(record) == (name == 'Removed'):
