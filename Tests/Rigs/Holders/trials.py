@@ -1,33 +1,22 @@
 """One trial of `run`, in namespaces of its own: trials.py NAME DIRECTORY-FOR-LOGS."""
 import contextlib
 import itertools
-import json
 import os
-import pathlib
-import shutil
 import signal
 import sys
-import threading
 import time
-
-import psycopg2
 
 from etcd import PASSWORD, Etcd, first
 from lab import Lab
 from operations import USERS
-from patroni_node import Node
+from pair import Pair
 from records import condition, dig
 from specs.protection import OFF
 from stages import eventually
-from system import etcd_versions, mount_memory
+from system import etcd_versions
+from trial import background, log, run
 
-
-def log(text):
-    print(time.strftime('%H:%M:%S'), text)
-
-
-def background(work, *arguments):
-    threading.Thread(target=work, args=arguments, daemon=True).start()
+LOGIN = {'username': 'app', 'password': PASSWORD}
 
 
 def create(size, has_gateway, cost=4):
@@ -46,8 +35,9 @@ def migrate(*words):
     return lab.require('migrate', *words, limit=400)
 
 
-def begin_move(*words):
-    return migrate(*words, '--without', 'backup')
+def begin_move(*words, risks=()):
+    """A source with users cannot be frozen."""
+    return migrate(*words, '--without', 'backup', '--accept', ','.join(['SourceWritable', *risks]))
 
 
 def status(name, path):
@@ -58,69 +48,15 @@ def connect(access, user='app', timeout=8):
     return Etcd(access[0][0], access[1], user, timeout)
 
 
-class Pair:
-    """Two nodes of Patroni; each PostgreSQL is asked for its role five times a second."""
-
-    def __init__(self, access):
-        self.home, self.seen = pathlib.Path('/run/patroni'), []
-        mount_memory('/run')
-        shutil.copytree('.build-companions/patroni-4.1.6/patroni', self.home / 'patroni')
-        shutil.copytree(access[1], self.home / 'tls')
-        for path in (self.home, self.home / 'tls', *self.home.glob('tls/*')):
-            shutil.chown(path, 'postgres')
-        timing = {'ttl': 30, 'loop_wait': 5, 'retry_timeout': 10}
-        self.nodes = [Node(self.home, self.settings(access), timing, 'first', '8001', '5001')]
-        eventually('the first node is the primary', self.nodes[0].is_primary)
-        self.nodes.append(Node(self.home, self.settings(access), timing, 'second', '8002', '5002'))
-        eventually('the second node is a replica', lambda: self.nodes[1].has_role('replica'))
-        background(self.watch)
-
-    def settings(self, access):
-        return {'hosts': [url.split('//')[1] for url in access[0]], 'protocol': 'https', 'use_proxies': True,
-                'username': 'app', 'password': PASSWORD, 'cacert': f'{self.home}/tls/ca.crt',
-                'cert': f'{self.home}/tls/tls.crt', 'key': f'{self.home}/tls/tls.key'}
-
-    def watch(self):
-        cursors = {}
-        while True:
-            primaries = ()
-            for port in (5001, 5002):
-                try:
-                    if port not in cursors:
-                        cursors[port] = psycopg2.connect(host='127.0.0.1', port=port, user='postgres').cursor()
-                    cursors[port].execute('select not pg_is_in_recovery()')
-                    primaries += (port,) * cursors[port].fetchone()[0]
-                except psycopg2.Error:
-                    cursors.pop(port, None)
-            self.seen.append(primaries)
-            time.sleep(0.2)
-
-    def move(self, number, cluster):
-        """Gives a node new addresses; it starts again with a new lease, while its PostgreSQL keeps running."""
-        node = self.nodes[number]
-        file = node.log.with_suffix('.yml')
-        file.write_text(json.dumps(json.loads(file.read_text()) | {'etcd3': self.settings(lab.access(cluster))}))
-        node.restart()
-
-    def check(self, what, after):
-        time.sleep(after)
-        assert set(self.seen) == {(5001,)}, f'{what}: the primaries were {set(self.seen)}'
-        log(f'{what}: one primary in all {len(self.seen)} looks')
-
-    def fail_over(self):
-        self.nodes[0].kill()
-        began = time.time()
-        eventually('the replica takes over from a dead primary', self.nodes[1].is_primary)
-        log(f'the replica has taken over {time.time() - began:.0f} s after the death of the primary')
-
-
 def patroni_gateway():
-    pair = Pair(create(3, has_gateway=True))
+    pair = Pair(create(3, has_gateway=True), LOGIN)
     begin_move('a', 'b', '--automatic', '--way-back')
     pair.check('the cut-over', after=70)
-    assert 'with all writes' in migrate('rollback', 'a-to-b')
+    migrate('rollback', 'a-to-b')
+    assert status('a-to-b', 'wayBack.state') == 'Returned'
     pair.check('the way back', after=70)
     lab.require('delete', 'em', 'a-to-b')
+    assert dig(lab.get('ec', 'b'), 'status.retirement.successor') == 'a'
     lab.require('delete', 'ec', 'b', '--unprotect')
     begin_move('a', 'c', '--standby')
     assert 'equal to the source' in migrate('failover', 'a-to-c', '--yes')
@@ -129,11 +65,11 @@ def patroni_gateway():
 
 
 def patroni_direct():
-    pair = Pair(create(1, has_gateway=False))
+    pair = Pair(create(1, has_gateway=False), LOGIN)
     for source, destination, order in (('a', 'b', (1, 0)), ('b', 'c', (0, 1))):
-        begin_move(source, destination, '--automatic', '--freeze', 'None')
+        begin_move(source, destination, '--automatic', '--freeze', 'None', risks=['LeasesWithoutGateway'])
         for number, seconds in zip(order, (100, 20)):
-            pair.move(number, destination)
+            pair.move(number, lab.access(destination))
             pair.check(f'node {number} uses {destination}', after=seconds)
     pair.fail_over()
 
@@ -190,7 +126,7 @@ def faults():
     def locks():
         with connect(gateway) as etcd:
             return set(etcd.keys('lock/')[1])
-    begin_move('a', 'b', '--automatic', '--way-back')
+    begin_move('a', 'b', '--automatic', '--way-back', risks=['LeasesWithoutGateway'])
     abandoned.is_active = False
     eventually('only the abandoned lease ends', lambda: locks() == {'lock/held'})
     for name in ('a', 'b'):
@@ -246,13 +182,5 @@ def lost_source():
     check(excused=last)
 
 
-del os.environ['PYTHONPATH']  # Patroni imports another module named etcd.
-shutil.rmtree(sys.argv[2], ignore_errors=True)
 lab = Lab(sys.argv[2], log)
-try:
-    {trial.__name__: trial for trial in (patroni_gateway, patroni_direct, logins, faults, lost_source)}[sys.argv[1]]()
-finally:
-    pathlib.Path(lab.out, 'records.yaml').write_text(lab.command('get', 'em', '-o', 'yaml', quiet=True)[1])
-    for path in pathlib.Path('/run/patroni').glob('*.log'):
-        shutil.copy(path, lab.out)
-log(f'passed {sys.argv[1]}')
+run(lab, {each.__name__: each for each in (patroni_gateway, patroni_direct, logins, faults, lost_source)}[sys.argv[1]])
