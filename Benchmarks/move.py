@@ -1,0 +1,179 @@
+#!/usr/bin/python3
+"""Measures a move with the defaults, and prints tables in Markdown. It needs root, and makes its own namespaces.
+
+pause: the pause of a cut-over with each executable in turns, while a client writes at a member or at a gateway.
+recording: the controller's memory while a client writes to the destination, and then the time of the rollback.
+"""
+import argparse
+import contextlib
+import itertools
+import json
+import os
+import pathlib
+import re
+import statistics
+import struct
+import subprocess
+import sys
+import tempfile
+import threading
+import time
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../Tests/Rigs/Monkey"))
+from etcd import Etcd, call_headers, encode, frame  # noqa: E402
+from lab import Lab  # noqa: E402
+from records import dig  # noqa: E402
+from system import etcd_versions, within  # noqa: E402
+
+BATCH, KEYS, ROWS = 250, 1000, 10
+UNITS = {"ms": 1e-3, "us": 1e-6, "µs": 1e-6, "ns": 1e-9, "s": 1, "m": 60}
+
+
+def prepare(directory: str, size: int, has_gateway: bool) -> Lab:
+    """A source with TLS, backups and a change log, whatever the defaults of the executable are, and a ready copy."""
+    lab = Lab(directory, lambda _: None, in_memory=False)
+    lab.start("local")
+    backup = {"interval": "1h", "storage": {"type": "Directory"}, "log": {"interval": "5s"}}
+    spec = {"version": etcd_versions()[0], "size": size, "tls": {"automatic": True}, "backup": backup}
+    lab.apply("EtcdCluster", "a", spec)
+    lab.require("wait", "ec/a", "--timeout", "140s")
+    if has_gateway:
+        lab.require("expose", "a")
+    lab.require("migrate", "a", "b", "--size", "1")
+    return lab
+
+
+def connect(lab: Lab, name: str) -> Etcd:
+    urls, certificates = lab.access(name)
+    return Etcd(urls[0], certificates, timeout=60)
+
+
+def status(lab: Lab, path: str):
+    return dig(lab.get("em", "a-to-b"), f"status.{path}")
+
+
+def cut_over(lab: Lab) -> None:
+    lab.require("migrate", "approve", "a-to-b")
+
+
+def measure_pause(directory: str, has_gateway: bool) -> dict:
+    lab, times = prepare(directory, 3, has_gateway), []
+
+    def write() -> None:
+        with contextlib.suppress(OSError), connect(lab, "a") as etcd:
+            for number in itertools.count():
+                etcd.put(f"key/{number % KEYS}", str(number))
+                times.append(time.monotonic())
+                time.sleep(0.005)
+    writer = threading.Thread(target=write, daemon=True)
+    writer.start()
+    time.sleep(3)
+    began = time.monotonic()
+    cut_over(lab)
+    figures = {"from the approval until the destination serves": time.monotonic() - began}
+    parts = re.findall(r"([\d.]+)([a-zµ]+)", status(lab, "pause"))
+    figures["pause, by the record"] = sum(float(number) * UNITS[unit] for number, unit in parts)
+    if has_gateway:
+        time.sleep(2)
+        if not writer.is_alive():
+            raise SystemExit("a write at the gateway has failed")
+        figures["longest time between two writes"] = max(b - a for a, b in itertools.pairwise(times) if b > began)
+    return figures
+
+
+def write_batch(etcd: Etcd, start: int) -> None:
+    """Sends many calls before it reads their answers; each makes one revision."""
+    block, frames, answered = call_headers("KV/Put", etcd.authority), [], 0
+    for number in range(start, start + BATCH):
+        request = encode((1, b"key/%d" % (number % KEYS)), (2, b"%0100d" % number))
+        etcd.stream += 2
+        message = struct.pack(">BI", 0, len(request)) + request
+        frames += [frame(1, 4, etcd.stream, block), frame(0, 1, etcd.stream, message)]
+    etcd.socket.sendall(b"".join(frames))
+    while answered < BATCH:
+        kind, flags, _, _ = etcd.next_frame()
+        answered += kind == 3 or kind == 1 and flags & 1
+
+
+def memory(lab: Lab) -> str:
+    text = pathlib.Path(f"/proc/{lab.controllers[0].process.pid}/status").read_text()
+    sizes = (int(re.search(rf"{name}:\s+(\d+)", text)[1]) for name in ("RssAnon", "VmRSS", "VmHWM"))
+    return " | ".join(f"{size / 1024:.0f} MiB" for size in sizes)
+
+
+def measure_recording(directory: str, revisions: int) -> None:
+    lab = prepare(directory, 1, has_gateway=False)
+    cut_over(lab)
+    print("| revisions written | recorded | seconds | heap | resident | peak |\n|---|---|---|---|---|---|")
+    with connect(lab, "b") as etcd:
+        first, began, number = etcd.revision(), time.monotonic(), 0
+        for row in range(ROWS + 1):
+            while number < revisions * row // ROWS:
+                write_batch(etcd, number)
+                number += BATCH
+            last, expected = etcd.keys("key/")
+            if last - first != number:
+                raise SystemExit(f"{number} writes have made {last - first} revisions")
+            if row in (0, ROWS) and not within(300, lambda: (status(lab, "wayBack.recorded") or 0) >= last):
+                raise SystemExit(f"revision {last} is not recorded: {status(lab, 'wayBack')}")
+            recorded = status(lab, "wayBack.recorded")
+            print(f"| {last - first:,} | {f'{recorded - first:,}' if recorded else 'unknown'} | "
+                  f"{time.monotonic() - began:.0f} | {memory(lab)} |", flush=True)
+    began = time.monotonic()
+    lab.require("migrate", "rollback", "a-to-b", limit=3600)
+    print(f"| after the rollback | | {time.monotonic() - began:.0f} | {memory(lab)} |")
+    with connect(lab, "a") as etcd:
+        if etcd.keys("key/")[1] != expected:
+            raise SystemExit("the source lacks writes after the rollback")
+
+
+def isolated(options: argparse.Namespace, executable: str, inside: str, **streams) -> str:
+    """The kernel ends all processes of the namespace together with its first one."""
+    with tempfile.TemporaryDirectory(prefix="move-", dir="/var/tmp") as directory:
+        os.mkdir(f"{directory}/etcd")
+        said = subprocess.run([f"{options.etcd}/etcd", "--version"], capture_output=True, text=True, check=True).stdout
+        os.symlink(options.etcd, f"{directory}/etcd/{said.split()[2]}")
+        done = subprocess.run(
+            ["unshare", "--net", "--pid", "--kill-child", "--mount-proc", sys.executable, *sys.argv, "--inside", inside,
+             directory], env=os.environ | {"LODESTONE": executable, "ETCD_DIR": f"{directory}/etcd"}, **streams)
+    if done.returncode:
+        sys.exit(f"{executable} has failed")
+    return done.stdout
+
+
+def compare_pauses(options: argparse.Namespace) -> None:
+    results = {}
+    for turn, route in itertools.product(range(options.rounds), ("member", "gateway")):
+        for column, executable in list(enumerate(options.executables))[::-1 if turn % 2 else 1]:
+            for name, seconds in json.loads(isolated(options, executable, route, stdout=subprocess.PIPE)).items():
+                row = results.setdefault(f"client at a {route}: {name}", [[] for _ in options.executables])
+                row[column].append(seconds * 1000)
+    print(f"| median (range) in ms | {' | '.join(options.executables)} |\n|---|{'---|' * len(options.executables)}")
+    for name, row in results.items():
+        cells = (f"{statistics.median(cell):.0f} ({min(cell):.0f} to {max(cell):.0f})" for cell in row)
+        print(f"| {name} | {' | '.join(cells)} |")
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("benchmark", choices=["pause", "recording"])
+    parser.add_argument("executables", nargs="+", type=os.path.abspath)
+    parser.add_argument("--etcd", default="/usr/bin", type=os.path.abspath, help="the directory of an etcd")
+    parser.add_argument("--rounds", default=5, type=int, help="cut-overs for each executable and route")
+    parser.add_argument("--revisions", default=1_000_000, type=int, help="revisions to record")
+    parser.add_argument("--inside", nargs=2, help=argparse.SUPPRESS)
+    options = parser.parse_args()
+    if options.inside and options.benchmark == "pause":
+        print(json.dumps(measure_pause(options.inside[1], has_gateway=options.inside[0] == "gateway")))
+    elif options.inside:
+        measure_recording(options.inside[1], options.revisions)
+    elif options.benchmark == "pause":
+        compare_pauses(options)
+    else:
+        for executable in options.executables:
+            isolated(options, executable, "member")
+
+
+if __name__ == "__main__":
+    main()
