@@ -52,9 +52,9 @@ class RoundTrip:
     def reach(self, phase, cluster):
         """Accepts the one risk that clients without a gateway have, and gives them the new addresses."""
         began, followed = time.time(), set()
-        while not self.lab.run('wait', f'em/{NAME}', '--timeout', '4s', quiet=True):
-            assert time.time() < began + 400, self.lab.command('describe', 'em', NAME, quiet=True)[1]
-            for command, risks in set(self.printed(ACCEPTANCE, 'describe', 'em', NAME)) - followed:
+        while (waited := self.lab.command('wait', f'em/{NAME}', '--timeout', '4s', quiet=True))[0]:
+            assert time.time() < began + 400 and 'RollbackRefused' not in waited[1], waited[1]
+            for command, risks in set(re.findall(f'RisksNotAccepted.*{ACCEPTANCE}', waited[1])) - followed:
                 assert risks == 'LeasesWithoutGateway' and not self.has_gateway, f'Lodestone asks to accept {risks}'
                 self.lab.require(*command.split(), limit=400)
                 followed.add((command, risks))

@@ -1,7 +1,6 @@
 """A migration or a standby, as its owner leads it, beside two clients that contend for a lock."""
 import contextlib
 import itertools
-import json
 import random
 import re
 import threading
@@ -14,7 +13,7 @@ from system import within
 LEASE_SECONDS = 30
 LAG_SECONDS = 45
 # The printed command that accepts risks, and their names.
-ACCEPTANCE = r'lodestone (migrate \w+ [\w-]+ --accept ([\w,]+)[^`"\\]*)'
+ACCEPTANCE = r'`lodestone (migrate \w+ [\w-]+ --accept ([\w,]+)[^`]*)`'
 
 
 class Contender:
@@ -48,8 +47,11 @@ class Contest:
         self.holder, self.rival = Contender(life, *holder), Contender(life, *rival)
         self.lease, self.is_over, self.home = 0, False, life.current
         self.confirmed = self.controlled = time.time()
+
+    def begin(self):
+        life = self.life
         with contextlib.suppress(OSError), life.connect() as etcd:
-            lease = etcd.grant(seconds)
+            lease = etcd.grant(self.seconds)
             etcd.put(self.key, 'holder', lease)
             self.lease = lease
             for work in ((self.holder, self.hold), (self.rival, self.grab)):
@@ -100,7 +102,7 @@ def is_switching(status):
 
 
 class Migration:
-    def __init__(self, life, chance, is_standby):
+    def __init__(self, life, chance, is_standby, is_contested=True):
         self.life, self.lab, self.is_standby = life, life.lab, is_standby
         self.source, self.destination = life.current, f'b{life.step}'
         self.name = f'{self.source}-to-{self.destination}'
@@ -111,6 +113,8 @@ class Migration:
         own = random.Random(f'{life.plan.seed} {life.step}')
         delays = own.choice([(LAG_SECONDS, 0), (LAG_SECONDS, 0), (0, LAG_SECONDS)])
         self.contest = Contest(self, *((own.choice([(), ('--members',)]), delay) for delay in delays))
+        if is_contested:
+            self.contest.begin()
         self.spec = {'sourceRef': {'name': self.source}, 'destinationRef': {'name': self.destination},
                      'wayBack': not is_standby and chance.random() < 0.3,
                      'destination': {'size': chance.choice([1, 1, 3])},
@@ -141,6 +145,10 @@ class Migration:
         if not code or self.accept(said):
             self.goal = goal
 
+    def roll_back(self):
+        if self.lab.change('em', self.name, lambda record: {**record['spec'], 'goal': 'RolledBack'}):
+            self.goal = 'RolledBack'
+
     def accept(self, text):
         """Runs the printed command that accepts risks. The owner never gives up writes that a rollback can keep."""
         found = re.search(ACCEPTANCE, text)
@@ -160,7 +168,7 @@ class Migration:
         if phase in ('Cancelled', 'RolledBack', 'Failed') or is_moved and chance.random() < 0.3:
             self.end()
         elif is_moved and not self.is_standby:
-            self.ask('rollback', 'RolledBack', '--yes')
+            self.roll_back()
         elif self.goal:
             return
         elif chance.random() < 0.15:
@@ -178,7 +186,7 @@ class Migration:
             record = self.lab.get('em', self.name)
             if (ready := condition(record, 'Ready')).get('reason') == 'RisksNotAccepted':
                 if ready.get('observedGeneration') == record['metadata']['generation']:
-                    self.accept(ready['message']) or self.accept(json.dumps(record['status']))
+                    self.accept(ready['message'])
             self.move_client()
 
     def move_client(self):

@@ -30,8 +30,7 @@ def reach(move: Migration, phase: str) -> bool:
 
 def prepare(life: Life, chance: random.Random) -> Migration:
     """A migration with the defaults. Each step brings its own clients, so the usual contest does not take place."""
-    move = Migration(life, chance, is_standby=False)
-    move.contest.end('the step has its own clients')
+    move = Migration(life, chance, is_standby=False, is_contested=False)
     move.spec.update(destination={'size': 1})
     del move.spec['wayBack']
     return move
@@ -48,8 +47,7 @@ def cut_over(move: Migration) -> bool:
     return life.clients.paused or within(60, lambda: life.clients.acknowledged[-1].cluster == move.destination)
 
 
-def roll_back(move: Migration, *options: str) -> bool:
-    move.ask('rollback', 'RolledBack', '--yes', *options)
+def await_rollback(move: Migration) -> bool:
     if not (is_back := move.goal == 'RolledBack' and reach(move, 'RolledBack')):
         move.life.complain('stuck', f'the rollback does not end: {move.status().get("message")}')
     return is_back
@@ -133,6 +131,7 @@ def step_stop_controller(life: Life, chance: random.Random) -> None:
         return
     move = prepare(life, chance)
     contest = move.contest = Contest(move, (holder_options, math.inf), ((), 0), LEASE_SECONDS, 'forgotten')
+    contest.begin()
     if is_moved := cut_over(move):
         within(20, lambda: contest.rival.cluster == life.current and contest.rival.access)
         if 'LeasesWithoutGateway' in move.accepted:
@@ -168,7 +167,8 @@ def step_undo_move(life: Life, chance: random.Random) -> None:
     time.sleep(5)
     if not is_early:
         within(STOP_LIMIT, lambda: not life.lab.members(move.source))
-    if roll_back(move):
+    move.roll_back()
+    if await_rollback(move):
         life.judged['rollbacks'] += 1
         check_writes(life)
         check_retired(life, move.destination, move.source)
@@ -188,7 +188,8 @@ def step_write_after_rollback(life: Life, chance: random.Random) -> None:
                 lambda etcd: (write_keys(etcd, f'hand/{life.step}/', count), seen.append(etcd.revision()))):
             return
         renewer = Renewer(life, move.destination)
-        if not roll_back(move, '--lose-writes'):
+        move.ask('rollback', 'RolledBack', '--lose-writes')
+        if not await_rollback(move):
             return renewer.stop()
         if (revision := life.read('none')[0]) <= seen[-1]:
             life.complain('order', f'{move.source} serves at revision {revision}, but clients have seen {seen[-1]}')
