@@ -7,7 +7,7 @@ from status.scene import Scene, is_present, name_of
 from status.truth import Truth
 
 ABANDONED = ('Cancelled', 'Failed', 'RolledBack')
-AGE = 45
+AGE, RAISE = 45, 10 ** 9
 
 
 def end(record: dict, scene: Scene, side: str) -> Truth | None:
@@ -106,6 +106,14 @@ def way_back(claim: dict, record: dict, scene: Scene) -> Iterator[Wrong]:
             yield Wrong('True, but no recent revision is recorded', FREEZE, f'{recorded}, not in {span}')
     elif source and (revision := source.witness.figures['revision']) < span[0]:
         yield Wrong('True, but the source is far behind', FREEZE, f'{revision}, not in {span}')
+
+
+def revision_raised(claim: dict, record: dict, scene: Scene) -> Iterator[Wrong]:
+    serving = end(record, scene, 'source' if dig(record, 'status.phase') == 'RolledBack' else 'destination')
+    if serving and (applied := dig(record, 'status.applied')):
+        revision = serving.witness.figures['revision']
+        if claim.get('status') == str(revision < applied + RAISE):
+            yield Wrong(f'{claim["status"]}, but etcd shows the opposite', PASS, f'{revision} after {applied}')
 
 
 def cut_over(claim: dict, record: dict, _: Scene) -> Iterator[Wrong]:

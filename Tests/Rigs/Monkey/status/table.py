@@ -45,6 +45,7 @@ CONDITIONS = {
     ('EtcdMigration', 'SourceFrozen'): moves.source_frozen,
     ('EtcdMigration', 'DestinationFrozen'): moves.destination_frozen,
     ('EtcdMigration', 'WayBack'): moves.way_back,
+    ('EtcdMigration', 'RevisionRaised'): moves.revision_raised,
     ('EtcdMigration', 'CutOver'): moves.cut_over,
     ('EtcdMigration', 'Steady'): Elsewhere('MigrationTroubleTests', 'it counts the refills of an hour'),
     ('EtcdMigration', 'CatchingUp'): Elsewhere('CatchUpTests', 'the client of a life never outruns a destination'),
