@@ -152,7 +152,7 @@ struct HarmBenchmark {
                 try await controller.client(
                     [
                         "migrate", "prod", name, "--name", name, "--automatic", "--release-source", "--size", "1",
-                        "--without", "tls",
+                        "--without", "tls", "--accept", "SourceWritable,NoWayBack",
                     ], interval: .milliseconds(100))
             }
             try await controller.client(["delete", "em", name])

@@ -100,6 +100,7 @@ struct MigrateBenchmark {
         try await controller.client(
             [
                 "migrate", "source", name, "--name", name, "--automatic", "--release-source", "--without", "tls,backup",
+                "--accept", "SourceWritable,NoWayBack",
             ], interval: .milliseconds(20))
         let total = (ContinuousClock.now - start).seconds
         writing.cancel()
