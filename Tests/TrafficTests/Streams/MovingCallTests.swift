@@ -11,7 +11,7 @@ struct MovingCallTests {
     @Test func unansweredRenewalsAreRepeatedInOrder() throws {
         let stream = KeepAliveStream()
         stream.attach(at: StreamPlace(), to: outlet)
-        for lease: UInt8 in [1, 2, 1, 3] { try [8, lease].lend { try stream.request($0, to: outlet) } }
+        for lease: UInt8 in [1, 2, 1, 3] { _ = try [8, lease].lend { try stream.request($0, to: outlet) } }
         [16, 1, 24, 5].lend { stream.answer($0, to: outlet) }
         stream.endRequests(to: outlet)
         #expect(outlet.takeRequests().count == 4)
