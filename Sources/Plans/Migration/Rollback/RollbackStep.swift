@@ -88,7 +88,6 @@ enum RollbackStep {
         guard draft.facts.hasSource else { return .again(after: .zero, because: "the rollback has no source") }
         if migration.spec.movesGateways, migration.spec.conflictPolicy == .refuse, draft.facts.hasDestination {
             draft.status.retiredCluster = migration.spec.destinationRef.name
-            draft.step.effects.append(.releaseDestination)
         }
         return .again(after: .zero, because: "the decision is stored before the source is released")
     }
@@ -120,6 +119,8 @@ enum RollbackStep {
 
     /// Counts the newer keys of a retired destination whenever its own pass has seen another revision.
     private static func lookAtRetired(_ draft: inout MigrationStep) -> Outcome {
+        // Its freeze stays when its record is deleted.
+        draft.step.effects.append(.releaseDestination)
         guard let rollback = draft.status.rollback, let retirement = draft.facts.destinationRetirement,
             retirement.state == .answering, let revision = retirement.seenRevision,
             revision != rollback.newerKeys?.revision

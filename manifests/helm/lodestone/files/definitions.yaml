@@ -1967,7 +1967,7 @@ spec:
                     - Frozen
                     - Released
                     - Removed
-                    description: "What happens to the source after the cut-over. Frozen: it rejects writes, so that no client uses it by mistake. Released: it accepts writes. Removed: it accepts writes, and the moved keys are deleted from it in batches; only with spec.selection."
+                    description: "What happens to the source after the cut-over. Frozen: it is retired, so that no client uses it by mistake. Released: it accepts writes. Removed: it accepts writes, and the moved keys are deleted from it in batches; only with spec.selection."
                 description: When and how the clients move to the destination.
               verification:
                 type: object
@@ -1991,10 +1991,22 @@ spec:
                 type: string
                 example: 30s
                 pattern: ^(0|([0-9.]+(ns|us|ms|s|m|h|d))+)$
-                description: How long after the cut-over the goal RolledBack is accepted. Later it is rejected until this period is extended, because a rollback without a way back loses all data written to the destination since the cut-over. The way back ends with this period.
+                description: How long after the cut-over the goal RolledBack is accepted. With methods Exact and Snapshot, the controller records the changes of the destination on its disk for this time, so that a rollback keeps all writes.
+              acceptedRisks:
+                type: array
+                items:
+                  type: string
+                  enum:
+                  - LeasesWithoutGateway
+                  - SourceWritable
+                  - DataNotMoved
+                  - NoWayBack
+                  - LostWrites
+                x-kubernetes-list-type: atomic
+                description: "The types of status.risks for which the cut-over does not wait: LeasesWithoutGateway, SourceWritable, DataNotMoved and NoWayBack. With LostWrites, a rollback does not wait for the way back, and leaves the newer writes in the destination."
               wayBack:
                 type: boolean
-                description: Whether the old source follows the destination during the rollback window, so that a rollback keeps all writes. Only for method Exact. Set it before the cut-over; false ends the way back.
+                description: Whether the old source follows the destination during the rollback window, so that a rollback begins at once. It is then neither frozen nor stopped. Only for method Exact.
               reverses:
                 type: object
                 properties:
@@ -2009,7 +2021,7 @@ spec:
                 format: int64
                 minimum: 0
                 maximum: 1000000000000
-                description: By how much a failover with method Exact increases the revision of the destination; all earlier revisions are compacted. If not given, 1000000000 for the data of Kubernetes and behind a gateway, and otherwise 0.
+                description: By how much a failover with method Exact increases the revision of the destination; all earlier revisions are compacted. 1000000000 if not given.
               failoverLosesWrites:
                 type: boolean
                 description: Whether a failover leaves the newer writes of a source that still serves behind, instead of cutting over.
