@@ -114,7 +114,10 @@ package enum MigrationPlan {
         switch part {
         case .raiseRevision: return status.raiseTo == nil ? nil : .aftermath(.raiseRevision)
         case .switchGateways: return GatewayHandover.switching(migration, facts)
-        case .findLeftoverFreeze: return leftover(status, facts)
+        case .findLeftoverFreeze:
+            // The freeze of a retired source is wanted, unless the migration needs that source again.
+            let isWanted: Bool = migration.hasRetiredSource && (facts.isSourceKept || !facts.hasSource)
+            return isWanted ? nil : leftover(status, facts)
         case .aftermath: return AftermathPlan.next(migration, facts, at: now)
         case .cancel:
             guard spec.goal == .cancelled || spec.goal == .rolledBack else { return nil }
