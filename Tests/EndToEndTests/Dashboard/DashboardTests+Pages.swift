@@ -161,7 +161,7 @@ extension DashboardTests {
             return [
                 { backup }, {}, { backup: { ...backup, scheduled: false } }, { backup: { ...backup, overdue: true } },
                 { backup, findings: [{ code: "LogBehind" }] },
-                { state: "Hibernated", backup: { ...backup, scheduled: false } },
+                { state: "Hibernated", phase: "Hibernated", backup: { ...backup, scheduled: false } },
             ].map((cluster) => page.isAtRisk(cluster));
             """, browser)
         #expect(risks == [false, true, true, true, true, false])

@@ -153,7 +153,8 @@ struct KubectlWriteTests {
             let manifest = ControllerFixture.manifest("orders", size: 1)
             try await kubectl("apply", "-f", try kubectl.file(manifest))
             let cluster = try await fixture.waitForCluster("orders")
-            let members = fixture.members
+            // The member of a trial restore comes and goes beside it.
+            let member = Int32(try #require(cluster.status.members.first?.pid))
             let protected = "it holds data and is protected"
             #expect(try await kubectl.refused("delete", "ec/orders").contains(protected))
             #expect(try await kubectl.refused("delete", "ec", "--all").contains(protected))
@@ -165,7 +166,7 @@ struct KubectlWriteTests {
             #expect(try await kubectl.refused("scale", "ec/orders", "--replicas=2").contains("spec.replicas"))
             let after = try #require(try await fixture.record(EtcdCluster.self, "orders"))
             #expect(after.metadata.uid == cluster.metadata.uid && after.metadata.deletionTimestamp == nil)
-            #expect(fixture.members == members)
+            #expect(fixture.members.contains(member))
             try await kubectl("patch", "ec/orders", "--type=merge", "-p", #"{"spec":{"deletionProtection":false}}"#)
             try await kubectl("delete", "ec/orders", "--timeout=60s")
         }

@@ -6,7 +6,8 @@ import Testing
 /// Moves of Imported clusters that accept no risk, and their rollbacks.
 @Suite(.timeLimit(.minutes(15)))
 struct DefaultMoveTests {
-    private static let move = ["migrate", "old", "new", "--name", "move", "--size", "1", "--accept", ""]
+    /// With a list of its own, the fixture adds no risk; this one does not apply to these moves.
+    private static let move = ["migrate", "old", "new", "--name", "move", "--size", "1", "--accept", "DataNotMoved"]
 
     private func importSource(_ etcd: RealEtcd, _ fixture: ControllerFixture) async throws {
         try await fixture.succeed("import", "old", "--endpoints", etcd.endpoints.joined(separator: ","))

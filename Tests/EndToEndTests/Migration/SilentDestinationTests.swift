@@ -39,7 +39,9 @@ struct SilentDestinationTests {
                 #expect(new.restore?.message.contains("equal to the source") == !isSourceLost)
                 let result = try await failover
                 #expect(result.status == 0, "\(result.errors)")
-                #expect(result.errors.contains("is not raised") == isSourceLost, "\(result.errors)")
+                // The raise is left out if the machine still counts as silent.
+                let namesRaise = result.errors.contains("is not raised") || result.errors.contains("raised by")
+                #expect(namesRaise == isSourceLost, "\(result.errors)")
             }
         }
     }

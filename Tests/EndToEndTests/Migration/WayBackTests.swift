@@ -56,6 +56,7 @@ struct WayBackTests {
                     == "WritesAfterCutover"
             }
             try await fixture.awaitStop(of: "old")
+            try await Etcdctl.succeed(new, "put", "newer", "1")
             let refusal = try await fixture.lodestone("migrate", "rollback", "move")
             #expect(refusal.status == 1 && refusal.errors.contains("would lose 1 write"), "\(refusal.errors)")
             #expect(try await fixture.record(EtcdMigration.self, "move")?.spec.goal == .migrated)

@@ -51,6 +51,9 @@ struct EarlierReleaseTests {
             try await fixture.succeed("restore", "again", "--source-cluster", "orders", "--latest", "--size", "1")
             let again = try #require(try await fixture.record(EtcdCluster.self, "again"))
             #expect(again.status.restore?.keys == 20, "\(again.status)")
+            // The source that the earlier release left frozen is retired now.
+            try await fixture.awaitStop(of: "orders")
+            try await fixture.release("orders", from: "orders-to-moved")
             try await Self.applyFormerManifests(fixture)
             // A client without a certificate is still served.
             #expect(try await Etcdctl.attempt(endpoint, ["put", "after", "the upgrade"]).status == 0)
