@@ -10,25 +10,26 @@ extension CheckCommand {
     /// A larger database is read only if the user asks for this check.
     private static let largest = ByteCount.gibibytes(1)
 
-    /// What fills the database, from a snapshot of a follower if there is one.
-    func keyspace(
-        _ observation: CheckupObservation, _ finder: MemberFinder, _ target: ClusterTarget, in session: Session
-    ) async -> Evidence<KeyspaceReport> {
+    /// The member whose snapshot shows what fills the database, a follower if there is one; nil if none is read.
+    func keyspaceSource(in observation: CheckupObservation) -> CheckupMember? {
         let down: CheckupMember? = observation.members.first { !$0.isLearner && $0.status.answer == nil }
         let rule: HoldRule = HoldRule(trouble: down.map { "\($0.name) does not serve" })
         guard let member = observation.quietMember, let status = member.status.answer,
             only?.check != nil || ByteCount(status.dbSize) <= Self.largest && rule.allows(.snapshot)
-        else { return .notAsked }
-        let scratch = session.path(scratch)
+        else { return nil }
+        return member
+    }
+
+    /// What fills the database.
+    func keyspace(from snapshots: CheckSnapshots, _ finder: MemberFinder, _ target: ClusterTarget) async
+        -> Evidence<KeyspaceReport>
+    {
+        guard let member = snapshots.profiled else { return .notAsked }
         do {
             let client = try finder.client(for: member.endpoint, of: target)
             let report = try await withTimeLimit(
                 timeout, late: { CommandFailure("\(member.name) did not send its data in time") }
-            ) {
-                let snapshot = try await MemberSnapshot.read(client, named: member.name, scratch: scratch)
-                let coldAge = KeyspaceCheck.ages(nil).cold
-                return try await KeyspaceReport.read(snapshot, from: member.name, coldAge: coldAge)
-            }
+            ) { try await snapshots.keyspace(of: client, named: member.name) }
             return .answered(report)
         } catch {
             // Without a directory for the snapshot, for example, all other checks are still worth their result.

@@ -19,6 +19,12 @@ struct CheckCommand: Command {
 
     /// The time for each inspection if the member of this node has just been silent; the user waits for the cause.
     private static let timeoutInOutage: Duration = .seconds(9)
+    /// The least time between two observations of the counters; it is enough if they show no sign of trouble.
+    private static let shortWindow: Duration = .seconds(1)
+    /// The time for which the counters are watched after such a sign.
+    private static let window: Duration = .seconds(5)
+    /// The time for a single check, in which a disk that takes a second for each write shows enough slow ones.
+    private static let longWindow: Duration = .seconds(10)
 
     static let name = "check"
     static let summary = "Run all inspections on any etcd cluster, without a controller"
@@ -44,7 +50,8 @@ struct CheckCommand: Command {
         never shown.
 
         The checkup looks for trouble ahead. It judges latency and errors since the members started, and separately
-        those of the last seconds, which also show trouble that has just begun. Its check "keyspace" reads a snapshot of
+        those of the last seconds, which also show trouble that has just begun. After a slow write, a failed request or an
+        election during the command, it watches the members for 5 more seconds. Its check "keyspace" reads a snapshot of
         one member. If the database is larger than 1 GiB, it does so only with "--only keyspace". With
         "--only requests", the command watches all writes for 10 seconds and shows which prefixes get most of them.
         """
@@ -123,11 +130,19 @@ struct CheckCommand: Command {
             inspector.login = login
             report.add(.health, inspector.inspect(seen))
         }
+        let checks: [any Check] = CheckCatalogue.all.filter { only?.check == nil || $0.name == only?.check }
+        let checkup: CheckupObserver = CheckupObserver(finder: finder, selection: CheckCatalogue.selection)
+        let observe: () async -> CheckupObservation = { [target] in
+            await checkup.observe(target, named: "check", timeout: timeout)
+        }
+        let first: CheckupObservation? = isWanted(.checkup) ? await observe() : nil
+        let snapshots: CheckSnapshots = CheckSnapshots(
+            scratch: session.path(scratch),
+            profiling: checks.contains { $0 is KeyspaceCheck } ? first.flatMap(keyspaceSource) : nil)
         if isWanted(.consistency) {
             var budget = ComparisonBudget()
             let observer: ConsistencyObserver = ConsistencyObserver(finder: finder) {
-                [scratch = session.path(scratch)] in
-                try await MemberSnapshot.hashes(of: $0, named: $1, at: $2, scratch: scratch)
+                try await snapshots.hashes(of: $0, named: $1, at: $2)
             }
             let observation = await observer.observe(target, named: "check", timeout: timeout, budget: &budget)
             var inspector: ConsistencyInspector = ConsistencyInspector(thresholds: InspectionThresholds())
@@ -136,25 +151,26 @@ struct CheckCommand: Command {
             await nameKeys(in: &judgement, of: observation, finder, target, in: session)
             report.add(.consistency, judgement)
         }
-        if isWanted(.checkup) {
-            let checks = CheckCatalogue.all.filter { only?.check == nil || $0.name == only?.check }
-            let observer = CheckupObserver(finder: finder, selection: CheckCatalogue.selection)
-            // The comparison above delays writes, which must not look like trouble.
-            let first = await observer.observe(target, named: "check", timeout: timeout)
+        if let first {
+            let inspector: CheckupInspector = CheckupInspector(catalogue: checks)
             var evidence = CheckupEvidence(first)
             evidence.login = login
             evidence.writes = await writes(first, finder, target)
+            evidence.keyspace = await keyspace(from: snapshots, finder, target)
+            var start: CheckupObservation = first
             if checks.contains(where: { $0.comparesCounters }),
                 first.members.contains(where: { $0.metrics.answer != nil })
             {
-                try await Task.sleep(for: pause(after: first))
-                evidence.observation = await observer.observe(target, named: "check", timeout: timeout)
+                try await wait(only?.check == nil ? Self.shortWindow : Self.longWindow, after: first)
+                evidence.observation = await observe()
+                // The snapshots above can delay writes, which must not look like trouble, so this window begins anew.
+                if only?.check == nil, inspector.seesSigns(in: evidence, since: first) {
+                    start = evidence.observation
+                    try await wait(Self.window, after: start)
+                    evidence.observation = await observe()
+                }
             }
-            // A snapshot may slow down the disk of a member, which must not look like trouble.
-            if checks.contains(where: { $0 is KeyspaceCheck }) {
-                evidence.keyspace = await keyspace(evidence.observation, finder, target, in: session)
-            }
-            report.add(.checkup, CheckupInspector(catalogue: checks).inspect(evidence, since: first))
+            report.add(.checkup, inspector.inspect(evidence, since: start))
             if only?.check != nil { report.add(evidence.keyspace.answer, evidence.writes.answer) }
         }
         if report.isReached {
@@ -186,12 +202,7 @@ struct CheckCommand: Command {
 
     private func isWanted(_ type: InspectionType) -> Bool { only.map { $0.type == type } ?? true }
 
-    /// The wait before the second observation of the members.
-    ///
-    /// In ten seconds, a disk that takes a second for each write shows enough slow ones. Only a user who wants a single
-    /// check waits that long.
-    private func pause(after first: CheckupObservation) -> Duration {
-        let window = Duration.seconds(only?.check == nil ? 5 : 10)
-        return max(.zero, min(window - (Timestamp.now - first.takenAt), timeout))
+    private func wait(_ window: Duration, after start: CheckupObservation) async throws {
+        try await Task.sleep(for: max(.zero, min(window - (Timestamp.now - start.takenAt), timeout)))
     }
 }

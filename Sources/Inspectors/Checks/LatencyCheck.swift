@@ -52,6 +52,16 @@ struct LatencyCheck: Check {
 
     private typealias Slow = (name: String, window: LatencyHistogram.Window)
 
+    /// One slow write is a sign. Round trips are measured too rarely to show in seconds.
+    func seesSigns(_ evidence: CheckupEvidence, _ limits: CheckLimits) -> Bool {
+        let layers: [(LatencyHistogram, String)] = [
+            (Self.fsync, "fsyncMilliseconds"), (Self.commit, "commitMilliseconds"),
+        ]
+        return evidence.readings.contains { reading in
+            layers.contains { $0.window(of: reading)?.share(above: limits[$1] / 1000) ?? 0 > 0 }
+        }
+    }
+
     func judge(_ evidence: CheckupEvidence, _ limits: CheckLimits) -> CheckOpinion {
         let readings = evidence.readings
         guard readings.contains(where: { Self.fsync.window(of: $0) != nil }) else {

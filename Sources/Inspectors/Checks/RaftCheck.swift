@@ -39,6 +39,13 @@ struct RaftCheck: Check {
     static let agreed = MetricSeries("etcd_server_proposals_committed_total")
     private static let failed = MetricSeries("etcd_server_proposals_failed_total")
 
+    func seesSigns(_ evidence: CheckupEvidence, _ limits: CheckLimits) -> Bool {
+        !Self.waiting(evidence, limits).isEmpty
+            || evidence.readings.contains { reading in
+                [Self.leaderChanges, Self.heartbeatFailures, Self.failed].contains { reading.growth(of: $0) ?? 0 > 0 }
+            }
+    }
+
     func judge(_ evidence: CheckupEvidence, _ limits: CheckLimits) -> CheckOpinion {
         let readings = evidence.readings
         guard readings.contains(where: { $0[Self.hasLeader] != nil }) else {

@@ -43,6 +43,11 @@ public struct RequestCheck: Check {
         return minutes > 0 ? .seconds(minutes * 60) : nil
     }
 
+    /// One failed request is a sign.
+    public func seesSigns(_ evidence: CheckupEvidence, _: CheckLimits) -> Bool {
+        evidence.readings.contains { $0.growth(of: Self.failed) ?? 0 > 0 }
+    }
+
     /// Judges the counted requests and the watched writes.
     public func judge(_ evidence: CheckupEvidence, _ limits: CheckLimits) -> CheckOpinion {
         let counts = evidence.readings.compactMap { reading -> (name: String, all: Double, failed: Double)? in

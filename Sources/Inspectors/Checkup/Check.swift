@@ -25,6 +25,8 @@ public protocol Check: Sendable {
 
     /// Judges the evidence; missing evidence is unknown, never fine.
     func judge(_ evidence: CheckupEvidence, _ limits: CheckLimits) -> CheckOpinion
+    /// Whether the counters between two close observations show anything that could become a finding in a longer time.
+    func seesSigns(_ evidence: CheckupEvidence, _ limits: CheckLimits) -> Bool
 }
 
 extension Check {
@@ -33,6 +35,11 @@ extension Check {
     /// Two rounds.
     public var isSteady: Bool { false }
     public var causedByWork: Set<FindingCode> { [] }
+
+    /// Whether it has a finding; that suits a check that needs no least number of events.
+    public func seesSigns(_ evidence: CheckupEvidence, _ limits: CheckLimits) -> Bool {
+        !judge(evidence, limits).findings.isEmpty
+    }
 
     /// Whether a series is a counter.
     public var comparesCounters: Bool {

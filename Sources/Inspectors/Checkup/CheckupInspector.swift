@@ -114,6 +114,15 @@ public struct CheckupInspector: Sendable {
         return judgement
     }
 
+    /// Whether anything has happened since the first observation that a longer watch could turn into a finding.
+    package func seesSigns(in evidence: CheckupEvidence, since first: CheckupObservation) -> Bool {
+        var evidence: CheckupEvidence = evidence
+        evidence.earlier = first
+        return catalogue.contains { check in
+            check.comparesCounters && check.seesSigns(evidence, CheckLimits(of: check, settings[check.name]))
+        }
+    }
+
     /// Sums up the checks that apply; if one of them could not judge, the checkup cannot call the cluster fine.
     private func summary(of results: [CheckResult], _ findings: [Finding]) -> Judgement {
         let sorted = findings.enumerated().sorted {

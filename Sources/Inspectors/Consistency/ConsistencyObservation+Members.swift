@@ -67,6 +67,18 @@ extension ConsistencyObservation {
         return failure.failureClass == .corrupt && isHalted ? nil : failure
     }
 
+    /// Whether the first Status answers show something that must last to count, so that the second ones wait for it.
+    ///
+    /// Lag and different revisions at one applied index count only if both answers show them.
+    package func needsLaterSample(lagLimit: Int64) -> Bool {
+        let first: [StatusSample] = members.compactMap { $0.samples.first?.answer }
+        let newest: Int64 = Int64(clamping: first.map(\.raftIndex).max() ?? 0)
+        return first.contains { own in
+            own.leader == .noMember || newest - Int64(clamping: own.raftAppliedIndex) > lagLimit
+                || first.contains { $0.raftAppliedIndex == own.raftAppliedIndex && $0.revision != own.revision }
+        }
+    }
+
     /// Why the voters must be spared, as far as their Status answers and revisions show it.
     func trouble(lagLimit: Int64) -> String? {
         // Without their leader, the others fail a read too, so a member that is down comes first.

@@ -78,7 +78,7 @@ public struct ConsistencyMember: Sendable, Equatable {
     public var peerURLs: [String] = []
     /// Whether the member is a learner, which does not vote.
     public var isLearner: Bool
-    /// Two Status answers, about a second apart, because etcd does not read all fields of one answer at the same time.
+    /// Two Status answers, because etcd does not read all fields of one answer at the same time.
     public var samples: [Evidence<StatusSample>]
     /// The member IDs in the member's own list, which is not confirmed by a quorum.
     public var memberIDs: Evidence<[MemberID]>

@@ -123,6 +123,28 @@ struct HarmlessWatchTests {
         }
     }
 
+    @Test("A check reads one snapshot of each member, for the comparison and the keyspace together")
+    func snapshotsOfCheck() async throws {
+        try await withRealEtcd(members: 3) { etcd in
+            let engine = HTTPEngine()
+            defer { engine.shutdown() }
+            let clients = try etcd.endpoints.map { EtcdClient(engine: engine, endpoint: try Endpoint(url: $0)) }
+            try await clients[0].put(Array("large".utf8), [UInt8](repeating: 7, count: 1_300_000))
+            for client in clients {
+                try await eventually { try await client.status().databaseSizeInUse > 1_300_000 }
+            }
+            try await ControllerFixture.run { fixture, _ in
+                let result = try await fixture.lodestone(all: [
+                    "check", "--endpoints", etcd.endpoints[0], "--hold-limit", "1ms", "-o", "json",
+                ])
+                #expect(result.output.contains("ValueNearLimit"), "\(result.output)")
+                #expect(result.output.contains("evidence: snapshots"), "\(result.output)")
+                try await eventually { try await Self.work(etcd).snapshots >= 3 }
+                #expect(try await Self.work(etcd) == (hashes: 0, snapshots: 3))
+            }
+        }
+    }
+
     @Test("The checklist searches for Kubernetes only within the limit", arguments: RealEtcd.availableReleases)
     func checklist(release: RealEtcd.Version) async throws {
         try await withRealEtcd(version: release) { etcd in

@@ -120,6 +120,30 @@ struct CheckupRoundTests {
         #expect(judgement.evidence.map { $0.figures["fsync"] } == ["8.0ms", "8.0ms", "8.0ms"])
     }
 
+    @Test(
+        "One bad event between two observations is a reason to watch longer, and earlier ones are not",
+        arguments: ["none", "log", "database", "election", "proposal", "request", "waiting"])
+    func signs(event: String) {
+        var cluster = SimulatedCluster()
+        let failedProposals = MetricSeries("etcd_server_proposals_failed_total")
+        cluster.pass()
+        cluster.measure(LatencyCheck.fsync, 0.5, times: 3, at: 2)
+        cluster.add(2, to: failedProposals, at: 2)
+        let first = cluster.evidence.observation
+        cluster.time = cluster.time + .seconds(1)
+        cluster.measure(LatencyCheck.fsync, 0.1, times: 8, at: 2)
+        switch event {
+        case "log": cluster.measure(LatencyCheck.fsync, 0.2, times: 1, at: 2)
+        case "database": cluster.measure(LatencyCheck.commit, 0.3, times: 1, at: 2)
+        case "election": cluster.add(1, to: RaftCheck.leaderChanges, at: 2)
+        case "proposal": cluster.add(1, to: failedProposals, at: 2)
+        case "request": cluster.add(1, to: RequestCheck().series[1], at: 2)
+        case "waiting": cluster.add(50, to: MetricSeries("etcd_server_proposals_pending"), at: 2)
+        default: break
+        }
+        #expect(CheckupInspector().seesSigns(in: cluster.evidence, since: first) == (event != "none"))
+    }
+
     @Test("Work that does not end lets the checks rest for an hour at most")
     func endlessWork() {
         var cluster = SimulatedCluster()

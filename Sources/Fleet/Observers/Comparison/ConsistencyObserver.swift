@@ -6,7 +6,7 @@ import Transport
 /// Collects the evidence for comparing members, as a `ComparisonRun` asks for it.
 public struct ConsistencyObserver: Sendable {
     private let finder: MemberFinder
-    /// The time between the two reads of a member's Status.
+    /// The time between the two reads of a member's Status, if the first ones leave a doubt.
     private let pause: Duration
     private let hasher: SnapshotHasher
 
@@ -94,7 +94,9 @@ public struct ConsistencyObserver: Sendable {
 
     private func sample(_ observation: inout ConsistencyObservation, _ probe: Probe) async {
         for round in 0..<2 {
-            if round > 0 { try? await Task.sleep(for: min(pause, max(.zero, probe.remaining / 4))) }
+            if observation.needsLaterSample(lagLimit: probe.target.lagLimit) {
+                try? await Task.sleep(for: min(pause, max(.zero, probe.remaining / 4)))
+            }
             let asked = round == 0 ? Set(observation.members.indices) : observation.answering
             guard !asked.isEmpty else { return }
             let samples = await probe.everyone(where: asked.contains) { client, timeout in
