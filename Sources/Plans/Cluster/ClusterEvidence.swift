@@ -115,7 +115,9 @@ package enum ClusterEvidence: Equatable {
     /// A running cluster has a pass every minute, so its status always rests on observations of the last two minutes.
     package static func longestAge(for cluster: EtcdCluster, at now: Timestamp) -> Duration {
         // Each step of a change waits for the result of the one before.
-        guard cluster.status.conditions[.progressing]?.status != .true else { return .seconds(1) }
+        guard cluster.status.conditions[.progressing]?.status != .true else {
+            return ChangePace.pause(for: cluster, at: now) / 2
+        }
         return cluster.status.phase.isWhole
             ? min(cluster.lookInterval * 2, longestAge)
             : min(cluster.lookInterval, ReportStage.retryDelay(cluster, now) / 2)

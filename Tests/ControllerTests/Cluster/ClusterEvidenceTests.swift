@@ -38,6 +38,18 @@ struct ClusterEvidenceTests {
         #expect(ClusterEvidence.longestAge(for: cluster, at: Self.now) == .seconds(1))
     }
 
+    @Test(
+        "A change looks again soon after its last step, less often later, and never at the same observation",
+        arguments: [(0, 200), (1, 200), (5, 1000), (10, 2000), (3600, 2000), (-60, 2000)] as [(Int64, Int)])
+    func duringChange(secondsSinceStep: Int64, milliseconds: Int) {
+        var cluster = Self.cluster(interval: nil)
+        cluster.beginChange(.operation, "restarting", at: Self.now - .seconds(secondsSinceStep))
+        var step = ChangeStep(cluster, at: Self.now)
+        step.carryOut(.wait(reason: "MembersMissing", "m-1 must serve first"), ChangeFacts())
+        #expect(step.wait == .milliseconds(milliseconds))
+        #expect(ClusterEvidence.longestAge(for: step.step.record, at: Self.now) == .milliseconds(milliseconds / 2))
+    }
+
     @Test("A Local member whose process has ended does not serve, whatever an earlier observation shows")
     func endedProcess() {
         var cluster = Self.cluster(interval: nil)
