@@ -163,7 +163,7 @@ struct CheckCommand: Command {
             {
                 try await wait(only?.check == nil ? Self.shortWindow : Self.longWindow, after: first)
                 evidence.observation = await observe()
-                // The snapshots above can delay writes, which must not look like trouble, so this window begins anew.
+                // The snapshots above can delay writes, which must not look like trouble, so a new window begins.
                 if only?.check == nil, inspector.seesSigns(in: evidence, since: first) {
                     start = evidence.observation
                     try await wait(Self.window, after: start)

@@ -52,7 +52,7 @@ struct LatencyCheck: Check {
 
     private typealias Slow = (name: String, window: LatencyHistogram.Window)
 
-    /// One slow write is a sign. Round trips are measured too rarely to show in seconds.
+    /// One slow write is a sign; round trips are measured too rarely to show in seconds.
     func seesSigns(_ evidence: CheckupEvidence, _ limits: CheckLimits) -> Bool {
         let layers: [(LatencyHistogram, String)] = [
             (Self.fsync, "fsyncMilliseconds"), (Self.commit, "commitMilliseconds"),
