@@ -1,3 +1,4 @@
+import Etcd
 public import Model
 public import Transport
 
@@ -55,6 +56,49 @@ public struct EtcdV2Store: Sendable {
                     body: [UInt8](body.utf8)))
             guard response.status < 300 else { throw TestSupportError("\(path): \(response.status) \(response.text)") }
         }
+    }
+
+    /// Writes a part of a shape, with text of the same length for other bytes; a revocation leaves its keys.
+    public func write(_ steps: ShapeSteps) async throws {
+        try await steps.perform { step in
+            switch step {
+            case .put(let entries): for entry in entries { try await put(entry, "") }
+            case .grant(_, let seconds, let entries): for entry in entries { try await put(entry, "&ttl=\(seconds)") }
+            case .delete(let key): try await delete(Self.path(of: key))
+            case .deleteAll(let prefix): try await delete("/" + prefix, "recursive=true")
+            case .revoke, .compact: break
+            }
+        }
+    }
+
+    /// All keys in their order; those with a time to live have the lease 1.
+    public func entries() async throws -> [ClusterContent.Entry] {
+        var entries: [KeyValue] = []
+        var nodes = try await send("GET", "/?recursive=true", body: nil)[path: "node", "nodes"]?.array ?? []
+        while let node = nodes.popLast() {
+            nodes += node["nodes"]?.array ?? []
+            guard node["dir"] == nil, let key = node["key"]?.string else { continue }
+            let value = Array((node["value"]?.string ?? "").utf8)
+            entries.append(KeyValue(key: Array(key.utf8), value: value, lease: node["ttl"] == nil ? 0 : 1))
+        }
+        return entries.sorted { $0.key.lexicographicallyPrecedes($1.key) }.map(ClusterContent.Entry.init)
+    }
+
+    private func put(_ entry: KeyValue, _ parameters: String) async throws {
+        let word = EtcdKey(Array(entry.value.prefix(12))).text
+        let value = String(repeating: word, count: entry.value.count / max(word.utf8.count, 1))
+        let request = HTTPClientRequest(
+            method: "PUT", path: "/v2/keys\(Self.path(of: entry.key))?noValueOnSuccess=true",
+            headers: authorization + [("Content-Type", "application/x-www-form-urlencoded")],
+            body: Array("value=\(value)\(parameters)".utf8))
+        let response = try await client.send(request)
+        guard response.status < 300 else { throw TestSupportError("PUT: \(response.status) \(response.text)") }
+    }
+
+    private static func path(of key: [UInt8]) -> String {
+        let text = String(decoding: key.prefix(4_000), as: UTF8.self)
+        let isPlain = text.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || $0 == "/") }
+        return isPlain ? "/" + text : "/odd/k" + EtcdKey(Array(key.prefix(4_000))).text
     }
 
     private func send(_ method: String, _ path: String, _ form: [(String, String)]) async throws -> Value {
