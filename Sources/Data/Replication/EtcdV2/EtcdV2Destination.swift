@@ -36,7 +36,11 @@ struct EtcdV2Destination: GuardedDestination {
             }
         } catch {
             if error.code == .leaseNotFound { return .leaseMissing }
-            throw ReplicationError(error, Self.subject)
+            guard error.code == .requestTooLarge, let first = operations.first else {
+                throw ReplicationError(error, Self.subject)
+            }
+            guard try await writeAlone(first, over: revision) else { return .leaseMissing }
+            return try await commit(Array(operations.dropFirst()), checkpoint, over: revision)
         }
         if answer.succeeded { return .applied(answer.header.revision) }
         // The condition was false: an earlier attempt of this transaction succeeded, or another process wrote the
@@ -45,6 +49,23 @@ struct EtcdV2Destination: GuardedDestination {
             return .applied(found.modRevision)
         }
         throw Self.takenOver("migration named \(name)")
+    }
+
+    /// Writes a value that leaves no space for a transaction around it; false if its lease is missing.
+    private func writeAlone(
+        _ operation: Transaction.Operation, over revision: Int64
+    ) async throws(ReplicationError) -> Bool {
+        let written: Int64?
+        do {
+            written = try await endpoints.perform(rounds: rounds) { (client) throws(EtcdError) in
+                try await client.writeAlone(operation, if: condition(revision), isIdempotent: true, timeout: timeout)
+            }
+        } catch {
+            guard error.code == .leaseNotFound else { throw ReplicationError(error, Self.subject) }
+            return false
+        }
+        guard written != nil else { throw Self.takenOver("migration named \(name)") }
+        return true
     }
 
     /// Creates a lease.

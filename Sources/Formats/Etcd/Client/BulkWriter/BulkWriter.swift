@@ -134,8 +134,7 @@ extension EtcdEndpoints {
 
     private func write(_ batch: BulkWriterBatch, _ options: BulkWriter.Options) async throws(EtcdError) -> Int64 {
         try await perform(rounds: options.rounds) { (client) throws(EtcdError) in
-            try await client.commit(
-                encoded: batch.bytes, isIdempotent: options.repeatsAmbiguous, timeout: options.timeout)
+            try await client.commit(batch, options)
         }
     }
 }

@@ -5,6 +5,8 @@ import Transport
 struct BulkWriterBatch: Sendable {
     /// The maximum number of bytes that one operation needs in addition to key and value.
     private static let overhead = 32
+    /// The size in bytes from which a write is large; etcd accepts 1.5 MiB by default.
+    private static let largeSize: Int = 1 << 20
 
     private var writer = ProtobufWriter()
     /// The hashes of the keys.
@@ -13,6 +15,8 @@ struct BulkWriterBatch: Sendable {
     private(set) var keys: Set<UInt64> = []
     /// The number of writes.
     private(set) var operations = 0
+    /// The only write, if there is exactly one and a transaction around it may be too large.
+    private(set) var single: Transaction.Operation?
 
     /// Starts a transaction, with an optional condition.
     init(_ condition: Compare? = nil) {
@@ -41,6 +45,8 @@ struct BulkWriterBatch: Sendable {
         }
         keys.insert(hash)
         operations += 1
+        let isSingle: Bool = operations == 1 && writer.count >= Self.largeSize
+        single = isSingle ? .put(PutRequest([UInt8](key), [UInt8](value), lease: lease == 0 ? .none : .id(lease))) : nil
     }
 
     mutating func delete(_ key: UnsafeRawBufferPointer, hash: UInt64) {
@@ -49,6 +55,8 @@ struct BulkWriterBatch: Sendable {
         }
         keys.insert(hash)
         operations += 1
+        let isSingle: Bool = operations == 1 && writer.count >= Self.largeSize
+        single = isSingle ? .deleteRange(DeleteRangeRequest(.key([UInt8](key)))) : nil
     }
 
     /// FNV-1a, which needs no seed and is fast for short keys.
@@ -58,16 +66,25 @@ struct BulkWriterBatch: Sendable {
 }
 
 extension EtcdClient {
-    /// Applies an encoded transaction and returns its revision.
+    /// Applies a batch and returns its revision.
     ///
     /// - Throws: `EtcdError`, with `failedPrecondition` if its condition is false.
-    func commit(encoded request: [UInt8], isIdempotent: Bool, timeout: Duration) async throws(EtcdError) -> Int64 {
-        let outcome = try await commit(encodedTransaction: request, isIdempotent: isIdempotent, timeout: timeout)
-        guard outcome.succeeded else {
+    func commit(_ batch: BulkWriterBatch, _ options: BulkWriter.Options) async throws(EtcdError) -> Int64 {
+        let revision: Int64?
+        do throws(EtcdError) {
+            let outcome = try await commit(
+                encodedTransaction: batch.bytes, isIdempotent: options.repeatsAmbiguous, timeout: options.timeout)
+            revision = outcome.succeeded ? outcome.header.revision : nil
+        } catch {
+            guard error.code == .requestTooLarge, let single = batch.single else { throw error }
+            revision = try await writeAlone(
+                single, if: options.condition, isIdempotent: options.repeatsAmbiguous, timeout: options.timeout)
+        }
+        guard let revision else {
             throw EtcdError(
                 .failedPrecondition, "the condition of the writes is no longer true", endpoint: endpoint.url,
-                isIdempotent: isIdempotent)
+                isIdempotent: options.repeatsAmbiguous)
         }
-        return outcome.header.revision
+        return revision
     }
 }
