@@ -32,6 +32,21 @@ struct ReportedMembersTests {
         }
     }
 
+    @Test("A backup whose manifest has the settings of the largest record can be read")
+    func largeManifest() async throws {
+        try await withLogSource { source in
+            var origin = BackupPipeline.Origin(
+                clusterID: source.clusterID, memberName: "m0", memberID: 1, endpoint: "", etcdVersion: "3.4.23")
+            let settings: Value = ["spec": ["args": ["cors": .string(String(repeating: "a", count: 3 << 20))]]]
+            origin.settings = settings
+            let id = BackupID(cluster: source.log.cluster, name: "b1")
+            _ = try await BackupPipeline(storage: source.storage, writer: "test", scratch: source.directory)
+                .run(id, from: origin, try await source.client.snapshot())
+            let stored = try await BackupArchive(storage: source.storage).manifest(of: id)
+            #expect(stored.settings?[path: "spec", "args", "cors"]?.string?.utf8.count == 3 << 20)
+        }
+    }
+
     @Test(
         "A state has the members of its revision",
         arguments: [RealEtcd.Version.v3_4, .v3_5_16].filter(RealEtcd.isAvailable))

@@ -7,6 +7,9 @@ public import Model
 ///
 /// All figures of the content are read from the file itself, never from the reports of a server.
 public struct BackupManifest: Structure {
+    /// The largest size in bytes; it has room for the labels and flags of the largest record that the API accepts.
+    static let sizeLimit: Int = 16 << 20
+
     /// The format of this document.
     ///
     /// A reader rejects a format that it does not support.

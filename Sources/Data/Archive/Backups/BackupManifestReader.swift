@@ -9,8 +9,6 @@ struct BackupManifestReader: Sendable {
     var trust: StorageTrust = StorageTrust(keys: nil)
     var memory: StorageMemory?
 
-    /// The size limit of a manifest in bytes.
-    private static let limit: Int = 1 << 20
     private static let atOnce: Int = 8
 
     /// Adds the backups to a listing of objects: all, or those whose manifests are given.
@@ -105,7 +103,7 @@ struct BackupManifestReader: Sendable {
 
     private func bytes(of id: BackupID) async throws -> [UInt8] {
         func read(_ name: String) async throws -> [UInt8] {
-            try await storage.read(try id.key(of: name)).collect(upTo: Self.limit, of: id.description)
+            try await storage.read(try id.key(of: name)).collect(upTo: BackupManifest.sizeLimit, of: id.description)
         }
         do {
             return try await read(BackupID.manifestName)

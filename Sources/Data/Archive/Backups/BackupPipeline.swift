@@ -266,9 +266,15 @@ public struct BackupPipeline: Sendable {
                 try authentication.sign(&manifest, with: key)
             }
             let key = try id.key(of: BackupID.manifestName)
+            let bytes: [UInt8] = manifest.bytes
+            guard bytes.count <= BackupManifest.sizeLimit else {
+                throw ArchiveError(
+                    .invalidManifest, id.description, "its manifest has \(bytes.count) bytes, which no restore reads",
+                    remedy: "remove labels or flags from the cluster")
+            }
             let file = try await storage.stage(key)
             defer { file.discard() }
-            try file.append(manifest.bytes)
+            try file.append(bytes)
             _ = try await storage.publish(file, as: key)
             // Of two manifests that appear together, at least one writer sees the other.
             try await requireNoRival(of: id, origin)

@@ -105,7 +105,7 @@ public struct SnapshotFile: Sendable {
         guard let slash = path.lastIndex(of: "/") else { return nil }
         let place = "\(path[..<slash])/\(BackupID.manifestName)"
         guard access(place, F_OK) == 0 else { return nil }
-        let bytes = try FileReader.bytes(of: place, upTo: 1 << 20)
+        let bytes = try FileReader.bytes(of: place, upTo: BackupManifest.sizeLimit)
         // Other programs use this name too, for files that say nothing about the snapshot.
         if let document = try? Value(json: bytes), document["formatVersion"] == nil { return nil }
         let manifest = try BackupManifest(bytes: bytes, subject: place)

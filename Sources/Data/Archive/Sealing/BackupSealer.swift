@@ -42,7 +42,8 @@ struct BackupSealer: Sendable {
         )
         guard keys.contains(present) || keys.contains(next) else { return nil }
         if !keys.contains(present) {
-            let bytes: [UInt8] = try await storage.read(next).collect(upTo: 1 << 20, of: id.description)
+            let bytes: [UInt8] = try await storage.read(next).collect(
+                upTo: BackupManifest.sizeLimit, of: id.description)
             try await FormWriter.store(bytes, as: present, in: storage, form: StoredForm())
         }
         let manifest: BackupManifest = try await BackupArchive(storage: storage).manifest(of: id)

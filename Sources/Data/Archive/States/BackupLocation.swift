@@ -57,7 +57,7 @@ package struct BackupLocation: Sendable {
         for key in keys.sorted(by: { $0.directory.last ?? "" > $1.directory.last ?? "" }) {
             do {
                 let subject = place.address(of: key)
-                let bytes = try await place.read(key).collect(upTo: 1 << 20, of: subject)
+                let bytes = try await place.read(key).collect(upTo: BackupManifest.sizeLimit, of: subject)
                 return try BackupManifest(bytes: bytes, subject: subject).id
             } catch let error as ArchiveError {
                 failure = failure ?? error
