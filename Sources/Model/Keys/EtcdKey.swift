@@ -1,5 +1,8 @@
 /// The bytes of a key in etcd; documents contain them in base64url (RFC 4648, section 5) without padding.
 public struct EtcdKey: FieldValue, Hashable, CustomStringConvertible {
+    /// The most bytes of a key that a record names; etcd accepts keys of more than a megabyte.
+    public static let longestLabel: Int = 600
+
     public var bytes: [UInt8]
 
     public init(_ bytes: [UInt8] = []) { self.bytes = bytes }
@@ -42,6 +45,12 @@ public struct EtcdKey: FieldValue, Hashable, CustomStringConvertible {
             }
             return "\\x" + (byte < 16 ? "0" : "") + String(byte, radix: 16)
         }.joined()
+    }
+
+    /// The ``description`` for a record or a message; the end of a very long key is missing.
+    public var label: String {
+        guard bytes.count > Self.longestLabel else { return description }
+        return EtcdKey(Array(bytes.prefix(Self.longestLabel))).description + "… (\(bytes.count) bytes)"
     }
 
     private static func isPrintable(_ scalar: UnicodeScalar) -> Bool {

@@ -56,7 +56,7 @@ struct ShapeMoveTests {
                 let status = try await rig.fixture.record(EtcdInspection.self, "destination-consistency")?.status
                 try #require(status?.findings.contains { $0.severity == .critical } != true, "\(status?.message ?? "")")
                 return status?.verdict == .consistent
-                    && status?.evidence.count { $0.figures["comparedRevision"] != nil } == 3
+                    && status?.evidence.count { $0.figures["hash"] != nil } == 3
             }
         }
     }

@@ -138,6 +138,15 @@ struct LateWritesTests {
         #expect(LateWrites.name(of: key) == name)
     }
 
+    @Test("A record gets only the beginning of a very long key, and no control character")
+    func longName() {
+        let key = [0x1B] + [UInt8](repeating: 97, count: 99_999)
+        let label = "\\x1b" + String(repeating: "a", count: 599) + "… (100000 bytes)"
+        #expect(LateWrites.name(of: key) == label)
+        let difference = KeyspaceDifference(kind: .missing, key: key, sourceRevision: 2, targetRevision: 0)
+        #expect(difference.description == label + ": missing at the destination (source revision 2)")
+    }
+
     @Test("Late writes are copied once, and conflicts stay until both clusters agree, also after a compaction")
     func run() async throws {
         try await CopyEnds.with { ends in

@@ -3,7 +3,7 @@ import Model
 
 /// The keys and leases with which a member answers; it judges a copy of a cluster.
 public struct ClusterContent: Sendable {
-    /// A key. Its bytes and its value are compared by their hashes, because `==` is slow in a debug build.
+    /// A key, whose bytes and value are compared by their hashes, because `==` is slow in a debug build.
     public struct Entry: Sendable {
         public let key: [UInt8]
         public let keyHash: Int

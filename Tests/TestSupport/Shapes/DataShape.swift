@@ -77,7 +77,7 @@ public struct DataShape: Sendable {
         }
     }
 
-    /// The writes of a round, counted from 0. They delete nothing.
+    /// The writes of a round, counted from 0; they delete nothing.
     public func filling(_ round: Int) -> [ShapeSteps] {
         let half = size / 2
         switch kind {

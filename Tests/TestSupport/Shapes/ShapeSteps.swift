@@ -1,6 +1,6 @@
 public import Etcd
 
-/// Requests of a ``DataShape`` whose order does not matter. Each is made only when it is sent.
+/// Requests of a ``DataShape`` whose order does not matter; each is made only when it is sent.
 public struct ShapeSteps: Sendable {
     enum Step: Sendable {
         /// One revision.

@@ -126,7 +126,7 @@ extension MigrationProof {
         differenceCount = Int64(result.differenceCount)
         differences = result.differences.prefix(Self.listed).map {
             MigrationDifference(
-                code: $0.kind.rawValue, subject: String(decoding: $0.key, as: UTF8.self), message: $0.description)
+                code: $0.kind.rawValue, subject: EtcdKey($0.key).label, message: $0.description)
         }
         let kept = result.keptKeys > 0 ? ", \(result.keptKeys) existing keys of the destination were kept" : ""
         message =
@@ -150,7 +150,7 @@ extension MigrationProof {
         differenceCount = Int64(result.differenceCount)
         differences = result.differences.prefix(100).map {
             MigrationDifference(
-                code: $0.kind.rawValue, subject: String(decoding: $0.key, as: UTF8.self), message: $0.description)
+                code: $0.kind.rawValue, subject: EtcdKey($0.key).label, message: $0.description)
         }
         let doubtful =
             result.doubtful > 0 ? "; \(result.doubtful) may contain bytes that the v2 API cannot show" : ""
@@ -173,7 +173,7 @@ extension MigrationProof {
         differenceCount += Int64(result.differenceCount)
         differences += result.differences.prefix(Self.listed).map {
             MigrationDifference(
-                code: "Kubernetes", subject: String(decoding: $0.key, as: UTF8.self), message: $0.description)
+                code: "Kubernetes", subject: EtcdKey($0.key).label, message: $0.description)
         }
         message += "; \(result.differenceCount) of \(result.sourceObjects) Kubernetes objects differ\(undecodable)"
     }

@@ -129,14 +129,3 @@ extension KeyspaceKey {
         previousWrites = earlier?.first { $0.key == self.key && $0.writes <= key.version }?.writes
     }
 }
-
-extension EtcdKey {
-    /// The longest name in a record; etcd accepts keys of more than a megabyte.
-    private static let longest = 600
-
-    /// The text of a key for a record; the end of a very long one is missing.
-    var label: String {
-        guard bytes.count > Self.longest else { return description }
-        return EtcdKey(Array(bytes.prefix(Self.longest))).description + "… (\(bytes.count) bytes)"
-    }
-}

@@ -1,3 +1,5 @@
+import Model
+
 /// A key that differs between source and destination.
 public struct KeyspaceDifference: Sendable, Hashable, CustomStringConvertible {
     public enum Kind: String, Sendable, Hashable, CaseIterable {
@@ -19,10 +21,8 @@ public struct KeyspaceDifference: Sendable, Hashable, CustomStringConvertible {
     public let targetRevision: Int64
 
     /// The key and the difference.
-    ///
-    /// Bytes that are not UTF-8 are replaced.
     public var description: String {
-        let name = String(decoding: key, as: UTF8.self)
+        let name = EtcdKey(key).label
         return switch kind {
         case .missing: "\(name): missing at the destination (source revision \(sourceRevision))"
         case .unexpected: "\(name): exists only at the destination (revision \(targetRevision))"

@@ -1,3 +1,5 @@
+import Model
+
 /// An object that differs between source and destination.
 public struct KubernetesDifference: Sendable, Hashable, CustomStringConvertible {
     public enum Kind: String, Sendable, Hashable, CaseIterable {
@@ -21,10 +23,8 @@ public struct KubernetesDifference: Sendable, Hashable, CustomStringConvertible 
     public let key: [UInt8]
 
     /// The key and the difference.
-    ///
-    /// Bytes that are not UTF-8 are replaced.
     public var description: String {
-        let name = String(decoding: key, as: UTF8.self)
+        let name = EtcdKey(key).label
         return switch kind {
         case .missing: "\(name): missing at the destination"
         case .unexpected: "\(name): exists only at the destination"

@@ -81,7 +81,7 @@ extension CopyReplication {
         guard let first else { return }
         throw ReplicationError(
             .conflict, CopyDestination.subject,
-            "it holds \(count) \(count == 1 ? "key" : "keys") in the copied key ranges, the first is \(first.keyText)",
+            "it holds \(count) \(count == 1 ? "key" : "keys") in the copied key ranges, the first is \(EtcdKey(first.key).label)",
             remedy: "delete these keys, or create the migration again with --conflict-policy Overwrite or Keep")
     }
 }

@@ -1,6 +1,7 @@
 public import Archive
 internal import Crypto
 public import Etcd
+import Model
 
 /// Brings writes to the destination that clients still make at the source after the cut-over.
 ///
@@ -206,8 +207,9 @@ public struct LateWrites: Sendable {
 }
 
 extension LateWrites {
-    /// A key as text: as it is if possible, otherwise `0x` and hexadecimal digits.
+    /// A key as text: as it is if possible, otherwise `0x` and hexadecimal digits; a very long one is cut.
     public static func name(of key: [UInt8]) -> String {
+        guard key.count <= EtcdKey.longestLabel else { return EtcdKey(key).label }
         let text = String(decoding: key, as: UTF8.self)
         return Array(text.utf8) == key && !text.hasPrefix("0x") ? text : "0x\(Hex.encode(key))"
     }

@@ -24,7 +24,7 @@ public struct EtcdV2Comparison: Sendable, Hashable {
         public let path: EtcdV2Path?
 
         public var description: String {
-            "\(kind.rawValue): \(String(decoding: key, as: UTF8.self))" + (path.map { " for \($0)" } ?? "")
+            "\(kind.rawValue): \(EtcdKey(key).label)" + (path.map { " for \($0)" } ?? "")
         }
     }
 

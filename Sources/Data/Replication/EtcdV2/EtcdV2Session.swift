@@ -123,7 +123,7 @@ final class EtcdV2Session {
             throw ReplicationError(
                 .conflict, EtcdV2Destination.subject,
                 "it holds \(found.count) \(found.count == 1 ? "key" : "keys") in the mapped prefixes, the first "
-                    + "is \(first.keyText)",
+                    + "is \(EtcdKey(first.key).label)",
                 remedy:
                     "delete these keys, or create the migration again with another prefix or --conflict-policy Overwrite"
             )

@@ -1,4 +1,5 @@
 import Etcd
+import Model
 import Synchronization
 
 /// Checks that a source still has the history that was copied from it.
@@ -79,7 +80,8 @@ final class SourceHistory: Sendable {
             }
             for witness in witnesses where try await !has(witness, timeout) {
                 throw replaced(
-                    "its revision \(witness.modRevision) no longer has the copied value of key \(witness.keyText)")
+                    "its revision \(witness.modRevision) no longer has the copied value of key \(EtcdKey(witness.key).label)"
+                )
             }
             state.withLock { state in
                 state.seen = max(state.seen, head.revision)

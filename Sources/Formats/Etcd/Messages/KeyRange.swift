@@ -1,4 +1,5 @@
 import Glibc
+import Model
 
 /// A range of keys: one key, all keys with a prefix, or all keys between two keys.
 ///
@@ -96,10 +97,10 @@ public struct KeyRange: Sendable, Hashable, CustomStringConvertible {
 
     /// The range as text for messages.
     public var description: String {
-        let first = String(decoding: start, as: UTF8.self)
+        let first = EtcdKey(start).label
         return switch end {
         case .single: "key \(first)"
-        case .before(let key): "keys from \(first) up to but not including \(String(decoding: key, as: UTF8.self))"
+        case .before(let key): "keys from \(first) up to but not including \(EtcdKey(key).label)"
         case .open: start == [0] ? "all keys" : "keys from \(first)"
         }
     }

@@ -1,4 +1,5 @@
 import Etcd
+import Model
 
 extension ExactReplay {
     /// Reads recorded revisions, encodes their transactions and grants the required leases.
@@ -38,7 +39,7 @@ extension ExactReplay {
         throw ReplicationError(
             .unrepeatable, name,
             "revision \(changes.revision) of the source deletes a range and writes the key "
-                + "\(String(decoding: key, as: UTF8.self)) inside it, which can erase the key at a compaction",
+                + "\(EtcdKey(key).label) inside it, which can erase the key at a compaction",
             remedy: "take a new snapshot and start again; correct the client that sends such transactions")
     }
 }

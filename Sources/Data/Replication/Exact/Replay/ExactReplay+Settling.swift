@@ -86,7 +86,7 @@ extension ExactReplay {
             let pair = event.keyValue
             let found = try await get(pair.key, at: revision)
             guard found == (event.kind == .put ? pair : nil) else {
-                throw diverged("its revision \(revision) differs from the source at key \(pair.keyText)")
+                throw diverged("its revision \(revision) differs from the source at key \(EtcdKey(pair.key).label)")
             }
         }
         if !showsInContent { try await verifyHistory((start + 1)...revision) }
