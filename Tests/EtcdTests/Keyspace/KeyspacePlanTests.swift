@@ -7,7 +7,13 @@ struct KeyspacePlanTests {
     /// A keyspace in memory that answers like a member, and counts the cost of its answers.
     private struct Simulation {
         let keys: [[UInt8]]
+        /// The size of the key at an index with its value.
+        let size: (Int) -> Int
         var requests = 0
+        /// The bytes of the refused answers, which a member has built in vain.
+        var refused = 0
+        /// The most bytes of answers that the reader held at a time.
+        var held = 0
         /// The number of keys that a member would have visited: every key of every requested range.
         var visited = 0
         /// The most keys in the range of one request.
@@ -24,7 +30,7 @@ struct KeyspacePlanTests {
             let stride = max(taken.count / 40, 1)
             let sample = taken.enumerated().filter { ($0.offset + 1) % stride == 0 || $0.offset == taken.count - 1 }
             let page = KeyspacePlan.Page(
-                keyCount: taken.count, count: Int64(count), byteCount: taken.count * 1_000,
+                keyCount: taken.count, count: Int64(count), byteCount: taken.indices.reduce(0) { $0 + size(lower + $1) },
                 sample: sample.map(\.element))
             return (page, taken)
         }
@@ -41,17 +47,19 @@ struct KeyspacePlanTests {
 
     /// Runs a plan to its end, with answers in random order.
     private func read(
-        _ keys: [[UInt8]], _ range: KeyRange, _ options: KeyspaceReader.Options
+        _ keys: [[UInt8]], _ range: KeyRange, _ options: KeyspaceReader.Options, size: @escaping (Int) -> Int = { _ in 1000 }
     ) -> (keys: [[UInt8]], simulation: Simulation) {
-        var simulation = Simulation(keys: keys)
+        var simulation = Simulation(keys: keys, size: size)
         var plan = KeyspacePlan(range: range, options: options)
         var underWay: [KeyspacePlan.Fetch] = []
         var arrived: [Int: [[UInt8]]] = [:]
+        var sizes: [Int: Int] = [:]
         var delivered: [[UInt8]] = []
         while !plan.isFinished {
             while let fetch = plan.nextFetch() { underWay.append(fetch) }
             if let id = plan.nextDelivery() {
                 delivered.append(contentsOf: arrived.removeValue(forKey: id) ?? [])
+                sizes[id] = nil
                 continue
             }
             guard let index = TestSeed.shuffle(Array(underWay.indices)).first else {
@@ -60,7 +68,14 @@ struct KeyspacePlanTests {
             }
             let fetch = underWay.remove(at: index)
             let (page, pageKeys) = simulation.answer(fetch)
+            guard page.byteCount <= fetch.byteLimit ?? .max else {
+                simulation.refused += page.byteCount
+                plan.refuse(fetch.id)
+                continue
+            }
             arrived[fetch.id] = pageKeys
+            sizes[fetch.id] = page.byteCount
+            simulation.held = max(simulation.held, sizes.values.reduce(0, +))
             plan.complete(fetch.id, page)
         }
         #expect(underWay.isEmpty)
@@ -122,5 +137,29 @@ struct KeyspacePlanTests {
         plan.complete(second.id, .init(keyCount: 30, count: 5_000, byteCount: 30 * 50_000, sample: sample))
         let third = plan.nextFetch()
         #expect(third?.limit == 3)
+    }
+
+    @Test(
+        "Large values among small ones are read in bounded memory, and few are sent in vain",
+        arguments: [1_500_000, 30_000_000], [0..<120, 5000..<5120, 9880..<10_000])
+    func largeValues(size: Int, at large: Range<Int>) {
+        let keys = (0..<10_000).map { bytes("/k/\(100_000 + $0)") }
+        let options = KeyspaceReader.Options()
+        let (delivered, simulation) = read(keys, .all, options) { large.contains($0) ? size : 30 }
+        #expect(delivered == keys)
+        #expect(simulation.held <= options.pagesInFlight * options.largestPage + size)
+        #expect(simulation.refused <= 4 * large.count * size, "\(simulation.refused / size) values")
+        #expect(simulation.requests <= 3000, "\(simulation.requests) requests")
+    }
+
+    @Test("The end of a group of long keys is found with few requests", arguments: [2000, 100_000])
+    func longKeys(length: Int) {
+        let long = (0..<100).map { bytes("/a/" + String(repeating: "x", count: length) + "\(1000 + $0)") }
+        let keys = long + (0..<2000).map { bytes("/b/\(10_000 + $0)") }
+        var options = KeyspaceReader.Options()
+        options.maximumPageKeys = 20
+        let (delivered, simulation) = read(keys, .all, options)
+        #expect(delivered == keys)
+        #expect(simulation.requests <= 1000, "\(simulation.requests) requests")
     }
 }

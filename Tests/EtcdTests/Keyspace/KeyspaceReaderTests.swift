@@ -94,4 +94,29 @@ struct KeyspaceReaderTests {
             #expect(found == keys)
         }
     }
+
+    @Test("Only a page with one key exceeds the limit in bytes, also with keys above etcd's default for requests")
+    func largeValues() async throws {
+        try await withRealEtcd(extraArguments: ["--max-request-bytes=\(10 << 20)"]) { etcd in
+            let client = try etcd.client()
+            let roomy = EtcdClient(engine: engine, endpoint: client.endpoint, maximumRequestByteCount: 10 << 20)
+            let small = (0..<1000).map { bytes("a/\(1000 + $0)") }
+            try await EtcdEndpoints(client).bulkWrite { writer in
+                for key in small { try await writer.put(key, [1]) }
+            }
+            let large = [bytes("b/1"), bytes("b/2") + [UInt8](repeating: 255, count: 3 << 20), bytes("b/3")]
+            for (key, size) in zip(large, [9 << 20, 1, 6 << 20]) {
+                try await roomy.put(key, [UInt8](repeating: 7, count: size))
+            }
+            var found: [[UInt8]] = []
+            try await KeyspaceReader(EtcdEndpoints(client), .all).forEachPage { page in
+                #expect(page.keyCount == 1 || page.byteCount <= EtcdClient.largestPage)
+                page.forEachKeyValue { found.append([UInt8]($0.key)) }
+            }
+            #expect(found.count == 1003 && found.elementsEqual(small + large))
+            #expect(await code { try await client.refusingAnswers().get("b/1") } == .answerTooLarge)
+            let first = try await client.firstKeys(of: .prefix("b/"), limit: 100)
+            #expect(first.keyValues.map(\.keyText) == ["b/1"] && first.hasMore)
+        }
+    }
 }

@@ -225,6 +225,37 @@ struct CopyReplicationTests {
         }
     }
 
+    @Test(
+        "Long keys are copied, deleted and verified, also where their conditions fit into no request",
+        arguments: [ConflictPolicy.refuse, .keep])
+    func longKeys(_ policy: ConflictPolicy) async throws {
+        try await CopyEnds.with { ends in
+            let client = try ends.from().preferred
+            let keys = [300_000, 300_000, 300_000, 1_500_000].enumerated().map { index, count in
+                [UInt8](repeating: 0xfe, count: count) + [UInt8(index)]
+            }
+            for key in keys { try await client.put(key, [1]) }
+            var options = CopyReplication.Options()
+            options.conflictPolicy = policy
+            let copy = CopyReplication(source: try ends.from(), destination: try ends.to(), name: "m", options: options)
+            let comparison = KeyspaceComparison(source: try ends.from(), destination: try ends.to(), name: "m")
+            let verification = KeyspaceVerification(comparison)
+            try await whileCopying(copy) { witness in
+                try await witness.wait("the tail is reached") { $0.phase == .tail }
+                try await verification.run { bulk in
+                    #expect(bulk.isEqual && bulk.sourceKeys == 4)
+                    try await client.delete(.all)
+                    for index in 0..<8 {
+                        try await client.put(text("large/\(index)"), [UInt8](repeating: 7, count: 1_400_000))
+                    }
+                    try await witness.waitUntilEqual(ends)
+                    let result = try await verification.compareChanges(at: nil, until: .now + .seconds(60))
+                    #expect(result.isEqual && result.sourceKeys == 8)
+                }
+            }
+        }
+    }
+
     @Test("A source that an alarm has frozen is copied up to its last revision, and the proof succeeds")
     func frozenSource() async throws {
         try await CopyEnds.with { ends in

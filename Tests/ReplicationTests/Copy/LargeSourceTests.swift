@@ -56,4 +56,27 @@ struct LargeSourceTests {
             #expect(work.snapshots == 4 && work.events == 0, "\(work)")
         }
     }
+
+    @Test("Large values get cuts of their own, so that no request asks the member for all of them")
+    func largeValues() async throws {
+        try await CopyEnds.with { ends in
+            let from = try ends.from()
+            try await from.bulkWrite { writer in
+                for index in 0..<5000 { try await writer.put(text("/a/\(index)"), text("value")) }
+                for index in 0..<8 { try await writer.put(text("/b/\(index)"), [UInt8](repeating: 1, count: 1_400_000)) }
+            }
+            try await eventually("the member reports its size") { try await from.preferred.status().databaseSize > 8 << 20 }
+            let care = MemberCare(scratch: ends.source.scratchDirectory)
+            let source = ReadOnlySource(endpoints: from, timeout: .seconds(30), care: care)
+            func reading(_ prefix: String, harmless: Int64) async throws -> KeyspaceReader.Options {
+                try await KeyspaceMap(of: source, KeySelection([.init(prefix, target: prefix)]), harmlessSize: harmless)
+                    .source(KeyspaceReader.Options())
+            }
+            #expect(try await reading("/", harmless: 1 << 30).cuts.isEmpty)
+            let few = try await reading("/b/", harmless: 1 << 20)
+            #expect(few.cuts.isEmpty && few.maximumPageKeys == 8)
+            #expect(try await MemberWork(of: ends.source.members[0]).snapshots == 0)
+            #expect(try await reading("/", harmless: 1 << 20).cuts.count { $0.starts(with: text("/b/")) } >= 6)
+        }
+    }
 }

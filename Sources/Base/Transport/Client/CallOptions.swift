@@ -18,6 +18,10 @@ public struct CallOptions: Sendable {
     ///
     /// Time during which a slow reader stops the connection from being read does not count.
     public var idleTimeout: Duration?
+    /// The size in bytes above which the answer of a unary call is refused before it needs memory; nil for any size.
+    ///
+    /// The call then fails with `resourceExhausted`.
+    public var answerLimit: Int?
 
     public init(
         timeout: Duration = .seconds(5), metadata: [(name: String, value: String)] = [], isIdempotent: Bool = false,

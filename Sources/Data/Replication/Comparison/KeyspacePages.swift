@@ -12,7 +12,7 @@ extension BoundedChannel where Element == RangePage {
         of endpoints: EtcdEndpoints, _ subject: String, _ range: KeyRange, at revision: Int64,
         _ options: KeyspaceReader.Options, _ body: (KeyspacePages) async throws -> Result
     ) async throws -> Result {
-        let pages = KeyspacePages(capacity: 2)
+        let pages = KeyspacePages(capacity: 1)
         return try await withTaskCancellationHandler {
             try await withThrowingTaskGroup(of: Void.self) { group in
                 group.addTask {

@@ -71,12 +71,20 @@ public final class KeyspaceVerification: Sendable {
         let pin = try await walk.pin(sourceRevision, nil)
         var result = try await reach(pin, until: deadline)
         (result.sourceRevision, result.targetRevision) = (pin.sourceRevision, pin.targetRevision)
-        let keys = state.withLock { $0.changed.map { (source: $0.key, target: $0.value.target) } }
-        for start in stride(from: 0, to: keys.count, by: Self.batch) {
-            let part = Array(keys[start..<min(start + Self.batch, keys.count)])
+        var keys = state.withLock { $0.changed.map { (source: $0.key, target: $0.value.target) } }[...]
+        // How many of the next keys are read alone, because they were too large together.
+        var large: Int = 0
+        while !keys.isEmpty {
+            let part = keys.fittingOneRequest(atMost: large > 0 ? 1 : Self.batch) { max($0.source.count, $0.target.count) }
             async let atSource = Self.read(part.map(\.source), at: pin.sourceRevision, walk.source.endpoints)
             async let atTarget = Self.read(part.map(\.target), at: pin.targetRevision, walk.destination.endpoints)
-            for (key, (source, target)) in zip(part.map(\.source), zip(try await atSource, try await atTarget)) {
+            guard let sources = try await atSource, let targets = try await atTarget else {
+                large = part.count
+                continue
+            }
+            keys = keys.dropFirst(part.count)
+            large -= 1
+            for (key, (source, target)) in zip(part.map(\.source), zip(sources, targets)) {
                 guard let kind = comparison.difference(source, target, pin) else {
                     settle(key, at: pin)
                     continue
@@ -157,16 +165,23 @@ public final class KeyspaceVerification: Sendable {
         }
     }
 
+    /// Reads keys with one request; nil if there are several, and they are too large for that.
     private static func read(
         _ keys: [[UInt8]], at revision: Int64, _ cluster: EtcdEndpoints
-    ) async throws -> [KeyValue?] {
+    ) async throws -> [KeyValue?]? {
         let request = Transaction(then: keys.map { .range(RangeRequest(.key($0), revision: revision)) })
         let answer: TransactionResponse
         do throws(EtcdError) {
+            guard keys.count > 1 else {
+                return try await cluster.perform(rounds: 3) { (client) throws(EtcdError) in
+                    [try await client.get(keys[0], revision: revision)]
+                }
+            }
             answer = try await cluster.perform(rounds: 3) { (client) throws(EtcdError) in
-                try await client.commit(request)
+                try await client.refusingAnswers().commit(request)
             }
         } catch {
+            if error.code == .answerTooLarge, keys.count > 1 { return nil }
             throw ReplicationError(error, ClusterHead.name(cluster))
         }
         var found: [KeyValue?] = []

@@ -13,20 +13,33 @@ struct CopyBatch: Sendable {
         var bytes = 1 << 20
     }
 
+    /// A write that may leave no space for conditions in its request.
+    enum Single: Sendable {
+        case put(PutRequest)
+        case delete([UInt8])
+
+        var key: [UInt8] {
+            switch self {
+            case .put(let request): request.key
+            case .delete(let key): key
+            }
+        }
+    }
+
     /// The maximum number of bytes that one operation needs in addition to key and value, including the conditions of
     /// `keep`.
     static let overhead = 96
 
     /// With `ConflictPolicy.keep`: keys whose last change is at this revision of the destination or earlier stay
     /// unchanged.
-    private let kept: Int64?
+    let kept: Int64?
     private var writer = ProtobufWriter()
     /// The number of writes.
     private(set) var operations = 0
     /// The leases of the destination that the keys use.
     private(set) var leases: Set<Int64> = []
-    /// The only write, if there is exactly one and its value is too large for anything else in the request.
-    private(set) var single: ProtobufWriter?
+    /// The only write, if there is exactly one and it is large.
+    private(set) var single: Single?
 
     init(keepingUpTo kept: Int64? = nil) {
         self.kept = kept
@@ -63,14 +76,7 @@ struct CopyBatch: Sendable {
             }
         }
         if lease != 0 { leases.insert(lease) }
-        single = nil
-        if kept == nil, operations == 1, value.count > 1 << 20 {
-            var put = ProtobufWriter()
-            put.bytes(1, key)
-            put.bytes(2, value)
-            put.int64(3, lease)
-            single = put
-        }
+        single = isSingle ? .put(PutRequest(key, [UInt8](value), lease: lease == 0 ? .none : .id(lease))) : nil
     }
 
     mutating func put(_ key: [UInt8], _ value: [UInt8], lease: Int64) {
@@ -83,8 +89,10 @@ struct CopyBatch: Sendable {
         add(key) { operation in
             operation.message(3) { $0.bytes(1, key) }
         }
-        single = nil
+        single = isSingle ? .delete(key) : nil
     }
+
+    private var isSingle: Bool { operations == 1 && byteCount > 1 << 20 }
 
     private mutating func add(_ key: [UInt8], _ operation: (inout ProtobufWriter) -> Void) {
         operations += 1

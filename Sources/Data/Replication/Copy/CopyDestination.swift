@@ -65,7 +65,7 @@ struct CopyDestination: GuardedDestination {
         } catch {
             if error.code == .leaseNotFound { return .leaseMissing }
             if error.code == .requestTooLarge, let single = batch.single {
-                return try await commitAlone(single, guarded, checkpoint)
+                return try await commitAlone(single, keepingUpTo: batch.kept, guarded, checkpoint)
             }
             throw ReplicationError(error, Self.subject)
         }
@@ -78,18 +78,24 @@ struct CopyDestination: GuardedDestination {
         throw Self.takenOver("copy named \(state.name)")
     }
 
-    /// Writes a value that leaves no space for the condition in the same request, then the checkpoint.
+    /// Makes a write that leaves no space for conditions, then writes the checkpoint.
+    ///
+    /// It is no transaction, because even that needs more bytes than the largest put.
     private func commitAlone(
-        _ put: ProtobufWriter, _ guarded: Guard, _ checkpoint: CopyCheckpoint?
+        _ write: CopyBatch.Single, keepingUpTo kept: Int64?, _ guarded: Guard, _ checkpoint: CopyCheckpoint?
     ) async throws(ReplicationError) -> GuardedOutcome {
         // The condition is checked first. Between the two requests another process could take over unnoticed.
         _ = try await commit(CopyBatch(), guarded)
-        var request = ProtobufWriter(capacity: put.count + 16)
-        request.message(2) { operation in operation.message(2) { $0.append(put) } }
-        let message = request.bytes
+        if let kept, let present = try await get(write.key), present.modRevision <= kept {
+            return try await commit(CopyBatch(), guarded, checkpoint)
+        }
         do {
             try await endpoints.perform(rounds: rounds) { (client) throws(EtcdError) in
-                _ = try await client.commit(encodedTransaction: message, isIdempotent: true, timeout: timeout)
+                switch write {
+                case .put(let request): _ = try await client.put(request, isIdempotent: true, timeout: timeout)
+                case .delete(let key):
+                    _ = try await client.deleteRange(DeleteRangeRequest(.key(key)), isIdempotent: true, timeout: timeout)
+                }
             }
         } catch {
             if error.code == .leaseNotFound { return .leaseMissing }

@@ -5,14 +5,22 @@ import Threads
 ///
 /// One task adds the writes in order. `send` passes on the full transactions and waits while too many are pending.
 final class CopyWriter {
+    /// The size in bytes above which transactions are written one by one, because each needs several times its size.
+    private static let largestQueued: Int = 2 << 20
+
     private let limits: CopyBatch.Limits
     private let kept: Int64?
     private let batches: BoundedChannel<CopyBatch>
+    private let apply: (CopyBatch) async throws -> Void
     private var batch: CopyBatch
     private var full: [CopyBatch] = []
 
-    /// Creates a writer that passes its transactions to a channel.
-    init(keepingUpTo kept: Int64?, _ limits: CopyBatch.Limits, _ batches: BoundedChannel<CopyBatch>) {
+    /// Creates a writer that passes its transactions to a channel, and oversized ones to `apply`.
+    init(
+        keepingUpTo kept: Int64?, _ limits: CopyBatch.Limits, _ batches: BoundedChannel<CopyBatch>,
+        apply: @escaping (CopyBatch) async throws -> Void
+    ) {
+        self.apply = apply
         self.kept = kept
         self.limits = limits
         self.batches = batches
@@ -32,7 +40,9 @@ final class CopyWriter {
 
     /// Passes on all full transactions.
     func send() async throws {
-        for batch in full { try await batches.send(batch) }
+        for batch in full {
+            try await batch.byteCount > Self.largestQueued ? apply(batch) : batches.send(batch)
+        }
         full = []
     }
 
@@ -51,11 +61,11 @@ final class CopyWriter {
 }
 
 extension CopyReplication {
-    /// The size limits of a transaction.
+    /// The size limits of a transaction; with `keep`, a write names its key three times.
     var limits: CopyBatch.Limits {
         CopyBatch.Limits(
             operations: max(min(options.operationsPerTransaction, options.conflictPolicy == .keep ? 62 : .max), 1),
-            bytes: options.bytesPerTransaction)
+            bytes: options.bytesPerTransaction / (options.conflictPolicy == .keep ? 3 : 1))
     }
 
     /// Runs `body` with a writer and waits until all transactions are applied.
@@ -67,6 +77,10 @@ extension CopyReplication {
     ) async throws {
         let kept = turn.checkpoint.policy == .keep ? turn.checkpoint.base : nil
         let batches = BoundedChannel<CopyBatch>(capacity: 2)
+        let write: @Sendable (CopyBatch) async throws -> Void = { batch in
+            try await apply(batch, turn, carrier)
+            meter.note(keys: counts ? batch.operations : 0, bytes: batch.byteCount)
+        }
         try await withThrowingTaskGroup(of: Void.self) { group in
             defer {
                 batches.fail(CancellationError())
@@ -75,10 +89,7 @@ extension CopyReplication {
             for _ in 0..<max(options.transactionsInFlight, 1) {
                 group.addTask {
                     do {
-                        while let batch = try await batches.next() {
-                            try await apply(batch, turn, carrier)
-                            meter.note(keys: counts ? batch.operations : 0, bytes: batch.byteCount)
-                        }
+                        while let batch = try await batches.next() { try await write(batch) }
                     } catch {
                         // The channel reports the error to the task that adds writes, which cancels the others.
                         batches.fail(error)
@@ -87,7 +98,7 @@ extension CopyReplication {
                 }
             }
             try await withTaskCancellationHandler {
-                let writer = CopyWriter(keepingUpTo: kept, limits, batches)
+                let writer = CopyWriter(keepingUpTo: kept, limits, batches, apply: write)
                 try await body(writer)
                 try await writer.finish()
             } onCancel: {

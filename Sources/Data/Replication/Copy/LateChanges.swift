@@ -8,8 +8,13 @@ struct LateChanges {
     private(set) var deletions: [[UInt8]: Int64] = [:]
     /// The last deletion of any key.
     private var last: (revision: Int64, key: [UInt8]?) = (0, nil)
+    private var byteCount: Int = 0
+
+    /// Whether these changes should be settled before more are added.
+    var isFull: Bool { states.count >= 1000 || byteCount >= EtcdClient.largestPage }
 
     mutating func put(_ state: KeyValue) {
+        byteCount += state.key.count + state.value.count
         states[state.key] = .some(state)
         deletions[state.key] = nil
     }
@@ -20,6 +25,7 @@ struct LateChanges {
         if !isFirst, let other = last.key { deletions[other] = nil }
         last = (revision, key)
         guard let key else { return }
+        byteCount += key.count
         let former: KeyValue? = states.updateValue(nil, forKey: key) ?? nil
         deletions[key] = isFirst && (former?.lease ?? 0) == 0 ? revision : nil
     }

@@ -166,8 +166,7 @@ struct LateWriteSettling: Sendable {
     func openConflicts() async throws -> (keys: [[UInt8]], count: Int) {
         let prefix = destination.state.conflicts
         let noted = try await destination.perform { (client) throws(EtcdError) in
-            try await client.range(
-                RangeRequest(.prefix(prefix), selection: .first(LateWrites.mostChecked)), timeout: destination.timeout)
+            try await client.firstKeys(of: .prefix(prefix), limit: LateWrites.mostChecked, timeout: destination.timeout)
         }
         let checked = try await Self.forEach(noted.keyValues) { note -> [UInt8]? in
             let key = Array(note.key.dropFirst(prefix.count))

@@ -142,7 +142,7 @@ public struct LateWrites: Sendable {
                             changes.put(KeyValue(event.keyValue))
                         }
                     }
-                    guard changes.states.count < 1000, let next = watch.nextIfHere() else { break }
+                    guard !changes.isFull, let next = watch.nextIfHere() else { break }
                     batch = next
                 }
                 report.carried += try await settle(changes, holding: &held, settling)

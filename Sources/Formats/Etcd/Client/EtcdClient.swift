@@ -9,6 +9,9 @@ public import Transport
 /// The calls are in separate files for each service: `EtcdClient+KV`, `+Watch`, `+Lease`, `+Cluster`, `+Maintenance`,
 /// `+Auth`. Each call has a deadline, ends when its task is cancelled, and throws `EtcdError`.
 public struct EtcdClient: Sendable {
+    /// The size in bytes of the largest answer with several keys that a reader takes.
+    public static let largestPage: Int = 8 << 20
+
     public let endpoint: Endpoint
     /// The default time limit of a call.
     ///
@@ -36,6 +39,8 @@ public struct EtcdClient: Sendable {
     /// The register of open snapshots; nil if they need no turn.
     package var snapshots: SnapshotAccess?
 
+    /// The size in bytes above which an answer is refused; nil for any size.
+    private var answerLimit: Int?
     /// Whether all small idempotent calls use one connection.
     private let sharesConnection: Bool
 
@@ -92,6 +97,15 @@ public struct EtcdClient: Sendable {
         http.close()
     }
 
+    /// The same client, whose calls fail with `answerTooLarge` instead of receiving more than `byteCount` bytes.
+    ///
+    /// etcd limits a range only by its number of keys, so this is how a reader bounds its memory.
+    public func refusingAnswers(above byteCount: Int? = EtcdClient.largestPage) -> EtcdClient {
+        var client: EtcdClient = self
+        client.answerLimit = byteCount
+        return client
+    }
+
     /// Sends a call and decodes its answer.
     func call<Response>(
         _ method: EtcdMethod, timeout: Duration? = nil, isIdempotent: Bool? = nil, lane: Lane = .unary,
@@ -134,7 +148,8 @@ public struct EtcdClient: Sendable {
     func unary(
         _ method: EtcdMethod, _ request: [UInt8], _ options: CallOptions
     ) async throws(EtcdError) -> GRPCMessage {
-        guard request.count <= maximumRequestByteCount else {
+        // A range begins at a key of the member, however long that is.
+        guard request.count <= maximumRequestByteCount || method == .range else {
             throw EtcdError(
                 .requestTooLarge, "it has \(request.count) bytes, but the limit is \(maximumRequestByteCount)",
                 endpoint: endpoint.url, wasSent: .no, isIdempotent: options.isIdempotent)
@@ -142,6 +157,7 @@ public struct EtcdClient: Sendable {
         return try await authorized(within: options.timeout) { (token) throws(EtcdError) in
             var options = options
             options.metadata = token?.metadata ?? []
+            options.answerLimit = answerLimit
             do throws(GRPCError) {
                 return try await channel.unary(method.path, request, options: options)
             } catch {

@@ -46,7 +46,7 @@ public struct GRPCChannel: Sendable {
         let transfer = Transfer(call, on: pool)
         let result = await withTaskCancellationHandler {
             await withCheckedContinuation { caller in
-                transfer.observer = GRPCUnaryCall(verdict, caller)
+                transfer.observer = GRPCUnaryCall(verdict, limit: options.answerLimit, caller)
                 engine.loop.start(transfer)
             }
         } onCancel: {

@@ -24,10 +24,14 @@ struct GRPCFrameReader {
     /// A higher value is more likely a damaged length than a real answer.
     static let limit = 1 << 30
 
+    private let limit: Int
     private var prefix: UInt64 = 0
     private var prefixCount = 0
     private var message: GRPCMessage?
     private var filled = 0
+
+    /// Creates a reader that refuses messages above a length in bytes.
+    init(limit: Int = GRPCFrameReader.limit) { self.limit = limit }
 
     /// Whether the last frame is complete.
     ///
@@ -61,7 +65,7 @@ struct GRPCFrameReader {
         if prefix >> 32 != 0 {
             throw .compressed
         }
-        if byteCount > Self.limit {
+        if byteCount > limit {
             throw .tooLong(byteCount: byteCount)
         }
         prefix = 0

@@ -2,10 +2,17 @@
 struct GRPCUnaryAnswer {
     /// The headers and trailers.
     var status: GRPCStatusReader = GRPCStatusReader()
-    private var frames: GRPCFrameReader = GRPCFrameReader()
+    private let limit: Int?
+    private var frames: GRPCFrameReader
     private var message: GRPCMessage?
     private var count: Int = 0
     private var refusal: GRPCFrameReader.Failure?
+
+    /// Creates an empty answer; see `CallOptions.answerLimit`.
+    init(limit: Int? = nil) {
+        self.limit = limit
+        frames = GRPCFrameReader(limit: limit ?? GRPCFrameReader.limit)
+    }
 
     /// Reads a part of the body; false if the rest is of no use.
     mutating func read(_ body: UnsafeRawBufferPointer) -> Bool {
@@ -24,6 +31,7 @@ struct GRPCUnaryAnswer {
 
     /// The result of the call after its end.
     func result(_ outcome: TransferOutcome, _ verdict: GRPCVerdict) -> Result<GRPCMessage, GRPCError> {
+        if let limit, case .tooLong(let byteCount)? = refusal { return .failure(verdict.tooLarge(byteCount, limit)) }
         if let refusal { return .failure(verdict.badAnswer(refusal.sentence)) }
         if let error = verdict.error(outcome, status, isComplete: frames.isAtBoundary) { return .failure(error) }
         guard count == 1, let message else {

@@ -7,18 +7,21 @@
 final class GRPCUnaryCall: TransferObserver, @unchecked Sendable {
     private let verdict: GRPCVerdict
     private let caller: CheckedContinuation<Result<GRPCMessage, GRPCError>, Never>
-    private var answer: GRPCUnaryAnswer = GRPCUnaryAnswer()
+    private let limit: Int?
+    private var answer: GRPCUnaryAnswer
 
-    init(_ verdict: GRPCVerdict, _ caller: CheckedContinuation<Result<GRPCMessage, GRPCError>, Never>) {
+    init(_ verdict: GRPCVerdict, limit: Int?, _ caller: CheckedContinuation<Result<GRPCMessage, GRPCError>, Never>) {
         self.verdict = verdict
         self.caller = caller
+        self.limit = limit
+        answer = GRPCUnaryAnswer(limit: limit)
     }
 
     func received(name: UnsafeRawBufferPointer, value: UnsafeRawBufferPointer) { answer.status.read(name, value) }
 
     func received(body: UnsafeRawBufferPointer) -> BodyVerdict { answer.read(body) ? .accepted : .refused }
 
-    func restarted() { answer = GRPCUnaryAnswer() }
+    func restarted() { answer = GRPCUnaryAnswer(limit: limit) }
 
     func finished(_ outcome: TransferOutcome) { caller.resume(returning: answer.result(outcome, verdict)) }
 }

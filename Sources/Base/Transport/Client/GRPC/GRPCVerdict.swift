@@ -30,6 +30,11 @@ struct GRPCVerdict {
     /// The error for an answer that the client rejected.
     func badAnswer(_ sentence: String) -> GRPCError { transport(.internal, sentence, .yes) }
 
+    /// The error for an answer above the limit of its call.
+    func tooLarge(_ byteCount: Int, _ limit: Int) -> GRPCError {
+        transport(.resourceExhausted, "the answer has \(byteCount) bytes, but the limit is \(limit)", .yes)
+    }
+
     var cancelled: GRPCError { transport(.cancelled, TransferFailure.cancelled.sentence, .unknown) }
 
     private func error(status code: GRPCCode, _ message: String, isComplete: Bool) -> GRPCError? {

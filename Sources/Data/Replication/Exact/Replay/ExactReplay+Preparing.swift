@@ -10,12 +10,14 @@ extension ExactReplay {
         guard window.ready.last?.alone == nil else { return }
         var fresh: [(changes: RevisionChanges, isAlone: Bool)] = []
         var missing: Set<Int64> = []
-        while fresh.count < window.room, let recorded = try reader.read() {
+        var byteRoom: Int = window.room > 0 ? window.byteRoom : 0
+        while fresh.count < window.room, byteRoom > 0, let recorded = try reader.read() {
             guard recorded.revision > window.acknowledged else { continue }
             let changes = try repeatable(recorded)
             missing.formUnion(leases.missing(for: changes))
             let isAlone: Bool = goesAlone(changes)
             fresh.append((changes, isAlone))
+            for event in changes.events { byteRoom -= event.keyValue.key.count + event.keyValue.value.count }
             // Limits the memory if many large revisions follow each other.
             if isAlone || changes.events.count > RevisionTransaction.width { break }
         }

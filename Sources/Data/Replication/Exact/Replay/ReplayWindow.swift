@@ -66,6 +66,9 @@ struct ReplayWindow {
     /// How many more transactions should be prepared.
     var room: Int { max(width - ready.count, 0) }
 
+    /// How many more bytes of transactions should be prepared.
+    var byteRoom: Int { [ready, underWay].joined().reduce(16 << 20) { $0 - $1.bytes.count } }
+
     /// Whether the pending requests must arrive in the order in which they were sent.
     var needsOrder: Bool { chain == nil && underWay.count > 1 }
 

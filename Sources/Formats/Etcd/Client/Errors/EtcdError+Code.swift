@@ -25,6 +25,8 @@ extension EtcdError {
         case noSpace
         /// The member is too far behind in applying committed entries.
         case tooManyRequests
+        /// The answer is larger than the call allows, or than gRPC can send.
+        case answerTooLarge
         /// Another resource is exhausted.
         case resourceExhausted
         /// The call was not sent, because `HoldRule` objects to it.
@@ -123,7 +125,7 @@ extension EtcdError.Code {
     var meansNotApplied: Bool {
         switch self {
         case .noSpace, .leaderChanged, .timeout, .unavailable, .untrusted, .cancelled, .corrupt, .resourceExhausted,
-            .malformedResponse, .unknown:
+            .answerTooLarge, .malformedResponse, .unknown:
             false
         default:
             true
@@ -158,6 +160,7 @@ extension EtcdError.Code {
         case .duplicateKey: "a transaction changes one key twice"
         case .tooManyOperations: "the transaction has too many operations"
         case .requestTooLarge: "the request is too large"
+        case .answerTooLarge: "the answer is too large"
         case .invalidArgument: "the request is not valid"
         case .compacted: "the revision is compacted"
         case .futureRevision: "the member has not reached the revision yet"

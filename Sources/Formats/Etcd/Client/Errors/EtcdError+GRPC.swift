@@ -29,7 +29,7 @@ extension EtcdError.Code {
             case .deadlineExceeded: .timeout
             case .notFound: .keyNotFound
             case .permissionDenied: .permissionDenied
-            case .resourceExhausted: .resourceExhausted
+            case .resourceExhausted: error.isTransport ? .answerTooLarge : .resourceExhausted
             case .failedPrecondition: .failedPrecondition
             case .outOfRange: .invalidArgument
             case .unimplemented: .unimplemented
@@ -119,7 +119,9 @@ extension EtcdError.Code {
         // The password is wrong, or the user was added without one.
         ("authentication failed", .wrongPassword),
         ("grpc: received message larger than max", .requestTooLarge),
-        ("grpc: trying to send message larger than max", .requestTooLarge),
+        ("grpc: trying to send message larger than max", .answerTooLarge),
+        ("trying to send message larger than max", .answerTooLarge),
+        ("grpc: message too large", .answerTooLarge),
         ("unknown service", .unimplemented),
         ("unknown method", .unimplemented),
     ]

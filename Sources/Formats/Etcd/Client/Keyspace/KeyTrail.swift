@@ -8,13 +8,18 @@ struct KeyTrail: Sendable {
 
     /// About three pages, which is enough to see the next higher level.
     private static let capacity = 128
+    /// The bytes that are kept of a key.
+    ///
+    /// No cut is longer, so it fits into one request with the longest key: etcd allows 512 KiB beside that.
+    private static let longestMark: Int = 32 << 10
     private var marks: [Mark] = []
 
     /// Adds the sample of the next page.
     mutating func append(_ page: KeyspacePlan.Page) {
         let before = marks.last?.count ?? 0
         for (index, key) in page.sample.enumerated() {
-            marks.append(Mark(key: key, count: before + page.keyCount * (index + 1) / page.sample.count))
+            let kept: [UInt8] = key.count > Self.longestMark ? Array(key[..<Self.longestMark]) : key
+            marks.append(Mark(key: kept, count: before + page.keyCount * (index + 1) / page.sample.count))
         }
         marks.removeFirst(max(marks.count - Self.capacity, 0))
     }

@@ -1,5 +1,3 @@
-/// The order in which the pages of a keyspace are read: pure decisions, no requests.
-///
 /// Plans the order in which the pages of a keyspace are read. It makes no requests.
 ///
 /// etcd needs time for every key in the range of a request, even for keys beyond the limit, and blocks writers during
@@ -7,6 +5,9 @@
 /// request shows some keys, and their distances are used to estimate the next cuts. If a range has too many keys,
 /// further requests with closer cuts read the rest. If it has few, the next cuts are farther apart. The ranges between
 /// the cuts always cover every key exactly once.
+///
+/// etcd has no limit in bytes, and the next values may be a million times larger than the last. An answer that is too large
+/// is therefore refused, and its keys are read in much smaller pages. Only the next key to deliver may have any size.
 ///
 /// The pieces are in key order: pieces that were requested or received, followed by pieces that are not split yet.
 /// Delivered pieces are removed.
@@ -16,6 +17,8 @@ struct KeyspacePlan {
         let id: Int
         let range: KeyRange
         let limit: Int
+        /// The size in bytes above which the answer is refused; nil for any size.
+        let byteLimit: Int?
     }
 
     /// The properties of an answer.
@@ -50,7 +53,7 @@ struct KeyspacePlan {
 
     private enum State {
         case uncut(Cutting)
-        case underWay(id: Int, Cutting, share: Double)
+        case underWay(Fetch, Cutting, share: Double)
         case here(id: Int)
     }
 
@@ -66,6 +69,10 @@ struct KeyspacePlan {
     private var trails: [[UInt8]: KeyTrail] = [:]
     /// The target number of keys between two cuts.
     private var limit: Int
+    /// The highest `limit` after a request has asked for too much, and for how many more keys that applies.
+    private var restraint: (limit: Int, keys: Int) = (0, 0)
+    /// Whether the last key alone was larger than a page may be.
+    private var isOversized: Bool = false
     private var nextID = 0
     private var nextGroup = 1
     private var occupied = 0
@@ -85,33 +92,45 @@ struct KeyspacePlan {
 
     /// The next request to send; nil if enough requests or answers are pending.
     mutating func nextFetch() -> Fetch? {
-        if nextUncut() == nil, occupied < options.pagesInFlight, let (start, end) = later.popFirst() {
+        if nextUncut() == nil, occupied < window, let (start, end) = later.popFirst() {
             pieces.append(Piece(start: start, end: end, state: .uncut(Cutting(group: nextGroup, scale: nil))))
             nextGroup += 1
         }
         guard let (index, cutting) = nextUncut(),
             // The first piece can always be requested. Otherwise the answers after it would wait forever.
-            occupied < options.pagesInFlight || index == 0
+            occupied < window || index == 0
         else { return nil }
         nextID += 1
         occupied += 1
         let piece = pieces[index]
         let cut = cutting.scale?.cut(after: piece.start, before: piece.end)
-        let state = State.underWay(id: nextID, cutting, share: cut?.share ?? 0)
+        let fetch: Fetch = Fetch(
+            id: nextID, range: Self.range(from: piece.start, to: cut?.key ?? piece.end), limit: ceiling,
+            byteLimit: index == 0 && ceiling == 1 ? nil : options.largestPage)
+        let state = State.underWay(fetch, cutting, share: cut?.share ?? 0)
         if let cut {
             pieces[index].start = cut.key
             pieces.insert(Piece(start: piece.start, end: cut.key, state: state), at: index)
         } else {
             pieces[index].state = state
         }
-        return Fetch(id: nextID, range: Self.range(from: piece.start, to: cut?.key ?? piece.end), limit: ceiling)
+        return fetch
+    }
+
+    /// Records that an answer was too large, so that its range is requested again.
+    mutating func refuse(_ id: Int) {
+        let (index, fetch, _, _) = pending(id)
+        pieces[index].state = .uncut(Cutting(group: nextGroup, scale: nil))
+        nextGroup += 1
+        occupied -= 1
+        isOversized = fetch.limit == 1
+        // The large values may be the last of these keys, and each refused answer costs the member its whole size.
+        restrain(to: fetch.limit / 64, for: fetch.limit)
     }
 
     /// Records an answer.
     mutating func complete(_ id: Int, _ page: Page) {
-        guard let index = pieces.firstIndex(where: { if case .underWay(id, _, _) = $0.state { true } else { false } }),
-            case .underWay(_, let cutting, let share) = pieces[index].state
-        else { preconditionFailure("An answer must belong to a pending request.") }
+        let (index, fetch, cutting, share) = pending(id)
         pieces[index].state = .here(id: id)
         adaptLimit(to: page)
         var trail = trails.removeValue(forKey: pieces[index].start) ?? KeyTrail()
@@ -119,6 +138,8 @@ struct KeyspacePlan {
 
         let rest = Int(page.count) - page.keyCount
         if rest > 0, let last = page.sample.last {
+            // The reader has asked for fewer keys after a timeout.
+            if page.keyCount < fetch.limit { restrain(to: page.keyCount, for: fetch.limit * 16) }
             let remainder = last + [0]
             let end = pieces[index].end
             let scale = rest <= ceiling ? nil : measure(trail, from: remainder, to: end)
@@ -148,6 +169,22 @@ struct KeyspacePlan {
 
     /// The number of keys between two cuts above which the distance is measured again.
     private var most: Int { limit * 3 }
+
+    /// How many pages are requested or kept at the same time.
+    private var window: Int { isOversized ? 1 : options.pagesInFlight }
+
+    private func pending(_ id: Int) -> (index: Int, fetch: Fetch, cutting: Cutting, share: Double) {
+        for (index, piece) in pieces.enumerated() {
+            guard case .underWay(let fetch, let cutting, let share) = piece.state, fetch.id == id else { continue }
+            return (index, fetch, cutting, share)
+        }
+        preconditionFailure("An answer must belong to a pending request.")
+    }
+
+    private mutating func restrain(to most: Int, for keys: Int) {
+        restraint = (max(most, 1), keys)
+        limit = min(limit, restraint.limit)
+    }
 
     private func isHere(_ index: Int) -> Bool {
         if case .here = pieces[index].state { true } else { false }
@@ -199,8 +236,11 @@ struct KeyspacePlan {
     ///
     /// If few keys remain, the distance grows quickly. If many remain, it grows level by level: one subtree after the
     /// last cut, then eight, then the next higher level. A range that is too wide would make the member count most of
-    /// the keys repeatedly.
+    /// the keys repeatedly. Long keys have too many levels for either way, so each step leaves out half of them.
     private func widened(_ scale: KeyScale, _ rest: Cutting, from start: [UInt8]) -> KeyScale {
+        if start.count > 128, rest.emptyRanges > 8 {
+            return KeyScale(depth: start.count / 2, steps: 1, alphabet: KeyAlphabet(samples: [start[start.count / 2]]))
+        }
         guard let keys = rest.keys, keys > limit * 8 else {
             return scale.widened(by: Double(1 << (3 * min(rest.emptyRanges, 10))))
         }
@@ -216,7 +256,9 @@ struct KeyspacePlan {
     private mutating func adaptLimit(to page: Page) {
         guard page.keyCount > 0 else { return }
         let fitting = options.pageBytes / max(page.byteCount / page.keyCount, 1)
-        limit = min(max(fitting, 1), options.maximumPageKeys, limit * 2)
+        isOversized = page.byteCount > options.largestPage
+        restraint.keys -= page.keyCount
+        limit = min(max(fitting, 1), options.maximumPageKeys, limit * 2, restraint.keys > 0 ? restraint.limit : .max)
     }
 
     private static func range(from start: [UInt8], to end: [UInt8]?) -> KeyRange {

@@ -11,10 +11,13 @@ public struct KeyspaceReader: Sendable {
     public struct Options: Sendable {
         /// How many pages are requested or kept at the same time.
         ///
-        /// The memory use is about this number times `pageBytes`.
+        /// The memory use is about this number times `pageBytes`. It is at most this number times `largestPage`, and one
+        /// key with its value.
         public var pagesInFlight = 8
         /// The target size of pages in bytes.
         public var pageBytes = 2 << 20
+        /// The size in bytes above which a page is refused, unless it has only one key.
+        public var largestPage: Int = EtcdClient.largestPage
         /// The target for the maximum number of keys in a page.
         ///
         /// Pages may have up to half more.
@@ -72,7 +75,7 @@ public struct KeyspaceReader: Sendable {
         var summary = Summary(revision: pinned)
         var plan = KeyspacePlan(range: range, options: options)
         var arrived: [Int: RangePage] = [:]
-        try await withThrowingTaskGroup(of: (id: Int, page: RangePage).self) { group in
+        try await withThrowingTaskGroup(of: (id: Int, page: RangePage?).self) { group in
             while !plan.isFinished {
                 while let fetch = plan.nextFetch() {
                     summary.requests += 1
@@ -86,6 +89,10 @@ public struct KeyspaceReader: Sendable {
                     continue
                 }
                 guard let (id, page) = try await group.next() else { break }
+                guard let page else {
+                    plan.refuse(id)
+                    continue
+                }
                 arrived[id] = page
                 plan.complete(id, KeyspacePlan.Page(page))
             }
@@ -117,12 +124,21 @@ public struct KeyspaceReader: Sendable {
         }
     }
 
-    private func page(_ fetch: KeyspacePlan.Fetch, at revision: Int64) async throws(EtcdError) -> RangePage {
-        // At a fixed revision all members return the same answer, so none needs to contact the leader.
-        let request = RangeRequest(
-            fetch.range, selection: .first(fetch.limit), revision: revision, isSerializable: true)
-        return try await endpoints.perform(rounds: options.rounds) { (client) throws(EtcdError) in
-            try await client.rangePage(request, timeout: options.timeout)
+    /// Reads a page; nil if it is too large.
+    private func page(_ fetch: KeyspacePlan.Fetch, at revision: Int64) async throws(EtcdError) -> RangePage? {
+        var limit: Int = fetch.limit
+        return try await endpoints.perform(rounds: options.rounds) { (client) throws(EtcdError) -> RangePage? in
+            // At a fixed revision all members return the same answer, so none needs to contact the leader.
+            let request = RangeRequest(fetch.range, selection: .first(limit), revision: revision, isSerializable: true)
+            do throws(EtcdError) {
+                return try await client.refusingAnswers(above: fetch.byteLimit)
+                    .rangePage(request, timeout: options.timeout)
+            } catch {
+                // The size of the page may be the cause.
+                if error.code == .timeout { limit = max(limit / 8, 1) }
+                guard error.code == .answerTooLarge, fetch.byteLimit != nil else { throw error }
+                return nil
+            }
         }
     }
 }
