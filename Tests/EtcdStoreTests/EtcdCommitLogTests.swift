@@ -8,6 +8,31 @@ import Testing
 
 @Suite(.timeLimit(.minutes(5)))
 struct EtcdCommitLogTests {
+    @Test("The history in etcd is bounded in bytes, unless etcd has the keys of others", arguments: [nil, "/a", "/z"])
+    func compaction(beside other: String?) async throws {
+        let directory = try TemporaryDirectory("etcd-store")
+        try await EtcdCase.withLog { usual, _ in
+            let client = usual.endpoints.preferred
+            if let other { try await client.put(other, "value") }
+            let log = EtcdCommitLog(usual.endpoints, prefix: "/lodestone", compactingEvery: 100_000)
+            let store = try await EtcdCase.open(directory.file("a"), log)
+            var secret = try await store.create(EtcdCase.secret("s", String(repeating: "YWFh", count: 5000)))
+            for index in 0..<30 {
+                secret.metadata.labels["n"] = "\(index)"
+                secret = try await store.update(secret)
+            }
+            let head = try await client.latestRevision()
+            _ = try await client.get(log.keys.head, revision: head - 3)
+            do throws(EtcdError) {
+                _ = try await client.get(log.keys.head, revision: head - 12)
+                #expect(other != nil)
+            } catch {
+                #expect(error.code == .compacted && other == nil)
+            }
+            await store.close()
+        }
+    }
+
     @Test("Two controllers share records, also after a compaction and in large transactions")
     func sharing() async throws {
         let directory = try TemporaryDirectory("etcd-store")

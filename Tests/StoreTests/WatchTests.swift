@@ -171,6 +171,24 @@ struct WatchTests {
         #expect(try await closed.value == nil)
     }
 
+    @Test("Large changes leave the memory and the file by their bytes, and the rest can still be watched")
+    func largeChanges() async throws {
+        let store = try await scratch.open { $0.historyByteCount = 12 << 20 }
+        var widget = Widget("large")
+        widget.spec.note = String(repeating: "x", count: 500_000)
+        widget = try await store.create(widget)
+        for size in 0..<40 {
+            widget.spec.size = Int64(size + 2)
+            widget = try await store.update(widget)
+        }
+        let figures = try await store.figures()
+        let kept = Int(figures.revision - figures.compactedRevision)
+        #expect((24...29).contains(kept))
+        #expect(store.hub.state.withLock(\.recent.count) <= 17)
+        var events = store.watch(.widgets, from: .after(figures.compactedRevision)).makeAsyncIterator()
+        for step in 1...kept { #expect(try await events.next()?.revision == figures.compactedRevision + Int64(step)) }
+    }
+
     @Test("History is removed by count and by age, and the rest can still be watched")
     func compaction() async throws {
         let time = Moment()

@@ -24,6 +24,7 @@ public struct EtcdCommitLog: CommitLog {
     let endpoints: EtcdEndpoints
     let keys: LogKeys
     private let outage = Outage()
+    private let compaction: HistoryCompaction
 
     /// Whether the last call about a commit got no answer.
     private final class Outage: Sendable {
@@ -32,8 +33,13 @@ public struct EtcdCommitLog: CommitLog {
 
     /// Creates a log below a prefix of the keys.
     public init(_ endpoints: EtcdEndpoints, prefix: String) {
+        self.init(endpoints, prefix: prefix, compactingEvery: 64 << 20)
+    }
+
+    init(_ endpoints: EtcdEndpoints, prefix: String, compactingEvery byteCount: Int) {
         self.endpoints = endpoints
         keys = LogKeys(prefix: prefix)
+        compaction = HistoryCompaction(of: endpoints, own: .prefix(keys.prefix), step: byteCount)
         name = "etcd at \(endpoints.clients.map(\.endpoint.url).joined(separator: ", "))"
     }
 
@@ -98,10 +104,10 @@ public struct EtcdCommitLog: CommitLog {
             }
             (position, revision) = (answer.header.revision, head)
         }
-        let request = RangeRequest(
-            .range(start, before: keys.records.upperBound ?? start), selection: .first(Self.pageSize),
-            revision: position)
-        let answer = try await asking { (client) throws(EtcdError) in try await client.range(request) }
+        let rest: KeyRange = .range(start, before: keys.records.upperBound ?? start)
+        let answer = try await asking { (client) throws(EtcdError) in
+            try await client.firstKeys(of: rest, limit: Self.pageSize, revision: position)
+        }
         return LogPage(
             records: answer.keyValues.compactMap(keys.record), revision: revision, position: position,
             next: answer.hasMore ? answer.keyValues.last.map { $0.key + [0] } : nil)
@@ -133,7 +139,10 @@ public struct EtcdCommitLog: CommitLog {
                 try? await Task.sleep(for: .milliseconds(100))
                 continue
             }
-            if answer.succeeded { return answer.header.revision }
+            if answer.succeeded {
+                await compaction.note(commit, at: answer.header.revision)
+                return answer.header.revision
+            }
             // At an unchanged revision, there was no commit at all.
             if isDoubtful, Self.head(in: answer) != commit.base,
                 let position = try await position(of: note, after: commit.position)

@@ -12,7 +12,9 @@ public struct StoreOptions: Sendable {
     ///
     /// The default holds 20 seconds at 1000 changes a second.
     public var historyCount: Int64 = 20_000
-    /// How long changes are kept, within the limit of `historyCount`.
+    /// How many bytes of documents those changes may have; the states that they replaced can double that.
+    public var historyByteCount: Int64 = 48 << 20
+    /// How long changes are kept, within these limits.
     public var historyAge: Duration = .seconds(3600)
 
     /// The log that several controllers share; nil if the store's file holds the records itself.

@@ -211,7 +211,7 @@ actor RecordReader {
         let previous: StoredRow?
     }
 
-    /// Reads the change log.
+    /// Reads the change log, up to some megabytes.
     ///
     /// - Parameters:
     ///   - position: the revision after which to start.
@@ -226,15 +226,19 @@ actor RecordReader {
             let (head, compacted): Limits = limits
             var entries: [LogEntry] = []
             var (seen, last) = (0, position)
+            var room: Int = 4 << 20
             if position >= compacted {
                 try connection.query(Self.logStatement, [.integer(position), .integer(Int64(limit))]) { columns in
                     seen += 1
                     last = columns.integer(0)
-                    if let entry = logEntry(columns, of: name) { entries.append(entry) }
-                    return true
+                    if let entry = logEntry(columns, of: name) {
+                        entries.append(entry)
+                        room -= entry.row.bytes.count + (entry.previous?.bytes.count ?? 0)
+                    }
+                    return room > 0
                 }
             }
-            return (head, compacted, entries, seen < limit ? head : last)
+            return (head, compacted, entries, seen < limit && room > 0 ? head : last)
         }
         guard position >= compacted, position <= head else {
             throw .expired(revision: position, oldest: compacted)

@@ -17,8 +17,11 @@ struct Change: Sendable {
     let previous: Record?
     /// The name of the record's kind in the tables.
     let kindName: String
+    /// The size of the stored document in bytes.
+    let byteCount: Int
 
-    init(kind: Kind, record: Record, previous: Record?) {
+    init(kind: Kind, record: Record, previous: Record?, byteCount: Int = 0) {
+        self.byteCount = byteCount
         self.kind = kind
         self.record = record
         self.previous = previous

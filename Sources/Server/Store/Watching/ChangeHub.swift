@@ -39,6 +39,8 @@ final class ChangeHub: Sendable {
         /// The revision before the oldest change in memory.
         var base: Int64 = 0
         var recent: [Change] = []
+        /// The size of their documents in bytes.
+        var recentByteCount: Int = 0
         /// The revision at a recent time; the changes up to it are the next ones to lose their documents.
         var aging: (revision: Int64, since: ContinuousClock.Instant) = (0, .now)
         fileprivate var waiters: [UInt64: Waiter] = [:]
@@ -47,12 +49,12 @@ final class ChangeHub: Sendable {
         var isEnded = false
     }
 
-    /// The number of changes kept in memory.
+    /// The number of changes kept in memory, and the bytes of their documents.
     ///
     /// Decoded documents are large, and a watcher that is further behind can read the file.
-    private static let capacity = 512
-    /// The largest number of changes kept because receivers did not get them yet.
-    private static let undeliveredCapacity = 8_192
+    fileprivate static let capacity: (count: Int, bytes: Int) = (512, 4 << 20)
+    /// The same for changes that are kept because receivers did not get them yet.
+    fileprivate static let undeliveredCapacity: (count: Int, bytes: Int) = (8_192, 16 << 20)
 
     /// After this time, a change keeps only its JSON, because all watchers that keep up have seen it.
     private static let documentAge: Duration = .seconds(5)
@@ -74,6 +76,7 @@ final class ChangeHub: Sendable {
             state.head = revision
             state.base = revision
             state.recent = []
+            state.recentByteCount = 0
             state.gaps = Set(state.parked.keys)
             defer { state.waiters = [:] }
             return (Array(state.waiters.values), state.beginDelivery())
@@ -106,19 +109,7 @@ final class ChangeHub: Sendable {
         let (woken, needsDelivery) = state.withLock { state in
             if state.parked.isEmpty { state.delivered = last }
             state.head = last
-            state.recent += changes
-            // Old changes are dropped in large steps, because each step moves the rest of the array. Changes that the
-            // receivers did not get yet stay longer.
-            let waiting = state.recent.reversed().prefix { $0.revision > state.delivered }.count
-            let excess = state.recent.count - max(Self.capacity, min(waiting, Self.undeliveredCapacity))
-            if excess > Self.capacity {
-                state.base = state.recent[excess - 1].revision
-                if state.delivered < state.base {
-                    let missed = state.recent[..<excess].filter { $0.revision > state.delivered }
-                    state.gaps.formUnion(missed.map(\.kindName))
-                }
-                state.recent.removeFirst(excess)
-            }
+            state.keep(changes)
             if .now - state.aging.since > Self.documentAge {
                 for change in state.recent.prefix(while: { [end = state.aging.revision] in $0.revision <= end }) {
                     change.record.content.dropDocument()
@@ -208,6 +199,28 @@ final class ChangeHub: Sendable {
 }
 
 extension ChangeHub.State {
+    /// Adds changes, and drops old ones in large steps, because each step moves the rest of the array.
+    fileprivate mutating func keep(_ changes: [Change]) {
+        recent += changes
+        for change in changes { recentByteCount += change.byteCount }
+        let step: (count: Int, bytes: Int) = ChangeHub.capacity
+        guard recent.count > 2 * step.count || recentByteCount > 2 * step.bytes else { return }
+        var kept: (count: Int, bytes: Int) = (0, 0)
+        for change in recent.reversed() {
+            let most: (count: Int, bytes: Int) = change.revision > delivered ? ChangeHub.undeliveredCapacity : step
+            guard kept.count < most.count, kept.bytes + change.byteCount <= most.bytes else { break }
+            kept = (kept.count + 1, kept.bytes + change.byteCount)
+        }
+        let excess: Int = recent.count - kept.count
+        guard excess > step.count || recentByteCount - kept.bytes > step.bytes else { return }
+        base = recent[excess - 1].revision
+        if delivered < base {
+            gaps.formUnion(recent[..<excess].filter { [delivered] in $0.revision > delivered }.map(\.kindName))
+        }
+        recent.removeFirst(excess)
+        recentByteCount = kept.bytes
+    }
+
     /// Returns the result for a watcher at `position`; nil when it is up to date.
     mutating func present(for watcher: UInt64, after position: Int64, kind: String) -> ChangeHub.Answer? {
         if isEnded { return .ended }

@@ -283,7 +283,8 @@ final class RecordTransaction {
         changes.append(
             Change(
                 kind: type, record: record,
-                previous: previous.map { Record(id: record.id, revision: $0.revision, document: $0.document) }))
+                previous: previous.map { Record(id: record.id, revision: $0.revision, document: $0.document) },
+ byteCount: next.bytes.count))
     }
 
     // MARK: SQL

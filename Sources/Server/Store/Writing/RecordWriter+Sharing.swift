@@ -107,7 +107,7 @@ extension RecordWriter {
             do throws(StoreError) {
                 for change in commit.changes { try transaction.replay(change) }
                 position = commit.position
-                try finish(connection, at: commit.revision) {
+                try finish(connection, at: commit.revision, after: transaction.changes) {
                     cache.apply(transaction.changes)
                     hub.publish(transaction.changes, upTo: commit.revision)
                 }

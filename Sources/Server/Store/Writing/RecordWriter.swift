@@ -67,6 +67,8 @@ actor RecordWriter {
     private(set) var connection: SQLiteConnection?
     var revision: Int64
     var compacted: Int64
+    /// The bytes that the history has gained since it was last shortened.
+    private var addedByteCount: Int64 = 0
     /// The position in the shared log that the view has reached.
     var position: Int64 = 0
     /// Whether the shared log did not answer when the view was opened.
@@ -256,7 +258,7 @@ actor RecordWriter {
 
     private func write(_ ended: Batch, to connection: SQLiteConnection) throws(Setback) {
         do throws(StoreError) {
-            try finish(connection, at: ended.revision) {
+            try finish(connection, at: ended.revision, after: ended.changes) {
                 cache.apply(ended.changes)
                 hub.publish(ended.changes)
             }
@@ -266,7 +268,8 @@ actor RecordWriter {
     }
 
     /// Notes the new revision and commits the open transaction; `show` then passes it to the cache and the hub.
-    func finish(_ connection: SQLiteConnection, at head: Int64, show: () -> Void) throws(StoreError) {
+    func finish(_ connection: SQLiteConnection, at head: Int64, after changes: [Change] = [], show: () -> Void) throws(StoreError) {
+        for change in changes { addedByteCount += Int64(change.byteCount) }
         do {
             try translating { () throws(SQLiteError) in
                 if head != revision { try connection.setMeta("revision", head) }
@@ -325,14 +328,15 @@ actor RecordWriter {
     /// Removes old changes in large steps, and returns the revision up to which they are removed.
     private func compact(_ connection: SQLiteConnection, head: Int64) throws(SQLiteError) -> Int64 {
         let step = max(1, options.historyCount / 16)
-        guard head / step != revision / step else { return compacted }
+        guard head / step != revision / step || addedByteCount > options.historyByteCount / 8 else { return compacted }
+        addedByteCount = 0
         let oldest = now() - options.historyAge
         let tooOld =
             try connection.first(
                 "SELECT ifnull(max(revision), 0) FROM changes WHERE revision > ?1 AND time < ?2",
                 [.integer(compacted), .integer(oldest.nanosecondsSinceEpoch)]
             ) { $0.integer(0) } ?? 0
-        let target = max(head - options.historyCount, tooOld)
+        let target = max(head - options.historyCount, tooOld, try lastExcessive(connection))
         guard target > compacted else { return compacted }
         // A state that a newer change replaced belongs to that change, so it is kept.
         try connection.run(
@@ -341,6 +345,21 @@ actor RecordWriter {
                 + "AND younger.revision > ?1)", [.integer(target)])
         try connection.run("UPDATE meta SET value = ?1 WHERE name = 'compacted'", [.integer(target)])
         return target
+    }
+
+    /// The newest revision before this commit that does not fit into the bytes of the history; 0 if all fit.
+    private func lastExcessive(_ connection: SQLiteConnection) throws(SQLiteError) -> Int64 {
+        var room: Int64 = options.historyByteCount
+        var excessive: Int64 = 0
+        try connection.query(
+            "SELECT revision, length(document) FROM changes WHERE revision > ?1 ORDER BY revision DESC",
+            [.integer(compacted)]
+        ) { row in
+            room -= row.integer(1)
+            if room < 0 { excessive = row.integer(0) }
+            return room >= 0
+        }
+        return min(excessive, revision)
     }
 
     func translating<Result>(_ body: () throws(SQLiteError) -> Result) throws(StoreError) -> Result {
