@@ -21,8 +21,9 @@ struct UserPlan {
     var wanted: WantedUsers
     /// What was applied before.
     var book: UserBook
-    /// The users in etcd, with their roles.
+    /// The users in etcd; root and the wanted ones with their roles.
     var users: [String: Set<String>]
+    /// The roles in etcd; the wanted ones with their permissions.
     var roles: [String: Set<EtcdPermission>]
 
     /// The changes, in their order.

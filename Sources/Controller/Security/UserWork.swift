@@ -45,8 +45,13 @@ struct UserWork: Job {
     private func apply(_ wanted: WantedUsers) async throws -> (UserBook, String) {
         let client = try await login([book.rootPassword, wanted.rootPassword] + book.possibleRootPasswords)
         var (present, granted): ([String: Set<String>], [String: Set<EtcdPermission>]) = ([:], [:])
-        for user in try await client.users() { present[user] = Set(try await client.userRoles(user)) }
-        for role in try await client.roles() { granted[role] = Set(try await client.rolePermissions(role)) }
+        // Each question is an entry in the raft log. Of those that the record lacks, the plan needs only the names.
+        for user in try await client.users() {
+            present[user] = user == "root" || wanted.users[user] != nil ? Set(try await client.userRoles(user)) : []
+        }
+        for role in try await client.roles() {
+            granted[role] = wanted.roles[role] != nil ? Set(try await client.rolePermissions(role)) : []
+        }
         // A role that is missing would end the change in the middle, again and again.
         let known = Set(granted.keys).union(wanted.roles.keys).union(["root"])
         for (user, roles) in wanted.users.sorted(by: { $0.key < $1.key }) {

@@ -64,6 +64,15 @@ struct UserReplicationTests {
 
                 try await source.userChangePassword("app", password: "known")
                 #expect(try await settled() == [])
+                // A new user alone is read alone. With another change, the count of changes shows that more is needed.
+                let asked = try await userQuestions(at: pair.source.members[0])
+                try await source.userAdd("new", password: nil)
+                try await source.userGrantRole("new", role: "reader")
+                #expect(try await settled() == [])
+                #expect(try await userQuestions(at: pair.source.members[0]) == asked + 1)
+                try await source.userAdd("newer", password: nil)
+                try await source.userRevokeRole("new", role: "reader")
+                #expect(try await settled() == [])
                 #expect(try await canRead(with: "known"))
                 #expect(try await AuthSurvey.read(pair.from) == AuthSurvey.read(pair.to))
 
@@ -74,6 +83,12 @@ struct UserReplicationTests {
                 #expect(try await canRead(with: "known"))
             }
         }
+    }
+
+    private func userQuestions(at member: RealEtcd.Member) async throws -> Int {
+        let lines = try await LoopbackHTTP.get(port: member.healthPort, path: "/metrics").body.split(separator: "\n")
+        let line = lines.first { $0.hasPrefix("grpc_server_started_total{grpc_method=\"UserGet\"") }
+        return try #require(line?.split(separator: " ").last.flatMap { Int($0) })
     }
 
     @Test("The user of the copy keeps the password and the roles, and authentication is enabled only with a login")

@@ -33,14 +33,26 @@ struct AuthSurvey: Sendable, Equatable {
     var passwords: [String: [UInt8]] = [:]
 
     /// Reads everything except the passwords.
-    static func read(_ cluster: EtcdEndpoints) async throws -> AuthSurvey {
+    ///
+    /// The users and roles that `known` has are not read again; `leastChanges(since:)` can prove that they are the same.
+    static func read(_ cluster: EtcdEndpoints, known: AuthSurvey = AuthSurvey()) async throws -> AuthSurvey {
         do throws(EtcdError) {
             return try await cluster.perform(rounds: 3) { (client) throws(EtcdError) in
                 var survey = AuthSurvey()
-                for user in try await client.users() { survey.users[user] = Set(try await client.userRoles(user)) }
                 for role in try await client.roles() {
                     // The role root may do everything, and releases of etcd show that differently.
-                    survey.roles[role] = role == "root" ? [] : Set(try await client.rolePermissions(role))
+                    survey.roles[role] =
+                        if let permissions = role == "root" ? [] : known.roles[role] { permissions } else {
+                            Set(try await client.rolePermissions(role))
+                        }
+                }
+                // etcd takes a deleted role from its users.
+                let deleted: Set<String> = Set(known.roles.keys).subtracting(survey.roles.keys)
+                for user in try await client.users() {
+                    survey.users[user] =
+                        if let roles = known.users[user] { roles.subtracting(deleted) } else {
+                            Set(try await client.userRoles(user))
+                        }
                 }
                 // Authentication requires a user named root. Without that user the check, which needs a login attempt,
                 // is skipped.
@@ -50,6 +62,16 @@ struct AuthSurvey: Sendable, Equatable {
         } catch {
             throw ReplicationError(error, ClusterHead.name(cluster))
         }
+    }
+
+    /// How many requests it takes at least to add and delete the users and roles in which a former survey differs.
+    ///
+    /// etcd's auth revision counts each request. If it has risen by this number, nothing else has changed.
+    func leastChanges(since former: AuthSurvey) -> Int {
+        func count<Item>(_ old: [String: Set<Item>], _ new: [String: Set<Item>]) -> Int {
+            new.reduce(old.keys.count { new[$0] == nil }) { $0 + (old[$1.key] == nil ? 1 + $1.value.count : 0) }
+        }
+        return count(former.users, users) + count(former.roles, roles)
     }
 
     /// How a destination differs from this source.

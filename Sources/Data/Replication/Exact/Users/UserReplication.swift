@@ -48,6 +48,8 @@ public final class UserReplication: Sendable {
         var failures: Int = 0
         /// Whether all members of a cluster know AuthStatus, by the URL of its first one.
         var knowsStatus: [String: Bool] = [:]
+        /// The last survey of a cluster with its auth revision, by the same URL.
+        var surveys: [String: (survey: AuthSurvey, revision: Int64)] = [:]
     }
 
     private let source: End
@@ -152,8 +154,8 @@ public final class UserReplication: Sendable {
         at mark: Mark?, comparesPasswords: Bool, secrets: () async throws -> [String: String],
         willWrite: () async throws -> Void
     ) async throws -> Finding {
-        var wanted = try await AuthSurvey.read(source.endpoints)
-        var found = try await AuthSurvey.read(destination.endpoints)
+        var wanted = try await survey(of: source)
+        var found = try await survey(of: destination)
         if !wanted.users.isEmpty, comparesPasswords || Set(wanted.users.keys) != Set(found.users.keys) {
             wanted.passwords = try await passwords(of: source)
             if !found.users.isEmpty { found.passwords = try await passwords(of: destination) }
@@ -168,7 +170,7 @@ public final class UserReplication: Sendable {
             try await ask(destination) { (client) throws(EtcdError) in try await apply(change, client) }
         }
         let hashes = changes.contains(where: \.setsPassword) ? try await passwords(of: destination) : found.passwords
-        found = try await AuthSurvey.read(destination.endpoints)
+        found = try await survey(of: destination)
         found.passwords = hashes
         var known = try await secrets()
         if let login = source.login { known[login.user] = login.password }
@@ -181,6 +183,21 @@ public final class UserReplication: Sendable {
         // What was read during a change of the source may never have existed.
         if let mark, try await revision(of: source) != mark.source { throw Self.changing }
         return Finding(mark: next, differences: wanted.differences(of: found))
+    }
+
+    /// Reads only the new users and roles of a cluster, if its auth revision proves that the others are unchanged.
+    private func survey(of end: End) async throws -> AuthSurvey {
+        let name: String = end.endpoints.clients[0].endpoint.url
+        let former: (survey: AuthSurvey, revision: Int64)? = state.withLock { $0.surveys.removeValue(forKey: name) }
+        guard let before = try await revision(of: end) else { return try await AuthSurvey.read(end.endpoints) }
+        var survey: AuthSurvey = try await AuthSurvey.read(end.endpoints, known: former?.survey ?? AuthSurvey())
+        var after: Int64? = try await revision(of: end)
+        if let former, after != before || before - former.revision != survey.leastChanges(since: former.survey) {
+            survey = try await AuthSurvey.read(end.endpoints)
+            after = try await revision(of: end)
+        }
+        if after == before { state.withLock { [survey] in $0.surveys[name] = (survey, before) } }
+        return survey
     }
 
     /// Requires that the source has the destination's history; one that lost its data has lost its users too.
