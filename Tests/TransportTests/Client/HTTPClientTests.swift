@@ -101,6 +101,11 @@ struct HTTPClientTests {
                 let start = ContinuousClock.now
                 #expect(try await client.send(request).text == "\(body.count)\n")
                 #expect(.now - start > .seconds(1.5))
+                // The kernel takes all of this body at once, and needs longer than the idle time-out to send it.
+                proxy.set(.slow(bytesPerSecond: 512 << 10))
+                let small = HTTPClientRequest(
+                    method: "PUT", path: "/", body: Array(body[..<(3 << 20)]), idleTimeout: .seconds(4))
+                #expect(try await client.send(small).text == "\(3 << 20)\n")
                 proxy.set(.hang(afterBytes: 5 << 20))
                 request.isIdempotent = false
                 request.idleTimeout = .seconds(1)

@@ -35,6 +35,14 @@ enum ClientSocket {
         return code == 0 ? Int(in_port_t(bigEndian: address.sin6_port)) : nil
     }
 
+    /// How long ago the kernel last sent data of a socket; nil if the descriptor is not a TCP socket.
+    static func timeSinceSending(_ descriptor: Int32) -> Duration? {
+        var info: tcp_info = tcp_info()
+        var size: socklen_t = socklen_t(MemoryLayout<tcp_info>.size)
+        guard getsockopt(descriptor, Int32(IPPROTO_TCP), TCP_INFO, &info, &size) == 0 else { return nil }
+        return .milliseconds(info.tcpi_last_data_sent)
+    }
+
     /// Closes an idle connection.
     ///
     /// libcurl detects this before it would use the connection again, unless the socket has unread data.

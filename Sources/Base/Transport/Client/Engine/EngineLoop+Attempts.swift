@@ -86,6 +86,10 @@ extension EngineLoop {
                 abandon(transfer, wasStarted ? .deadlineWhileRunning : .deadlineWhileConnecting)
                 return
             }
+            // The kernel takes megabytes of a request at once, which a slow link needs minutes to carry.
+            if transfer.request.kind == .call, let quiet = transfer.socket.flatMap(ClientSocket.timeSinceSending) {
+                transfer.lastSign = max(transfer.lastSign, now - quiet)
+            }
             let due = (transfer.isHeldUp ? now : transfer.lastSign).advanced(by: allowed)
             if due > now {
                 deadlines.set(transfer, to: due)

@@ -1,6 +1,6 @@
 /// Sizes and time limits of an S3 storage.
 ///
-/// The defaults suit connections from a few megabits per second.
+/// The defaults suit connections from one megabit per second.
 public struct S3Options: Sendable {
     /// The size of a part in bytes, at least 5 MiB as S3 requires.
     ///
