@@ -20,6 +20,9 @@ import Trends
 
 /// Creates all parts of the controller and runs them.
 struct ControllerService {
+    /// The open files that the controller needs to start, and to run one cluster.
+    private static let leastOpenFiles: rlim_t = 64
+
     let command: ControllerCommand
     let session: Session
     let logger: Logger
@@ -64,7 +67,11 @@ struct ControllerService {
     /// Runs the controller until the task is cancelled.
     func run() async throws {
         umask(0o077)
-        Self.raiseFileLimit()
+        if let limit = Self.raiseFileLimit(), limit < Self.leastOpenFiles {
+            throw CommandFailure(
+                "the controller may open only \(limit) files, but needs at least \(Self.leastOpenFiles); raise the hard "
+                    + "limit with \"ulimit -n 65536\", or LimitNOFILE in its systemd unit")
+        }
         Heap.returnFreeMemory()
         let data = try Self.directory(command.dataDirectory)
         logger.info(
@@ -382,10 +389,14 @@ struct ControllerService {
     /// Raises the limit of open files to the hard limit.
     ///
     /// Every member and every watch needs an open file, and the usual soft limit is only 1024.
-    static func raiseFileLimit() {
+    ///
+    /// - Returns: The hard limit; nil if it is unknown.
+    @discardableResult
+    static func raiseFileLimit() -> rlim_t? {
         var limit = rlimit()
-        guard getrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &limit) == 0 else { return }
+        guard getrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &limit) == 0 else { return nil }
         limit.rlim_cur = limit.rlim_max
         setrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &limit)
+        return limit.rlim_max
     }
 }

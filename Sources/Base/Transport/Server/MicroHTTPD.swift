@@ -30,7 +30,7 @@ final class MicroHTTPDaemon: @unchecked Sendable {
             self.exchanges.release()
             shutdown(descriptor, Int32(SHUT_RDWR))
             close(descriptor)
-            guard options.tls == nil else { throw .unusableCertificate }
+            if let tls = options.tls, MicroHTTPCredentials(tls, trustEpoch: 0) == nil { throw .unusableCertificate }
             throw .failed(address: options.address, port: port, reason: String(cString: strerror(code)))
         }
         close(descriptor)
