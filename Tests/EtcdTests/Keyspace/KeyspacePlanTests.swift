@@ -30,7 +30,8 @@ struct KeyspacePlanTests {
             let stride = max(taken.count / 40, 1)
             let sample = taken.enumerated().filter { ($0.offset + 1) % stride == 0 || $0.offset == taken.count - 1 }
             let page = KeyspacePlan.Page(
-                keyCount: taken.count, count: Int64(count), byteCount: taken.indices.reduce(0) { $0 + size(lower + $1) },
+                keyCount: taken.count, count: Int64(count),
+                byteCount: taken.indices.reduce(0) { $0 + size(lower + $1) },
                 sample: sample.map(\.element))
             return (page, taken)
         }
@@ -47,7 +48,8 @@ struct KeyspacePlanTests {
 
     /// Runs a plan to its end, with answers in random order.
     private func read(
-        _ keys: [[UInt8]], _ range: KeyRange, _ options: KeyspaceReader.Options, size: @escaping (Int) -> Int = { _ in 1000 }
+        _ keys: [[UInt8]], _ range: KeyRange, _ options: KeyspaceReader.Options,
+        size: @escaping (Int) -> Int = { _ in 1000 }
     ) -> (keys: [[UInt8]], simulation: Simulation) {
         var simulation = Simulation(keys: keys, size: size)
         var plan = KeyspacePlan(range: range, options: options)

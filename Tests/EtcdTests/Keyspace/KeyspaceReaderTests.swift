@@ -99,7 +99,7 @@ struct KeyspaceReaderTests {
     func largeValues() async throws {
         try await withRealEtcd(extraArguments: ["--max-request-bytes=\(10 << 20)"]) { etcd in
             let client = try etcd.client()
-            let roomy = EtcdClient(engine: engine, endpoint: client.endpoint, maximumRequestByteCount: 10 << 20)
+            let roomy = EtcdClient(engine: sharedEngine, endpoint: client.endpoint, maximumRequestByteCount: 10 << 20)
             let small = (0..<1000).map { bytes("a/\(1000 + $0)") }
             try await EtcdEndpoints(client).bulkWrite { writer in
                 for key in small { try await writer.put(key, [1]) }

@@ -63,9 +63,13 @@ struct LargeSourceTests {
             let from = try ends.from()
             try await from.bulkWrite { writer in
                 for index in 0..<5000 { try await writer.put(text("/a/\(index)"), text("value")) }
-                for index in 0..<8 { try await writer.put(text("/b/\(index)"), [UInt8](repeating: 1, count: 1_400_000)) }
+                for index in 0..<8 {
+                    try await writer.put(text("/b/\(index)"), [UInt8](repeating: 1, count: 1_400_000))
+                }
             }
-            try await eventually("the member reports its size") { try await from.preferred.status().databaseSize > 8 << 20 }
+            try await eventually("the member reports its size") {
+                try await from.preferred.status().databaseSize > 8 << 20
+            }
             let care = MemberCare(scratch: ends.source.scratchDirectory)
             let source = ReadOnlySource(endpoints: from, timeout: .seconds(30), care: care)
             func reading(_ prefix: String, harmless: Int64) async throws -> KeyspaceReader.Options {

@@ -75,7 +75,9 @@ public final class KeyspaceVerification: Sendable {
         // How many of the next keys are read alone, because they were too large together.
         var large: Int = 0
         while !keys.isEmpty {
-            let part = keys.fittingOneRequest(atMost: large > 0 ? 1 : Self.batch) { max($0.source.count, $0.target.count) }
+            let part = keys.fittingOneRequest(atMost: large > 0 ? 1 : Self.batch) {
+                max($0.source.count, $0.target.count)
+            }
             async let atSource = Self.read(part.map(\.source), at: pin.sourceRevision, walk.source.endpoints)
             async let atTarget = Self.read(part.map(\.target), at: pin.targetRevision, walk.destination.endpoints)
             guard let sources = try await atSource, let targets = try await atTarget else {

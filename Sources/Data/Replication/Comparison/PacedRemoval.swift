@@ -95,7 +95,9 @@ public struct PacedRemoval: Sendable {
                     }
                     var rest = keys[...]
                     while !rest.isEmpty {
-                        let batch = rest.fittingOneRequest(atMost: min(max(options.keysPerBatch, 1), 64)) { 2 * $0.key.count }
+                        let batch = rest.fittingOneRequest(atMost: min(max(options.keysPerBatch, 1), 64)) {
+                            2 * $0.key.count
+                        }
                         rest = rest.dropFirst(batch.count)
                         let removed = try await remove(batch)
                         progress.removed += removed

@@ -94,7 +94,8 @@ struct CopyDestination: GuardedDestination {
                 switch write {
                 case .put(let request): _ = try await client.put(request, isIdempotent: true, timeout: timeout)
                 case .delete(let key):
-                    _ = try await client.deleteRange(DeleteRangeRequest(.key(key)), isIdempotent: true, timeout: timeout)
+                    _ = try await client.deleteRange(
+                        DeleteRangeRequest(.key(key)), isIdempotent: true, timeout: timeout)
                 }
             }
         } catch {

@@ -284,7 +284,7 @@ final class RecordTransaction {
             Change(
                 kind: type, record: record,
                 previous: previous.map { Record(id: record.id, revision: $0.revision, document: $0.document) },
- byteCount: next.bytes.count))
+                byteCount: next.bytes.count))
     }
 
     // MARK: SQL

@@ -268,7 +268,9 @@ actor RecordWriter {
     }
 
     /// Notes the new revision and commits the open transaction; `show` then passes it to the cache and the hub.
-    func finish(_ connection: SQLiteConnection, at head: Int64, after changes: [Change] = [], show: () -> Void) throws(StoreError) {
+    func finish(_ connection: SQLiteConnection, at head: Int64, after changes: [Change] = [], show: () -> Void)
+        throws(StoreError)
+    {
         for change in changes { addedByteCount += Int64(change.byteCount) }
         do {
             try translating { () throws(SQLiteError) in
