@@ -92,7 +92,8 @@ public struct ArchiveError: RetryAdvice, Sendable, Equatable, CustomStringConver
 
     /// Whether other objects of the same storage may be readable.
     package var mayBeOfOneObject: Bool {
-        [.contradiction, .notFound, .accessDenied, .storageUnavailable, .invalidManifest].contains(code)
+        [.contradiction, .notFound, .accessDenied, .storageUnavailable, .invalidManifest, .unsupportedForm].contains(
+            code)
     }
 
     /// Why the object cannot be restored, if this is the error of reading it.

@@ -70,6 +70,18 @@ struct WatchLagTests {
         #expect(moves(at: [99]).isEmpty)
     }
 
+    @Test("A watch stays at a member that sends a large revision, or reads one for it")
+    func largeRevision() {
+        var lag = WatchLag()
+        _ = lag.note(reported: 20, received: 10, at: start)
+        let late = start + .seconds(100)
+        #expect(!lag.isStuck(at: late, quietFor: .seconds(2)) && lag.isStuck(at: late, quietFor: .seconds(50)))
+        let movesWhileReceiving = lag.takeMove(at: late, quietFor: .milliseconds(100))
+        #expect(!movesWhileReceiving)
+        let moves = (0...60).filter { lag.takeMove(at: start + .seconds($0), isConfirmed: true) }
+        #expect(moves == [1, 17, 49])
+    }
+
     @Test("A member that reaches no other one does not confirm that the cluster is idle")
     func cutOffMember() async throws {
         let engine = HTTPEngine()

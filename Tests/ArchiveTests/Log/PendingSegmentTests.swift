@@ -25,20 +25,23 @@ struct PendingSegmentTests {
             for (reached, covered) in cases {
                 let pending = PendingSegment(
                     of: orders, clusterID: 1, after: revision - 1, knownAt: nil, limit: 1 << 20)
-                try pending.add(ChangeBatch(batch, time: received, caughtUpThrough: 0))
+                var changes = ChangeBatch(batch, time: received, caughtUpThrough: 0)
+                try pending.add(&changes)
                 #expect(pending.take(at: now, reached: reached)?.covered == covered, "\(String(describing: reached))")
             }
             for (pause, caughtUpThrough, lacksTimes) in [(9, revision, true), (0, revision, false), (9, 0, false)] {
                 let pending = PendingSegment(
                     of: orders, clusterID: 1, after: revision - 1, knownAt: received - .seconds(pause), limit: 1 << 20)
-                try pending.add(ChangeBatch(batch, time: received, caughtUpThrough: caughtUpThrough))
+                var changes = ChangeBatch(batch, time: received, caughtUpThrough: caughtUpThrough)
+                try pending.add(&changes)
                 #expect(pending.take(at: now, reached: revision)?.lacksTimes == lacksTimes)
             }
             for asked in [received - .milliseconds(3), received, now] {
                 for reached in [revision, revision + 1] {
                     let pending = PendingSegment(
                         of: orders, clusterID: 1, after: revision - 1, knownAt: nil, limit: 1 << 20)
-                    try pending.add(ChangeBatch(batch, time: received, caughtUpThrough: reached))
+                    var changes = ChangeBatch(batch, time: received, caughtUpThrough: reached)
+                    try pending.add(&changes)
                     let ready = try #require(pending.take(at: asked, reached: reached))
                     let hasEnded = try LogSegment(bytes: ready.bytes, as: ready.name).completeTime != nil
                     #expect(hasEnded == (reached == revision), "a catch-up to \(reached), asked at \(asked)")

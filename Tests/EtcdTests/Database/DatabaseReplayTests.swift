@@ -198,7 +198,8 @@ private struct Source {
                 for event in try await watch.next().events {
                     let revision = event.keyValue.modRevision
                     if source.changes.last?.revision == revision {
-                        source.changes[source.changes.count - 1].events.append(event)
+                        let events = Array(source.changes[source.changes.count - 1].events) + [event]
+                        source.changes[source.changes.count - 1].events = EventList(events)
                     } else {
                         source.changes.append(RevisionChange(revision: revision, events: [event]))
                     }

@@ -64,15 +64,20 @@ struct WatchTableTests {
         #expect(table.beat().isEmpty)
     }
 
-    @Test("Watches can continue without fragments")
-    func wholeMessages() {
+    @Test("Watches ask for fragments only on request, and only until they have caught up")
+    func fragments() throws {
         var table = connected()
         table.disconnect()
-        table.asksForFragments = false
+        table.asksForFragments = true
         let request = table.connect(hasOrderedProgress: false, doubtsToken: false).first
-        #expect(
-            request == WatchRequest.create(.prefix("a"), number: 3, revision: 5, WatchOptions(), inFragments: false))
+        #expect(request == WatchRequest.create(.prefix("a"), number: 3, revision: 5, WatchOptions(), inFragments: true))
         #expect(request != WatchRequest.create(.prefix("a"), number: 3, revision: 5, WatchOptions()))
+        #expect(table.receive(try .make(3, revision: 9, events: [("a1", 8)]), from: "m").count == 1)
+        let effects = table.receive(try .make(3, revision: 9, events: [("a1", 9)]), from: "m")
+        guard case .deliver = effects.first, case .reconnect = effects.last else {
+            Issue.record("the watch has caught up, but the effects are \(effects)")
+            return
+        }
     }
 
     @Test("After a broken stream every watch gets a new number and starts after its last delivered revision")

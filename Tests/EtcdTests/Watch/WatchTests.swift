@@ -64,7 +64,7 @@ struct WatchTests {
         }
     }
 
-    @Test("A revision too big for one message is delivered complete")
+    @Test("A revision that arrives in several parts is delivered complete")
     func fragments() async throws {
         try await withRealEtcd { etcd in
             let client = try etcd.client()
@@ -74,7 +74,7 @@ struct WatchTests {
             try await client.withWatchStream { stream in
                 let watch = stream.watch(.prefix("big/"), from: first, options: WatchOptions(includesPrevious: true))
                 #expect(try await watch.next().eventCount == 128)
-                // With the previous values these are 2.8 MB, more than a member sends in one message.
+                // With the previous values these are 2.8 MB.
                 try await client.commit(Transaction(then: writes))
                 let batch = try await watch.next()
                 #expect(batch.eventCount == 128)

@@ -22,6 +22,8 @@ public struct CallOptions: Sendable {
     ///
     /// The call then fails with `resourceExhausted`.
     public var answerLimit: Int?
+    /// The size in bytes of the parts in which a stream delivers a longer message; nil for whole messages.
+    public var partSize: Int?
 
     public init(
         timeout: Duration = .seconds(5), metadata: [(name: String, value: String)] = [], isIdempotent: Bool = false,

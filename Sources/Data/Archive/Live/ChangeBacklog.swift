@@ -9,7 +9,9 @@ final class ChangeBacklog: Sendable {
     /// Batches in a scratch file.
     private struct Stored: Sendable {
         let file: ScratchFile
-        let bytes: Range<Int>
+        /// The positions of the blocks, each of which is read at once.
+        var blocks: [Range<Int>] = []
+        var byteCount: Int = 0
     }
 
     private enum Next {
@@ -30,6 +32,10 @@ final class ChangeBacklog: Sendable {
 
     /// How many bytes wait in memory.
     private static let memory: Int = 2 << 20
+    /// About how many bytes a batch needs in memory beside its events.
+    private static let overheadInMemory: Int = 320
+    /// About how many bytes a batch has in a file beside its events.
+    private static let overhead: Int = 48
     /// The size at which the next file begins; a file disappears when all of it is taken.
     private static let fileSize: Int = 64 << 20
     /// How many bytes of the disk stay free for the controller and its members.
@@ -50,7 +56,7 @@ final class ChangeBacklog: Sendable {
         defer { changed.wake() }
         let full: (batches: [ChangeBatch], stored: [Stored])? = state.withLock { state in
             state.recent.append(batch)
-            state.recentBytes += batch.byteCount + MemoryLayout<ChangeBatch>.stride
+            state.recentBytes += batch.byteCount + Self.overheadInMemory
             state.isWriting = state.recentBytes >= Self.memory
             return state.isWriting ? (state.recent, state.stored) : nil
         }
@@ -99,28 +105,40 @@ final class ChangeBacklog: Sendable {
 
     /// Writes batches to a file; nil if there is no room.
     private func write(_ batches: [ChangeBatch], after earlier: [Stored]) throws(ArchiveError) -> Stored? {
-        var writer: ProtobufWriter = ProtobufWriter()
-        for batch in batches { writer.message(1) { batch.encode(to: &$0) } }
-        guard earlier.reduce(writer.count, { $0 + $1.bytes.count }) <= limit else { return nil }
+        let byteCount: Int = batches.reduce(0) { $0 + $1.byteCount + Self.overhead }
+        guard earlier.reduce(byteCount, { $0 + $1.byteCount }) <= limit else { return nil }
         let file: ScratchFile
         if let last = earlier.last?.file, last.byteCount < Self.fileSize {
             file = last
         } else {
             file = try ScratchFile(in: scratch)
         }
-        guard file.freeSpace > Self.reserve else { return nil }
-        let (start, bytes): (Int, [UInt8]) = (file.byteCount, writer.bytes)
-        try bytes.span.withUnsafeBytes { (all) throws(ArchiveError) in try file.append(all) }
-        return Stored(file: file, bytes: start..<file.byteCount)
+        guard file.freeSpace - byteCount > Self.reserve else { return nil }
+        var stored: Stored = Stored(file: file)
+        func endBlock(_ writer: inout ProtobufWriter) throws(ArchiveError) {
+            let (start, bytes): (Int, [UInt8]) = (file.byteCount, exchange(&writer, with: ProtobufWriter()).bytes)
+            try bytes.span.withUnsafeBytes { (all) throws(ArchiveError) in try file.append(all) }
+            stored.blocks.append(start..<file.byteCount)
+            stored.byteCount += bytes.count
+        }
+        var writer: ProtobufWriter = ProtobufWriter()
+        for batch in batches {
+            try batch.encode(to: &writer) { (writer) throws(ArchiveError) in
+                if writer.count >= Self.memory { try endBlock(&writer) }
+            }
+        }
+        try endBlock(&writer)
+        return stored
     }
 
     private static func read(_ stored: Stored) throws -> [ChangeBatch] {
         let file: FileReader = try FileReader(path: stored.file.path, subject: "the waiting changes")
-        return try file.bytes(at: stored.bytes.lowerBound, stored.bytes.count).withUnsafeBytes { bytes in
-            var reader: ProtobufReader = ProtobufReader(bytes)
-            var batches: [ChangeBatch] = []
-            while let field = try reader.next() { batches.append(try ChangeBatch(decoding: try reader.bytes(field))) }
-            return batches
+        var batches: [ChangeBatch] = []
+        for block in stored.blocks {
+            try file.bytes(at: block.lowerBound, block.count).withUnsafeBytes {
+                try ChangeBatch.decode($0, into: &batches)
+            }
         }
+        return batches
     }
 }

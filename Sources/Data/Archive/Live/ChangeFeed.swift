@@ -41,7 +41,7 @@ public final class ChangeFeed: Sendable {
     /// A reader that waits for the changes after a revision, and takes them in the task of the watch.
     private struct Shortcut {
         var after: Int64
-        let take: @Sendable (ChangeBatch) throws -> Bool
+        let take: @Sendable (inout ChangeBatch) throws -> Bool
     }
 
     private struct State {
@@ -49,7 +49,8 @@ public final class ChangeFeed: Sendable {
         /// The last revision that a shortcut has taken.
         var handedOver: Int64 = 0
         var connections: Int = 0
-        var ready: ArraySlice<ChangeBatch> = []
+        /// The batches for the reader, the oldest one last.
+        var ready: [ChangeBatch] = []
         var end: (any Error)?
         var stream: WatchStream?
         var watch: Watch?
@@ -116,6 +117,12 @@ public final class ChangeFeed: Sendable {
     /// How the watch compares with the reported revisions.
     var lag: WatchLag { state.withLock { $0.position.lag } }
 
+    /// Whether the watch has brought no byte for long of what the members have.
+    var isStuck: Bool { lag.isStuck(at: .now, quietFor: state.withLock { $0.stream }?.timeSinceChange) }
+
+    /// Whether the watch has left a silent member, and gives its next connection more time.
+    var isRetrying: Bool { state.withLock { $0.stream }?.isRetrying ?? false }
+
     /// Takes the present revision of a member, nil if none answers, so that changes which arrive late count as caught up.
     ///
     /// - Returns: the revision that the cluster has reached at least; nil without an answer.
@@ -133,7 +140,8 @@ public final class ChangeFeed: Sendable {
         let isElsewhere: () -> Bool = { stream.member?.endpoint.url != answer.member.endpoint.url }
         guard isElsewhere() else { return false }
         while .now < deadline, !Task.isCancelled, isElsewhere(), state.withLock({ $0.position.received }) == received {
-            if withLag({ lag, _ in lag.takeMove(at: .now) }) {
+            let (quiet, isConfirmed): (Duration?, Bool) = (stream.timeSinceChange, isEstablished)
+            if withLag({ lag, _ in lag.takeMove(at: .now, quietFor: quiet, isConfirmed: isConfirmed) }) {
                 stream.move(to: answer.member)
                 break
             }
@@ -154,7 +162,7 @@ public final class ChangeFeed: Sendable {
     ///
     /// While no change waits, `take` gets each new batch at once, which spares two tasks their turns. It must be quick,
     /// and returns false to leave the batch to this call. Its error ends the feed.
-    func next(after revision: Int64, unless take: @escaping @Sendable (ChangeBatch) throws -> Bool) async throws
+    func next(after revision: Int64, unless take: @escaping @Sendable (inout ChangeBatch) throws -> Bool) async throws
         -> ChangeBatch
     {
         state.withLock { $0.shortcut = Shortcut(after: revision, take: take) }
@@ -204,7 +212,7 @@ public final class ChangeFeed: Sendable {
 
     /// The next batch if it has already arrived.
     public func nextIfHere() -> ChangeBatch? {
-        let (batch, isLast): (ChangeBatch?, Bool) = state.withLock { ($0.ready.popFirst(), $0.ready.isEmpty) }
+        let (batch, isLast): (ChangeBatch?, Bool) = state.withLock { ($0.ready.popLast(), $0.ready.isEmpty) }
         if batch != nil, isLast { taken.wake() }
         return batch
     }
@@ -252,14 +260,14 @@ public final class ChangeFeed: Sendable {
             try Task.checkCancellation()
             await taken.wait()
         }
-        state.withLock { $0.ready = batches[...] }
+        state.withLock { $0.ready = batches.reversed() }
         arrived.wake()
     }
 
     /// Gives a batch to a reader that has all changes before it; returns whether the reader has taken it.
-    private func handOver(_ batch: ChangeBatch, after revision: Int64) throws -> Bool {
+    private func handOver(_ batch: inout ChangeBatch, after revision: Int64) throws -> Bool {
         try state.withLock { (state: inout State) throws -> Bool in
-            guard let shortcut = state.shortcut, shortcut.after == revision, try shortcut.take(batch) else {
+            guard let shortcut = state.shortcut, shortcut.after == revision, try shortcut.take(&batch) else {
                 return false
             }
             state.shortcut?.after = batch.revision
@@ -271,7 +279,6 @@ public final class ChangeFeed: Sendable {
     /// Reads a watch until it fails, is too far behind, or has filled the backlog.
     private func watch(after revision: Int64, into backlog: ChangeBacklog) async {
         var options: WatchStream.Options = options
-        options.avoidsFragmentsAfterSilence = true
         options.mayConnect = { (member) async throws(EtcdError) in try await self.mayWatch(member) }
         do {
             try await members.withWatchStream(options: options) { stream in
@@ -279,7 +286,7 @@ public final class ChangeFeed: Sendable {
                 state.withLock { ($0.stream, $0.watch) = (stream, watch) }
                 defer { _ = state.withLock { ($0.stream.take(), $0.watch.take()) } }
                 while true {
-                    let batch: WatchBatch = try await watch.next()
+                    var batch: ChangeBatch = ChangeBatch(try await watch.next(), time: .now, caughtUpThrough: 0)
                     guard batch.eventCount > 0 else { continue }
                     // A slow network, or a process that was stopped, also leaves a watch behind.
                     let missing: Int64 = batch.header.revision - batch.revision
@@ -289,12 +296,13 @@ public final class ChangeFeed: Sendable {
                         if missing > 0 { state.position.caughtUpThrough = batch.header.revision }
                         return state.position.caughtUpThrough
                     }
-                    let late: Int64 = withLag { lag, _ in lag.noteArrival(of: batch.revision, at: .now) }
-                    let changes: ChangeBatch = ChangeBatch(batch, time: .now, caughtUpThrough: max(caughtUp, late))
+                    let late: Int64 = withLag { lag, _ in lag.noteArrival(of: batch.revision, at: batch.time) }
+                    batch.markCaughtUp(through: max(caughtUp, late))
                     if former < caughtUp, try await !isWhole(after: former) { return }
-                    if try !handOver(changes, after: former), await !backlog.add(changes) { return }
+                    if try !handOver(&batch, after: former), await !backlog.add(batch) { return }
                     guard missing > 0 else { continue }
-                    let sample: RevisionWeight = RevisionWeight().adding(batch, after: former)
+                    let sample: RevisionWeight = RevisionWeight().adding(
+                        revisions: batch.revision - former, changes: batch.eventCount, bytes: batch.byteCount)
                     guard await care.allows(.watch(revisionsBehind: missing, like: sample)) else { return }
                 }
             }

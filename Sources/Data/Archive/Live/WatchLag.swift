@@ -29,18 +29,23 @@ struct WatchLag {
     func isFlowing(at time: Timestamp) -> Bool { lastArrival.map { $0 <= time && time - $0 <= Self.limit } ?? false }
 
     /// Whether the watched member answers, but has sent nothing of what the others have had for long.
-    func isStuck(at time: Timestamp) -> Bool {
-        awaited.first.map { time - max($0.since, lastArrival ?? $0.since) > Self.patience } ?? false
+    ///
+    /// `quiet` is the time since the last bytes of a revision that may still be incomplete.
+    func isStuck(at time: Timestamp, quietFor quiet: Duration? = nil) -> Bool {
+        guard quiet.map({ $0 > Self.patience }) ?? true else { return false }
+        return awaited.first.map { time - max($0.since, lastArrival ?? $0.since) > Self.patience } ?? false
     }
 
     /// Whether the watch must move now, because it brings nothing of what is awaited; true counts as a move.
     ///
-    /// Each move without an arrival doubles the time, so that a large answer can cross a slow network.
-    mutating func takeMove(at time: Timestamp) -> Bool {
+    /// Each move without an arrival doubles the time, so that a large answer can cross a slow network. A member
+    /// that has confirmed a moved watch gets much longer: it reads the changes now, and the next one would begin again.
+    mutating func takeMove(at time: Timestamp, quietFor quiet: Duration? = nil, isConfirmed: Bool = false) -> Bool {
         guard let since = awaited.first?.since else { return false }
         let count: Int = moves?.count ?? 0
         let silent: Duration = time - max(since, lastArrival ?? since, moves?.last ?? since)
-        guard silent >= RecorderPace.silence * (1 << min(count, 6)) else { return false }
+        let doublings: Int = min(count, 6) + (isConfirmed && count > 0 ? 3 : 0)
+        guard min(silent, quiet ?? silent) >= RecorderPace.silence * (1 << doublings) else { return false }
         moves = (count + 1, time)
         return true
     }

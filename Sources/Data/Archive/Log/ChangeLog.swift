@@ -9,10 +9,6 @@ import Threads
 public struct ChangeLog: Sendable {
     /// The name of the log's directory next to the backups.
     package static let place = "log"
-    /// The size limit of a segment in bytes.
-    ///
-    /// A reader rejects larger ones, and writers stay far below it.
-    static let segmentLimit = 256 << 20
 
     public let cluster: ClusterIncarnation
     package let storage: any BackupStorage
@@ -162,11 +158,16 @@ public struct ChangeLog: Sendable {
     }
 
     func plain(_ stored: SegmentReader.Fetched) throws -> [UInt8] {
-        try LogSegment.plain(stored.bytes, of: stored.key, keys: keys, limit: Self.segmentLimit)
+        try LogSegment.plain(stored.bytes, of: stored.key, keys: keys, limit: nil)
     }
 
     func storedBytes(at key: ObjectKey) async throws -> [UInt8] {
-        try await storage.read(key).collect(upTo: Self.segmentLimit, of: key.description)
+        var bytes: [UInt8] = []
+        for try await piece in try await storage.read(key) {
+            try SegmentMemory.require(bytes.count + piece.count, key.description)
+            bytes += piece
+        }
+        return bytes
     }
 
     /// Deletes the segments that no backup needs: those that end at or before a revision.

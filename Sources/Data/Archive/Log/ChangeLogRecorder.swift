@@ -108,12 +108,13 @@ public struct ChangeLogRecorder: Sendable {
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask {
                 while true {
-                    let batch: ChangeBatch = try await feed.next(after: pending.through) { [clusterID] batch in
+                    var batch: ChangeBatch = try await feed.next(after: pending.through) { [clusterID] batch in
                         guard batch.header.clusterID == clusterID, pending.hasRoom else { return false }
-                        try pending.add(batch)
+                        try pending.add(&batch)
                         return true
                     }
-                    try pending.add(try own(batch))
+                    try requireOwn(batch)
+                    try pending.add(&batch)
                     try await pending.waitForRoom()
                 }
             }
@@ -143,9 +144,10 @@ public struct ChangeLogRecorder: Sendable {
             of: log.cluster, clusterID: clusterID, after: after, stamp: log.stamp, marks: log.marks)
         try await ChangeFeed.with(members, after: after, care: options.care) { feed in
             while writer.through < through {
-                let batch: ChangeBatch = try own(try await feed.next())
-                writer.member = batch.header.memberID
-                try batch.forEachEvent { (event) throws(ArchiveError) in
+                var batch: ChangeBatch = try await feed.next()
+                try requireOwn(batch)
+                writer.begin(batch)
+                try batch.drain { (event) throws(ArchiveError) in
                     guard event.keyValue.modRevision <= through else { return }
                     try writer.add(event, at: notAfter, caughtUp: caughtUp)
                 }
@@ -159,9 +161,8 @@ public struct ChangeLogRecorder: Sendable {
         }
     }
 
-    private func own(_ batch: ChangeBatch) throws -> ChangeBatch {
+    private func requireOwn(_ batch: ChangeBatch) throws {
         guard batch.header.clusterID == clusterID else { throw foreign(batch.header.clusterID) }
-        return batch
     }
 
     private func store(
@@ -211,9 +212,10 @@ public struct ChangeLogRecorder: Sendable {
                     var idle: Progress = Progress(revision: through, time: time)
                     idle.isIdle = true
                     report(idle)
-                } else if feed.isCatchingUp {
+                } else if feed.isCatchingUp || reached != nil && feed.isStuck && feed.isRetrying {
+                    // A new recorder would make the member begin its work again.
                     report(Progress(revision: through, time: pending.knownAt ?? start, problem: lag(through, reached)))
-                } else if reached != nil, feed.lag.isStuck(at: .now) {
+                } else if reached != nil, feed.isStuck {
                     throw EtcdError(
                         .unavailable,
                         "the watched member sends no change after revision \(through), although others have them",

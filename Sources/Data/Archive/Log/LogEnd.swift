@@ -29,7 +29,8 @@ struct LogEnd {
             }
             var earlier: StoredTail = StoredTail()
             for change in segment.entries.map(\.change) {
-                for event in change.events {
+                // Only the last write and the last event matter.
+                for event in [change.events.writes.last, change.events.last].compactMap(\.self) {
                     // A stored deletion has only its key.
                     var pair: KeyValue = event.keyValue
                     pair.modRevision = change.revision

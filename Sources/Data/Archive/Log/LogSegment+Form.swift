@@ -2,31 +2,54 @@ import Crypto
 import Model
 
 extension LogSegment {
+    private typealias Output = (UnsafeRawBufferPointer) throws -> Void
+
     private static let frames: ZstdFrameReader = ZstdFrameReader()
+    /// The size in bytes from which content is counted first, because growing would need its memory twice.
+    private static let largeContent: Int = 32 << 20
 
     /// The plain bytes of a stored segment.
     ///
-    /// Its name shows its compression and encryption.
+    /// Its name shows its compression and encryption. Content above `limit` counts as damaged; without a limit,
+    /// `SegmentMemory` decides.
     ///
-    /// - Throws: `ArchiveError` with the code `contradiction`, `keyMissing` or `wrongKey`.
+    /// - Throws: `ArchiveError` with the code `contradiction`, `keyMissing`, `wrongKey` or `unsupportedForm`.
     static func plain(
-        _ stored: [UInt8], of key: ObjectKey, keys: BackupKeyring?, limit: Int, subject: String? = nil
+        _ stored: [UInt8], of key: ObjectKey, keys: BackupKeyring?, limit: Int?, subject: String? = nil
     ) throws -> [UInt8] {
         try unpack(stored, of: key, keys: keys, limit: limit, subject: subject).bytes
     }
 
     /// The same, with the form in which they were stored.
     static func unpack(
-        _ stored: [UInt8], of key: ObjectKey, keys: BackupKeyring?, limit: Int, subject: String? = nil
+        _ stored: [UInt8], of key: ObjectKey, keys: BackupKeyring?, limit: Int?, subject: String? = nil
     ) throws -> (bytes: [UInt8], form: StoredForm) {
         let name = key.components.last ?? ""
         let subject = subject ?? "segment \(name) of the change log"
+        let isCompressed = name.hasSuffix(".zst") || name.hasSuffix(".zst.sealed")
+        var used: SealingKey?
+        var content: [UInt8] = stored
+        var isSealed: Bool = name.hasSuffix(".sealed")
+        func open(into output: @escaping Output) throws {
+            guard isSealed else { return try content.withUnsafeBytes(output) }
+            used = try Self.open(stored, key, keys, subject, into: output)
+        }
         do {
-            let (opened, used): ([UInt8], SealingKey?) =
-                name.hasSuffix(".sealed") ? try open(stored, key, keys, subject, limit) : (stored, nil)
-            let isCompressed = name.hasSuffix(".zst") || name.hasSuffix(".zst.sealed")
-            let form: StoredForm = StoredForm(compression: isCompressed ? .zstd : .none, key: used)
-            return (isCompressed ? try decompress(opened, subject, limit) : opened, form)
+            if isSealed, !isCompressed || stored.count <= FormWriter.smallSize {
+                content = try gather(expecting: stored.count, upTo: limit, subject, open)
+                isSealed = false
+            }
+            guard isCompressed else { return (content, StoredForm(compression: .none, key: used)) }
+            let small: [UInt8]? =
+                isSealed ? nil : frames.content(of: content, upTo: min(limit ?? .max, FormWriter.smallSize))
+            let plain: [UInt8] =
+                try small
+                ?? gather(expecting: stored.count * 16, upTo: limit, subject) { output in
+                    let decompressor: ZstdDecompressor = ZstdDecompressor(output: output)
+                    try open(into: decompressor.write)
+                    try decompressor.finish()
+                }
+            return (plain, StoredForm(compression: .zstd, key: used))
         } catch let error as SealingError {
             var code = ArchiveError.Code.contradiction
             if case .wrongKey = error { code = .wrongKey }
@@ -36,45 +59,50 @@ extension LogSegment {
         }
     }
 
+    /// Decrypts an object, and returns its key.
     private static func open(
-        _ stored: [UInt8], _ key: ObjectKey, _ keys: BackupKeyring?, _ subject: String, _ limit: Int
-    ) throws -> ([UInt8], SealingKey?) {
-        var plain: [UInt8] = []
+        _ stored: [UInt8], _ key: ObjectKey, _ keys: BackupKeyring?, _ subject: String, into output: @escaping Output
+    ) throws -> SealingKey? {
         var used: SealingKey?
-        let opener = StreamOpener { header in
-            guard header.identity == key.description else {
-                throw ArchiveError(.contradiction, subject, "it was encrypted as \(header.identity)")
-            }
-            let found: SealingKey = try BackupKeyring.key(header.keyID, in: keys, of: subject)
-            used = found
-            return found
-        } output: { bytes in
-            try require(plain.count + bytes.count, limit, subject)
-            plain.append(contentsOf: bytes)
-        }
+        let opener: StreamOpener = StreamOpener(
+            findKey: { header in
+                guard header.identity == key.description else {
+                    throw ArchiveError(.contradiction, subject, "it was encrypted as \(header.identity)")
+                }
+                let found: SealingKey = try BackupKeyring.key(header.keyID, in: keys, of: subject)
+                used = found
+                return found
+            }, output: output)
         try stored.withUnsafeBytes { try opener.write($0) }
         try opener.finish()
-        return (plain, used)
+        return used
     }
 
-    private static func decompress(_ stored: [UInt8], _ subject: String, _ limit: Int) throws -> [UInt8] {
-        if let small = frames.content(of: stored, upTo: min(limit, FormWriter.smallSize)) { return small }
-        var plain: [UInt8] = []
-        // Growing would copy the bytes again and again; reserved pages that stay unused cost nothing.
-        plain.reserveCapacity(min(stored.count * 16, 16 << 20))
-        let decompressor = ZstdDecompressor { bytes in
-            try require(plain.count + bytes.count, limit, subject)
-            plain.append(contentsOf: bytes)
+    /// Collects what `produce` writes, which runs twice for a large content.
+    ///
+    /// A small malicious object so needs no memory before it is rejected.
+    private static func gather(
+        expecting size: Int, upTo limit: Int?, _ subject: String, _ produce: (@escaping Output) throws -> Void
+    ) throws -> [UInt8] {
+        var bytes: [UInt8] = []
+        var count: Int = 0
+        // Reserved pages that stay unused cost nothing.
+        bytes.reserveCapacity(min(size, largeContent / 2))
+        try produce { piece in
+            count += piece.count
+            if let limit, count > limit {
+                throw ArchiveError(.contradiction, subject, "it holds more than \(limit) bytes")
+            }
+            if count <= largeContent {
+                bytes.append(contentsOf: piece)
+            } else {
+                try SegmentMemory.require(count, subject)
+            }
         }
-        try stored.withUnsafeBytes { try decompressor.write($0) }
-        try decompressor.finish()
-        return plain
-    }
-
-    /// Prevents a small malicious object from filling the memory.
-    private static func require(_ count: Int, _ limit: Int, _ subject: String) throws {
-        guard count <= limit else {
-            throw ArchiveError(.contradiction, subject, "it holds more than \(limit) bytes")
-        }
+        guard count > largeContent else { return bytes }
+        bytes = []
+        bytes.reserveCapacity(count)
+        try produce { bytes.append(contentsOf: $0) }
+        return bytes
     }
 }

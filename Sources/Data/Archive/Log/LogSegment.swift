@@ -46,7 +46,7 @@ public struct LogSegment: Sendable, Equatable {
         let leases: Range<Int>
     }
 
-    /// Which events of a segment are copied; most readers of the past need few of them.
+    /// Which events of a segment are kept; most readers of the past need few of them.
     package struct Selection: Sendable {
         let keepsValues: Bool
         let keeps: @Sendable (UnsafeRawBufferPointer) -> Bool
@@ -104,13 +104,14 @@ public struct LogSegment: Sendable, Equatable {
         guard end >= LogSegmentWriter.magic.count, bytes.starts(with: LogSegmentWriter.magic) else {
             throw fault("it does not start with the header of a segment")
         }
-        guard isProven || SHA256.hash(Array(bytes[..<end])) == Array(bytes[end...]) else {
+        guard isProven || Self.digest(of: bytes[..<end]).elementsEqual(bytes[end...]) else {
             throw fault("its bytes do not match the SHA-256 at its end")
         }
         let hasEmptyRevision: Bool
         do {
             hasEmptyRevision = try bytes.span.withUnsafeBytes { all in
-                try read(UnsafeRawBufferPointer(rebasing: all[LogSegmentWriter.magic.count..<end]), selection)
+                try read(
+                    UnsafeRawBufferPointer(rebasing: all[LogSegmentWriter.magic.count..<end]), of: bytes, selection)
             }
         } catch let error as ProtobufError {
             throw fault("it is not a valid protobuf message (\(error))")
@@ -136,8 +137,16 @@ public struct LogSegment: Sendable, Equatable {
         return pairs.first { $0.change != $1.change }?.0.change.revision
     }
 
-    /// Reads the messages, and returns whether a revision has no changes.
-    private mutating func read(_ bytes: UnsafeRawBufferPointer, _ selection: Selection) throws(ProtobufError) -> Bool {
+    private static func digest(of bytes: ArraySlice<UInt8>) -> [UInt8] {
+        var digest: SHA256 = SHA256()
+        bytes.withUnsafeBytes { digest.update($0) }
+        return digest.finalize()
+    }
+
+    /// Reads the messages of a plain segment, and returns whether a revision has no changes.
+    private mutating func read(
+        _ bytes: UnsafeRawBufferPointer, of plain: [UInt8], _ selection: Selection
+    ) throws(ProtobufError) -> Bool {
         var hasEmptyRevision = false
         var after: Int64 = 0
         var through: Int64 = 0
@@ -159,7 +168,9 @@ public struct LogSegment: Sendable, Equatable {
                     }
                 }
             case 2:
-                var (entry, isEmpty) = try Self.entry(try reader.bytes(field), selection)
+                let message: UnsafeRawBufferPointer = try reader.bytes(field)
+                let start: Int = LogSegmentWriter.magic.count + reader.offset - message.count
+                var (entry, isEmpty) = try Self.entry(message, at: start, of: plain, selection)
                 entry.member = entry.member ?? entries.last?.member
                 entries.append(entry)
                 if isEmpty { hasEmptyRevision = true }
@@ -188,10 +199,12 @@ public struct LogSegment: Sendable, Equatable {
     }
 
     private static func entry(
-        _ bytes: UnsafeRawBufferPointer, _ selection: Selection
+        _ bytes: UnsafeRawBufferPointer, at start: Int, of plain: [UInt8], _ selection: Selection
     ) throws(ProtobufError) -> (entry: Entry, isEmpty: Bool) {
         var isEmpty = true
-        var entry = Entry(change: RevisionChange(revision: 0, events: []), time: Timestamp(secondsSinceEpoch: 0))
+        var events: EventList = EventList(in: plain, hasValues: selection.keepsValues)
+        var entry = Entry(
+            change: RevisionChange(revision: 0, list: EventList(in: [])), time: Timestamp(secondsSinceEpoch: 0))
         var reader = ProtobufReader(bytes)
         while let field = try reader.next() {
             switch field.number {
@@ -201,15 +214,16 @@ public struct LogSegment: Sendable, Equatable {
             case 6: entry.notBefore = moment(try reader.int64(field))
             case 7: entry.member = MemberID(try reader.uint64(field))
             case 3, 4:
-                var view = try KeyValueView(decoding: try reader.bytes(field))
+                let pair: UnsafeRawBufferPointer = try reader.bytes(field)
                 isEmpty = false
-                guard selection.keeps(view.key) else { continue }
-                if !selection.keepsValues { view.value = UnsafeRawBufferPointer(start: nil, count: 0) }
-                let pair = KeyValue(view)
-                entry.change.events.append(WatchEvent(kind: field.number == 3 ? .put : .delete, keyValue: pair))
+                guard selection.keeps(try KeyValueView(decoding: pair).key) else { continue }
+                let end: Int = start + reader.offset
+                events.add(field.number == 3 ? .put : .delete, at: (end - pair.count)..<end)
             default: try reader.skip(field)
             }
         }
+        // An entry without events does not keep the bytes of the segment.
+        if !events.isEmpty { entry.change.events = events }
         return (entry, isEmpty)
     }
 

@@ -18,6 +18,9 @@ public struct LogSegmentWriter: Sendable {
 
     static let magic = Array("lodestone-log 1\n".utf8)
 
+    /// The space that a large batch leaves for notes and later changes, because growing would copy the segment.
+    private static let spare: Int = 32 << 20
+
     /// The revision before the first one in the segment.
     public let after: Int64
     /// The last revision that was added.
@@ -31,10 +34,9 @@ public struct LogSegmentWriter: Sendable {
 
     /// The member that the last revision with such a field has named.
     private var named: MemberID = 0
-    private var writer = ProtobufWriter(capacity: 480)
-    private var change = ProtobufWriter(capacity: 96)
-    private var pair = ProtobufWriter(capacity: 96)
-    private var open: (revision: Int64, time: Timestamp, caughtUp: CatchUp?, member: MemberID)?
+    private var writer: ProtobufWriter = ProtobufWriter(after: LogSegmentWriter.magic, capacity: 984)
+    /// The revision that gets the next events, with the position of its message.
+    private var open: (revision: Int64, position: Int, caughtUp: CatchUp?, member: MemberID)?
 
     /// Starts a segment of one incarnation of a cluster after a revision.
     public init(of cluster: ClusterIncarnation, clusterID: ClusterID, after: Int64) {
@@ -57,7 +59,14 @@ public struct LogSegmentWriter: Sendable {
     /// Whether the segment contains no revision.
     public var isEmpty: Bool { through == after }
     /// The current size in bytes.
-    public var byteCount: Int { writer.count + change.count }
+    public var byteCount: Int { writer.count }
+
+    /// Prepares for the events of a batch.
+    mutating func begin(_ batch: ChangeBatch) {
+        member = batch.header.memberID
+        // Pages that stay unused cost nothing.
+        if batch.byteCount > Self.spare / 8 { writer.reserve(batch.byteCount + Self.spare) }
+    }
 
     /// Adds an event.
     ///
@@ -73,19 +82,16 @@ public struct LogSegmentWriter: Sendable {
                 throw ArchiveError(
                     .incomplete, "the change log", "the watch skipped revisions: \(revision) followed \(through)")
             }
-            open = (revision, time, caughtUp, member)
-        }
-        pair.removeAll()
-        pair.bytes(1, event.keyValue.key)
-        if event.kind == .put {
-            pair.int64(2, event.keyValue.createRevision)
-            pair.int64(3, event.keyValue.modRevision)
-            pair.int64(4, event.keyValue.version)
-            pair.bytes(5, event.keyValue.value)
-            pair.int64(6, event.keyValue.lease)
+            open = (revision, writer.beginMessage(2), caughtUp, member)
+            writer.int64(1, revision)
+            writer.int64(2, time.nanosecondsSinceEpoch / 1_000_000)
         }
         // A write contains the key, its revisions and its value. A deletion contains only the key.
-        change.bytes(event.kind == .put ? 3 : 4, pair.bytes, isRequired: true)
+        if event.kind == .put {
+            writer.message(3) { event.keyValue.write(to: &$0) }
+        } else {
+            writer.message(4) { $0.bytes(1, event.keyValue.key) }
+        }
         eventCount += 1
     }
 
@@ -93,6 +99,7 @@ public struct LogSegmentWriter: Sendable {
     ///
     /// A time to live of nil means that the lease has ended.
     public mutating func note(lease id: Int64, timeToLive seconds: Int64?, at revision: Int64) {
+        endRevision()
         leaseCount += 1
         writer.message(3) { note in
             note.int64(1, id)
@@ -104,13 +111,14 @@ public struct LogSegmentWriter: Sendable {
 
     /// Adds a member list.
     mutating func note(_ list: LogSegment.MemberNote) {
+        endRevision()
         writer.message(7) { note in
             note.int64(1, list.revision)
             for member in list.members { note.message(2) { member.write(to: &$0) } }
         }
     }
 
-    /// Ends the segment.
+    /// Ends the segment, to which nothing can be added afterwards.
     ///
     /// No other change had happened up to `time`.
     public mutating func finished(at time: Timestamp) -> (name: LogSegmentName, bytes: [UInt8]) {
@@ -120,22 +128,18 @@ public struct LogSegmentWriter: Sendable {
             footer.int64(2, Int64(eventCount))
             footer.int64(3, time.nanosecondsSinceEpoch / 1_000_000)
         }
-        let bytes = Self.magic + writer.bytes
-        return (LogSegmentName(after: after, through: through), bytes + SHA256.hash(bytes))
+        let digest: [UInt8] = SHA256.hash(writer.bytes)
+        digest.withUnsafeBytes { writer.append(raw: $0) }
+        return (LogSegmentName(after: after, through: through), writer.bytes)
     }
 
     /// Ends the last revision, which is then part of the segment.
     mutating func endRevision() {
         guard let open else { return }
-        writer.message(2) { [change, named] message in
-            message.int64(1, open.revision)
-            message.int64(2, open.time.nanosecondsSinceEpoch / 1_000_000)
-            message.append(change)
-            message.bool(5, open.caughtUp != nil)
-            if let earliest = open.caughtUp?.notBefore { message.int64(6, earliest.nanosecondsSinceEpoch / 1_000_000) }
-            if open.member != named { message.uint64(7, open.member.rawValue) }
-        }
-        change.removeAll()
+        writer.bool(5, open.caughtUp != nil)
+        if let earliest = open.caughtUp?.notBefore { writer.int64(6, earliest.nanosecondsSinceEpoch / 1_000_000) }
+        if open.member != named { writer.uint64(7, open.member.rawValue) }
+        writer.endMessage(at: open.position)
         (through, named) = (open.revision, open.member)
         self.open = nil
     }

@@ -71,12 +71,13 @@ final class PendingSegment: Sendable {
     /// Whether a key with a lease was written since the last call.
     func takeLeaseUse() -> Bool { state.withLock { exchange(&$0.usesLease, with: false) } }
 
-    /// Adds the revisions of a batch.
-    func add(_ batch: ChangeBatch) throws(ArchiveError) {
+    /// Moves the revisions of a batch here.
+    func add(_ batch: inout ChangeBatch) throws(ArchiveError) {
         let time: Timestamp = batch.time
+        let (caughtUpThrough, eventCount): (Int64, Int) = (batch.caughtUpThrough, batch.eventCount)
         let isLarge = try state.withLock { (state) throws(ArchiveError) in
             var count = 0
-            state.writer.member = batch.header.memberID
+            state.writer.begin(batch)
             let caughtUp = LogSegmentWriter.CatchUp(notBefore: state.knownAt.map { min($0, time) })
             if state.writer.through < batch.caughtUpThrough,
                 !RestoreMap.hasTime(received: time, notBefore: state.knownAt)
@@ -86,14 +87,14 @@ final class PendingSegment: Sendable {
             if state.times == nil {
                 state.times = (state.writer.through < batch.caughtUpThrough ? state.knownAt : time, time)
             }
-            try batch.forEachEvent { (event) throws(ArchiveError) in
-                let isCaughtUp: Bool = event.keyValue.modRevision <= batch.caughtUpThrough
+            try batch.drain { (event) throws(ArchiveError) in
+                let isCaughtUp: Bool = event.keyValue.modRevision <= caughtUpThrough
                 try state.writer.add(event, at: time, caughtUp: isCaughtUp ? caughtUp : nil)
                 state.endsCaughtUp = isCaughtUp
                 if event.keyValue.lease != 0 { state.usesLease = true }
                 count += 1
                 // No later change of the batch can concern the same key.
-                guard count == batch.eventCount else { return }
+                guard count == eventCount else { return }
                 state.tail.add(KeyValue(event.keyValue), isDeletion: event.kind != .put)
             }
             state.writer.endRevision()
@@ -143,7 +144,7 @@ final class PendingSegment: Sendable {
     /// The next segment starts after it. If it ends before the revision that a member had reached at `time`, or if that
     /// is unknown, later changes may be missing.
     func take(at time: Timestamp, reached: Int64?) -> Ready? {
-        let former: State? = state.withLock { state in
+        var former: State? = state.withLock { state in
             let through: Int64 = state.writer.through
             if through >= reached ?? .max { state.knownAt = time }
             guard !state.writer.isEmpty, state.times != nil else { return nil }
@@ -152,7 +153,7 @@ final class PendingSegment: Sendable {
             let next: State = State(writer: writer, usesLease: state.usesLease, knownAt: state.knownAt)
             return exchange(&state, with: next)
         }
-        guard var ended = former, let times = ended.times else { return nil }
+        guard var ended = former.take(), let times = ended.times else { return nil }
         taken.wake()
         let isComplete: Bool = ended.writer.through >= reached ?? .max
         // Readers know the end of a catch-up by a time, in milliseconds, after that of the last change. That change can

@@ -77,8 +77,8 @@ package struct LogMerger: Sendable {
                 try await Self.passing([.notFound]) { try await log.storedBytes(at: key(name)) }
             }
             for name in batch {
-                guard let stored = fetched[name], let part = try await open(stored, as: name),
-                    part.segment.parts.count == 1, part.bytes.count <= 4 * Self.fullSize
+                guard let stored = fetched[name], let part = try await open(stored, as: name, upTo: 4 * Self.fullSize),
+                    part.segment.parts.count == 1
                 else { break reading }
                 if merged == nil { (merged, form) = (MergedSegment(before: part.segment), part.form) }
                 guard part.form == form, merged?.isContinued(by: part.segment) ?? false else { break reading }
@@ -136,14 +136,14 @@ package struct LogMerger: Sendable {
         return (MergedSegment.digest(of: bytes), parts.mapValues(MergedSegment.digest))
     }
 
-    /// Verifies the stored bytes of a segment; nil if it is damaged or without its key, which checks report.
-    private func open(_ stored: [UInt8], as name: String) async throws -> (
+    /// Verifies the stored bytes of a segment; nil if it is above `limit`, or damaged or without its key, which checks report.
+    private func open(_ stored: [UInt8], as name: String, upTo limit: Int? = nil) async throws -> (
         segment: LogSegment, bytes: [UInt8], form: StoredForm
     )? {
         guard let revisions = LogSegmentName(objectName: name) else { return nil }
         return try await Self.passing([.contradiction, .keyMissing, .wrongKey]) {
             let (bytes, form): ([UInt8], StoredForm) = try LogSegment.unpack(
-                stored, of: key(name), keys: log.keys, limit: ChangeLog.segmentLimit)
+                stored, of: key(name), keys: log.keys, limit: limit)
             return (try log.verify(bytes, as: revisions), bytes, form)
         }
     }

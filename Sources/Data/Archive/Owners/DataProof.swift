@@ -69,7 +69,8 @@ package struct DataProof: Sendable {
     func contradiction(in segment: LogSegment) async throws -> String? {
         let live: EtcdEndpoints = try await members()
         if case .differs(let reason) = try await shortfall(of: live, below: segment.name.through) { return reason }
-        guard let write = segment.entries.flatMap(\.change.events).last(where: { $0.kind == .put })?.keyValue else {
+        guard let write = segment.entries.map(\.change.events.writes).last(where: { !$0.isEmpty })?.last?.keyValue
+        else {
             return nil
         }
         do {

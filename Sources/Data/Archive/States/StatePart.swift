@@ -24,16 +24,23 @@ package enum StatePart: Sendable, Equatable {
 
     /// The size of a frame's head: one byte for the kind, and four for the size of the content.
     private static let headSize: Int = 5
+    /// The most bytes of a part that is no segment.
+    private static let largestOther: Int = 256 << 20
 
     /// The part in a response of the controller.
     package var frame: [UInt8] {
+        var line: [UInt8] = []
+        if case .segment(let name, let bytes) = self {
+            line = Array("\(name)\n".utf8)
+            guard line.count + bytes.count <= UInt32.max else { return Self.failure(Self.tooLarge(name)).frame }
+        }
         let (kind, content): (Unicode.Scalar, [UInt8]) =
             switch self {
             case .plan(let plan): ("P", plan.encoded.jsonBytes)
             case .nodeFiles(let sets): ("N", sets.encoded.jsonBytes)
             case .rights(let rights): ("R", rights.encoded.jsonBytes)
             case .content(let bytes): ("C", bytes)
-            case .segment(let name, let bytes): ("S", Array("\(name)\n".utf8) + bytes)
+            case .segment(_, let bytes): ("S", bytes)
             case .failure(let error):
                 (
                     "F",
@@ -42,7 +49,14 @@ package enum StatePart: Sendable, Equatable {
                 )
             case .end: ("E", [])
             }
-        return [UInt8(ascii: kind)] + withUnsafeBytes(of: UInt32(content.count).bigEndian) { Array($0) } + content
+        let size: [UInt8] = withUnsafeBytes(of: UInt32(line.count + content.count).bigEndian) { Array($0) }
+        return [UInt8(ascii: kind)] + size + line + content
+    }
+
+    private static func tooLarge(_ name: LogSegmentName) -> ArchiveError {
+        ArchiveError(
+            .unsupportedForm, "segment \(name) of the change log", "the controller cannot send more than 4 GiB at once",
+            remedy: "read the storage without the controller, or choose a state that begins with a later backup")
     }
 
     /// Removes the first frame from received bytes; nil if it is not complete yet.
@@ -51,10 +65,12 @@ package enum StatePart: Sendable, Equatable {
     package static func take(from bytes: inout [UInt8]) throws(ArchiveError) -> StatePart? {
         guard bytes.count >= headSize else { return nil }
         let size = bytes[1..<headSize].reduce(0) { $0 << 8 | Int($1) }
-        guard size <= ChangeLog.segmentLimit + 64 else { throw unknown }
+        guard bytes[0] == UInt8(ascii: "S") || size <= Self.largestOther else {
+            throw unknown
+        }
         guard bytes.count >= headSize + size else { return nil }
         let (kind, content) = (Unicode.Scalar(bytes[0]), Array(bytes[headSize..<(headSize + size)]))
-        bytes.removeFirst(headSize + size)
+        bytes = Array(bytes[(headSize + size)...])
         switch kind {
         case "C": return .content(content)
         case "E": return .end

@@ -139,17 +139,18 @@ public struct SourceRecorder: Sendable {
         var encoder = SpoolFrame.Encoder()
         var unchecked: Int = Self.bytesPerCheck
         while true {
-            let batch = try await watch.next()
+            var batch: ChangeBatch = try await watch.next()
             if batch.header.clusterID != 0 { try check(batch.header.clusterID) }
             // After a restart, the watch may continue in another history.
             try await history.confirm()
             let first = spool.last + 1
             var current = first - 1
             let now = batch.time.nanosecondsSinceEpoch
-            encoder.removeAll()
+            guard batch.byteCount < SpoolFrame.maximumByteCount else { throw tooLarge(batch) }
+            encoder.removeAll(reserving: batch.byteCount + SpoolFrame.headerByteCount)
             var newest: WatchEvent?
             var left = batch.eventCount
-            try batch.forEachEvent { (event) throws(ReplicationError) in
+            try batch.drain { (event) throws(ReplicationError) in
                 left -= 1
                 if left == 0 { newest = WatchEvent(event) }
                 let revision = event.keyValue.modRevision
@@ -170,7 +171,8 @@ public struct SourceRecorder: Sendable {
             try spool.append(encoder.bytes, first: first, last: current)
             if encoder.bytes.count > Self.keptBytes { encoder = SpoolFrame.Encoder() }
             history.note(newest, at: current)
-            update { $0.sourceRevision = max($0.sourceRevision, batch.header.revision) }
+            let reached: Int64 = batch.header.revision
+            update { $0.sourceRevision = max($0.sourceRevision, reached) }
         }
     }
 
@@ -205,6 +207,13 @@ public struct SourceRecorder: Sendable {
             .replaced, ClusterHead.name(source),
             "cluster \(clusterID) answers, but \(spool.clusterID) was recorded",
             remedy: "correct the endpoints, or start again with an empty directory")
+    }
+
+    private func tooLarge(_ batch: ChangeBatch) -> ReplicationError {
+        ReplicationError(
+            .gap, ClusterHead.name(source),
+            "the changes up to revision \(batch.revision) have more than the 4 GiB that one revision can have",
+            remedy: "take a new snapshot and start again")
     }
 
     private func gap(after revision: Int64, found: Int64) -> ReplicationError {

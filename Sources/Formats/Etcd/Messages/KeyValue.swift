@@ -36,6 +36,22 @@ public struct KeyValue: Sendable, Hashable {
         self.init(try KeyValueView(decoding: bytes))
     }
 
+    /// Calls `body` with a view of the pair.
+    func withView(_ body: (KeyValueView) -> Void) {
+        key.withUnsafeBytes { key in
+            value.withUnsafeBytes { value in
+                var view: KeyValueView = KeyValueView()
+                view.key = key
+                view.value = value
+                view.createRevision = createRevision
+                view.modRevision = modRevision
+                view.version = version
+                view.lease = lease
+                body(view)
+            }
+        }
+    }
+
     /// The key as text for messages.
     ///
     /// Bytes that are not UTF-8 are replaced, so never write it back.
@@ -65,6 +81,16 @@ public struct KeyValueView {
     public var lease: Int64 = 0
 
     init() {}
+
+    /// Writes the fields of a `mvccpb.KeyValue`.
+    package func write(to writer: inout ProtobufWriter) {
+        writer.bytes(1, key)
+        writer.int64(2, createRevision)
+        writer.int64(3, modRevision)
+        writer.int64(4, version)
+        writer.bytes(5, value)
+        writer.int64(6, lease)
+    }
 
     /// Finds the fields of an encoded `mvccpb.KeyValue`.
     ///

@@ -50,6 +50,12 @@ public struct WatchEventView {
     /// The previous state, if the watch asked for it, the key existed and the previous revision is not compacted.
     public let previous: KeyValueView?
 
+    init(kind: WatchEvent.Kind, keyValue: KeyValueView) {
+        self.kind = kind
+        self.keyValue = keyValue
+        previous = nil
+    }
+
     init(decoding bytes: UnsafeRawBufferPointer) throws(ProtobufError) {
         var kind = WatchEvent.Kind.put
         var keyValue = KeyValueView()

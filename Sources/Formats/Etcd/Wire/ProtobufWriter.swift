@@ -10,6 +10,26 @@ public struct ProtobufWriter: Sendable {
         bytes.reserveCapacity(capacity)
     }
 
+    /// Creates a writer that continues other bytes.
+    package init(after start: [UInt8], capacity: Int) {
+        self.init(capacity: capacity)
+        bytes.append(contentsOf: start)
+    }
+
+    /// Makes space for more bytes, so that a large message is not copied while it grows.
+    package mutating func reserve(_ byteCount: Int) {
+        guard bytes.capacity < count + byteCount else { return }
+        bytes.reserveCapacity(count + max(byteCount, count))
+    }
+
+    /// Appends bytes as they are.
+    package mutating func append(raw: UnsafeRawBufferPointer) { bytes.append(contentsOf: raw) }
+
+    /// Replaces written bytes with as many others.
+    package mutating func overwrite(at position: Int, with raw: UnsafeRawBufferPointer) {
+        bytes.replaceSubrange(position..<(position + raw.count), with: raw)
+    }
+
     /// The size of the message in bytes.
     public var count: Int { bytes.count }
 
@@ -68,24 +88,30 @@ public struct ProtobufWriter: Sendable {
 
     /// Appends a nested message that `body` writes, even if it is empty.
     public mutating func message(_ field: Int, _ body: (inout ProtobufWriter) -> Void) {
+        let position: Int = beginMessage(field)
+        body(&self)
+        endMessage(at: position)
+    }
+
+    /// Begins a nested message, and returns the position for `endMessage`.
+    package mutating func beginMessage(_ field: Int) -> Int {
         tag(field, .lengthDelimited)
         // The length is known only afterwards. One byte is reserved for it. A longer length moves the body, which is
         // fast because the bytes are still in the cache.
-        let position = bytes.count
         bytes.append(0)
-        body(&self)
-        var length = UInt64(bytes.count - position - 1)
-        guard length >= 0x80 else {
-            bytes[position] = UInt8(length)
-            return
-        }
-        var prefix: [UInt8] = []
-        while length >= 0x80 {
-            prefix.append(UInt8(truncatingIfNeeded: length) | 0x80)
+        return bytes.count - 1
+    }
+
+    /// Ends the nested message that began last.
+    package mutating func endMessage(at position: Int) {
+        var length: Int = bytes.count - position - 1
+        let extra: Int = max(Int.bitWidth - length.leadingZeroBitCount - 1, 0) / 7
+        if extra > 0 { bytes.insert(contentsOf: repeatElement(0, count: extra), at: position) }
+        for index in position..<(position + extra) {
+            bytes[index] = UInt8(truncatingIfNeeded: length) | 0x80
             length >>= 7
         }
-        prefix.append(UInt8(length))
-        bytes.replaceSubrange(position...position, with: prefix)
+        bytes[position + extra] = UInt8(length)
     }
 
     private mutating func tag(_ field: Int, _ type: ProtobufReader.WireType) {

@@ -19,7 +19,7 @@ struct GRPCFrameReader {
         }
     }
 
-    /// The maximum length of a message in bytes.
+    /// The maximum length in bytes of a message that is delivered whole.
     ///
     /// A higher value is more likely a damaged length than a real answer.
     static let limit = 1 << 30
@@ -29,9 +29,15 @@ struct GRPCFrameReader {
     private var prefixCount = 0
     private var message: GRPCMessage?
     private var filled = 0
+    /// The bytes of the frame that follow `message`.
+    private var remaining: Int = 0
+    private let partSize: Int?
 
-    /// Creates a reader that refuses messages above a length in bytes.
-    init(limit: Int = GRPCFrameReader.limit) { self.limit = limit }
+    /// Creates a reader that refuses messages above `limit` bytes, or delivers any message in parts of `partSize` bytes.
+    init(limit: Int = GRPCFrameReader.limit, partSize: Int? = nil) {
+        self.limit = limit
+        self.partSize = partSize
+    }
 
     /// Whether the last frame is complete.
     ///
@@ -65,13 +71,20 @@ struct GRPCFrameReader {
         if prefix >> 32 != 0 {
             throw .compressed
         }
-        if byteCount > limit {
+        if partSize == nil, byteCount > limit {
             throw .tooLong(byteCount: byteCount)
         }
         prefix = 0
         prefixCount = 0
+        remaining = byteCount
+        beginPart()
+    }
+
+    private mutating func beginPart() {
+        let byteCount: Int = min(remaining, partSize ?? .max)
+        remaining -= byteCount
         filled = 0
-        message = GRPCMessage(byteCount: byteCount)
+        message = GRPCMessage(byteCount: byteCount, isContinued: remaining > 0)
     }
 
     private mutating func finishMessageIfComplete(_ body: (GRPCMessage) -> Void) {
@@ -79,6 +92,7 @@ struct GRPCFrameReader {
             return
         }
         message = nil
+        if remaining > 0 { beginPart() }
         body(complete)
     }
 }

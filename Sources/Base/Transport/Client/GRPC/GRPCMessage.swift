@@ -10,12 +10,34 @@ import Glibc
 public final class GRPCMessage: @unchecked Sendable {
     /// The size of the message in bytes.
     public let byteCount: Int
+    /// Whether this is a part of a message, which the next element of its stream continues (`CallOptions.partSize`).
+    public let isContinued: Bool
     private let base: UnsafeMutableRawPointer
+    private let isMapped: Bool
+
+    /// The size in bytes from which a copy gets its own pages.
+    private static let leastMapped: Int = 256 << 10
 
     /// Creates space for a message, which the frame reader then fills.
-    init(byteCount: Int) {
+    init(byteCount: Int, isContinued: Bool = false, prefersPages: Bool = false) {
         self.byteCount = byteCount
-        base = .allocate(byteCount: max(byteCount, 1), alignment: 8)
+        self.isContinued = isContinued
+        let flags: Int32 = MAP_PRIVATE | MAP_ANONYMOUS | MAP_POPULATE
+        if prefersPages, let pages = mmap(nil, byteCount, PROT_READ | PROT_WRITE, flags, -1, 0), pages != MAP_FAILED {
+            base = pages
+            isMapped = true
+        } else {
+            base = .allocate(byteCount: max(byteCount, 1), alignment: 8)
+            isMapped = false
+        }
+    }
+
+    /// Copies a piece of a large message.
+    ///
+    /// Its memory returns to the system with the object. The allocator would keep that of many such pieces.
+    public convenience init(copying bytes: UnsafeRawBufferPointer) {
+        self.init(byteCount: bytes.count, prefersPages: bytes.count >= Self.leastMapped)
+        fill(from: bytes, at: 0)
     }
 
     /// Creates a message from bytes, for servers in tests.
@@ -24,7 +46,9 @@ public final class GRPCMessage: @unchecked Sendable {
         bytes.withUnsafeBytes { fill(from: $0, at: 0) }
     }
 
-    deinit { base.deallocate() }
+    deinit {
+        if isMapped { munmap(base, byteCount) } else { base.deallocate() }
+    }
 
     /// Copies `bytes` to an offset in the message.
     ///

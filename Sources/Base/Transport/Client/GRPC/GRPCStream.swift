@@ -21,7 +21,7 @@ public final class GRPCStream: AsyncSequence, Sendable {
     init(engine: HTTPEngine, pool: EndpointPool, method: String, options: CallOptions, request: [UInt8]? = nil) {
         self.engine = engine
         let verdict = GRPCVerdict(endpoint: pool.endpoint.url, isIdempotent: options.isIdempotent)
-        call = GRPCStreamCall(verdict)
+        call = GRPCStreamCall(verdict, partSize: options.partSize)
         var sent = TransferRequest(
             kind: .stream, method: "POST", path: method,
             body: request.map { .bytes(PinnedBody(framing: $0)) } ?? .streamed(byteCount: nil),

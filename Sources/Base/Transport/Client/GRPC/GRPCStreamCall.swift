@@ -9,11 +9,12 @@ final class GRPCStreamCall: TransferObserver, @unchecked Sendable {
     let outbox = StreamOutbox()
     private let queue = StreamQueue<GRPCMessage, GRPCError>()
     private var status = GRPCStatusReader()
-    private var frames = GRPCFrameReader()
+    private var frames: GRPCFrameReader
     private var refusal: GRPCFrameReader.Failure?
 
-    init(_ verdict: GRPCVerdict) {
+    init(_ verdict: GRPCVerdict, partSize: Int?) {
         self.verdict = verdict
+        frames = GRPCFrameReader(partSize: partSize)
     }
 
     func next(onRoom: () -> Void) async -> Result<GRPCMessage?, GRPCError> { await queue.next(onRoom: onRoom) }

@@ -67,7 +67,9 @@ extension ExactReplay {
     }
 
     private static func isLarge(_ changes: RevisionChanges) -> Bool {
-        changes.events.reduce(0) { $0 + $1.keyValue.key.count + $1.keyValue.value.count + overhead } > largestUsual
+        var byteCount: Int = 0
+        changes.events.forEachView { byteCount += $0.keyValue.key.count + $0.keyValue.value.count + overhead }
+        return byteCount > largestUsual
     }
 
     private func isMassDeletion(_ changes: RevisionChanges) -> Bool {
@@ -106,12 +108,12 @@ extension ExactReplay {
         guard let lease = try await present(range.start)?.lease, lease != 0 else { return nil }
         // The leader lists the keys of a lease, and may apply a revision later than the member that has answered.
         for member in destination.clients { _ = try? await member.latestRevision(timeout: options.silence) }
-        let keys: [[UInt8]] = try await destination.perform { (client) throws(EtcdError) in
+        var keys: [[UInt8]] = try await destination.perform { (client) throws(EtcdError) in
             try await client.leaseTimeToLive(lease, includesKeys: true, timeout: options.silence).keys
         }
-        guard keys.count == changes.events.count, Set(keys) == Set(changes.events.lazy.map(\.keyValue.key)) else {
-            return nil
-        }
+        guard keys.count == changes.events.count else { return nil }
+        keys.sort { left, right in left.withUnsafeBytes { left in right.withUnsafeBytes { left.compare($0) < 0 } } }
+        guard keys.elementsEqual(changes.events.lazy.map(\.keyValue.key)) else { return nil }
         try await destination.preferred.leaseRevoke(lease, timeout: options.silence)
         leases.forget(revoked: lease)
         return try await latestRevision()

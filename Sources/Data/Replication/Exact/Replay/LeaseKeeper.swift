@@ -85,7 +85,7 @@ final class LeaseKeeper: Sendable {
     /// The leases that a revision needs and that the destination does not have.
     func missing(for changes: RevisionChanges) -> Set<Int64> {
         var missing: Set<Int64> = []
-        for event in changes.events where event.kind == .put && event.keyValue.lease != 0 {
+        for event in changes.events.writes where event.keyValue.lease != 0 {
             let id = event.keyValue.lease
             state.withLock { state in
                 state.needed[id] = changes.revision

@@ -17,22 +17,23 @@ struct RevisionShortening {
     /// How many deletions get shorter bounds, because each needs several reads.
     private static let mostShortened: Int = 1024
 
-    private let events: [WatchEvent]
+    private let events: EventList
     private let count: Count
-    /// The keys of all events in order, each with the position of its deletion; `Int.max` if the revision writes it.
-    private let keys: [(key: [UInt8], deletion: Int)]
+    /// All events in the order of their keys, each with the position of its deletion; `Int.max` if the key is written.
+    private let keys: [(event: Int, deletion: Int)]
     private var parts: [Part] = []
 
     var operations: [Transaction.Operation] { parts.map(\.operation) }
 
     /// Joins deletions that follow each other into as few ranges as possible.
     init(joining changes: RevisionChanges, count: @escaping Count) async throws {
-        let written: Set<[UInt8]> = Set(changes.events.lazy.filter { $0.kind == .put }.map(\.keyValue.key))
-        events = changes.events
+        let events: EventList = changes.events
+        let written: Set<[UInt8]> = Set(events.writes.lazy.map(\.keyValue.key))
+        self.events = events
         self.count = count
-        keys = changes.events.enumerated()
-            .map { (key: $1.keyValue.key, deletion: written.contains($1.keyValue.key) ? Int.max : $0) }
-            .sorted { $0.key.lexicographicallyPrecedes($1.key) }
+        keys = events.indices.sorted { events.isKey(at: $0, before: $1) }.map {
+            (event: $0, deletion: !written.isEmpty && written.contains(events[$0].keyValue.key) ? Int.max : $0)
+        }
         var first: Int = 0
         while first < events.count {
             let end: Int = endOfRun(from: first)
@@ -68,13 +69,13 @@ struct RevisionShortening {
     /// The position after the deletions that follow one in the order of their keys, as those of a range do.
     private func endOfRun(from first: Int) -> Int {
         var end: Int = first + 1
-        while end < events.count, events[first].kind == .delete, events[end].kind == .delete,
-            events[end - 1].keyValue.key.lexicographicallyPrecedes(events[end].keyValue.key)
-        {
+        while end < events.count, isDeletion(first), isDeletion(end), events.isKey(at: end - 1, before: end) {
             end += 1
         }
         return end
     }
+
+    private func isDeletion(_ position: Int) -> Bool { events.withView(at: position) { $0.kind == .delete } }
 
     private func join(_ run: Range<Int>) async throws -> [Part] {
         let final: Int = run.upperBound - 1
@@ -123,7 +124,7 @@ struct RevisionShortening {
     /// Whether the events up to a position delete all keys of a range, and no event writes a key inside it.
     private func isExact(_ range: KeyRange, through position: Int) async throws -> Bool {
         let end: Int = range.upperBound.map(place(of:)) ?? keys.count
-        let inside: ArraySlice<(key: [UInt8], deletion: Int)> = keys[place(of: range.start)..<end]
+        let inside: ArraySlice<(event: Int, deletion: Int)> = keys[place(of: range.start)..<end]
         guard inside.allSatisfy({ $0.deletion <= position }) else { return false }
         return try await count(range) == inside.count
     }
@@ -133,7 +134,9 @@ struct RevisionShortening {
         var open: Range<Int> = keys.indices
         while !open.isEmpty {
             let middle: Int = open.lowerBound + open.count / 2
-            let isBefore: Bool = keys[middle].key.lexicographicallyPrecedes(key)
+            let isBefore: Bool = events.withView(at: keys[middle].event) { event in
+                key.withUnsafeBytes { event.keyValue.key.compare($0) < 0 }
+            }
             open = isBefore ? (middle + 1)..<open.upperBound : open.lowerBound..<middle
         }
         return open.lowerBound

@@ -3,9 +3,10 @@ import Etcd
 
 /// The keys that some revisions changed, to compare the history of two clusters where their content cannot show it.
 struct RevisionTrail: Equatable {
-    private(set) var keys: [Int64: Set<[UInt8]>] = [:]
+    /// The hashes of the keys, because a revision can delete millions.
+    private(set) var keys: [Int64: Set<Int>] = [:]
 
-    mutating func add(_ key: [UInt8], at revision: Int64) { keys[revision, default: []].insert(key) }
+    mutating func add(_ key: [UInt8], at revision: Int64) { keys[revision, default: []].insert(key.hashValue) }
 
     /// The first revision of `other` that changed different keys here.
     func firstDifference(from other: RevisionTrail) -> Int64? {
@@ -15,11 +16,9 @@ struct RevisionTrail: Equatable {
     /// Whether reading a key proves that a revision was applied.
     ///
     /// A revision that deletes what it has written leaves the state that it found.
-    static func showsInContent(_ events: [WatchEvent]) -> Bool {
-        guard events.count > 1 else { return true }
-        let written = Set(events.lazy.filter { $0.kind == .put }.map(\.keyValue.key))
-        let deleted = Set(events.lazy.filter { $0.kind == .delete }.map(\.keyValue.key))
-        return written.isDisjoint(with: deleted)
+    static func showsInContent(_ events: EventList) -> Bool {
+        guard let written = events.writtenKeysIfMixed else { return true }
+        return !events.contains { $0.kind == .delete && written.contains($0.keyValue.key) }
     }
 
     /// Reads those of the revisions that are not compacted; the cluster must have reached the last.
@@ -39,8 +38,9 @@ struct RevisionTrail: Equatable {
             // etcd accepts a watch from the revision of a compaction, but omits its deletions.
             let watch = stream.watch(.all, from: max(revisions.lowerBound - 1, 1))
             while trail.keys[revisions.upperBound] == nil {
-                for pair in try await watch.next().events.map(\.keyValue) where revisions.contains(pair.modRevision) {
-                    trail.add(pair.key, at: pair.modRevision)
+                try await watch.next().forEachEvent { event in
+                    let revision: Int64 = event.keyValue.modRevision
+                    if revisions.contains(revision) { trail.add(Array(event.keyValue.key), at: revision) }
                 }
             }
             return trail

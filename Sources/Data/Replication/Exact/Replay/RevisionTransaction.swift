@@ -42,12 +42,9 @@ enum RevisionTransaction {
         guard let first = changes.events.first, let last = changes.events.last, changes.events.count > 1 else {
             return nil
         }
-        var previous: [UInt8]?
-        for event in changes.events {
-            guard event.kind == .delete else { return nil }
-            if let previous, !previous.lexicographicallyPrecedes(event.keyValue.key) { return nil }
-            previous = event.keyValue.key
-        }
+        let events: EventList = changes.events
+        guard events.writes.isEmpty, events.indices.dropFirst().allSatisfy({ events.isKey(at: $0 - 1, before: $0) })
+        else { return nil }
         return .range(first.keyValue.key, before: last.keyValue.key + [0])
     }
 

@@ -7,10 +7,8 @@ import Etcd
 enum SpoolFrame {
     /// The number of bytes before the events: length of the rest (4), checksum (4), revision (8), time (8).
     static let headerByteCount = 24
-    /// The maximum length of a frame.
-    ///
-    /// Real revisions are smaller, because etcd limits requests to some megabytes.
-    static let maximumByteCount = 1 << 30
+    /// The most bytes that the length of a frame can name.
+    static let maximumByteCount: Int = Int(UInt32.max)
 
     /// A frame with a valid checksum.
     struct Header {
@@ -31,52 +29,41 @@ enum SpoolFrame {
 
     /// Encodes the events of a revision one by one.
     struct Encoder {
-        private(set) var bytes: [UInt8] = []
+        var bytes: [UInt8] { frames.bytes }
+        private var frames: ProtobufWriter = ProtobufWriter()
         private var start = 0
-        private var events = ProtobufWriter()
 
         /// Starts the frame of a revision.
         mutating func begin(_ revision: Int64, seenAt: Int64) {
-            start = bytes.count
-            bytes.append(contentsOf: [UInt8](repeating: 0, count: 8))
-            withUnsafeBytes(of: revision.littleEndian) { bytes.append(contentsOf: $0) }
-            withUnsafeBytes(of: seenAt.littleEndian) { bytes.append(contentsOf: $0) }
-            events.removeAll()
+            start = frames.count
+            let header: (Int64, Int64, Int64) = (0, revision.littleEndian, seenAt.littleEndian)
+            withUnsafeBytes(of: header) { frames.append(raw: $0) }
         }
 
         mutating func add(_ kind: WatchEvent.Kind, _ pair: KeyValueView) {
-            events.message(kind == .put ? 1 : 2) { writer in
-                writer.bytes(1, pair.key)
-                writer.int64(2, pair.createRevision)
-                writer.int64(3, pair.modRevision)
-                writer.int64(4, pair.version)
-                writer.bytes(5, pair.value)
-                writer.int64(6, pair.lease)
-            }
+            frames.message(kind == .put ? 1 : 2) { pair.write(to: &$0) }
         }
 
-        /// Finishes the frame.
+        /// Finishes the frame, which must not exceed `maximumByteCount`.
         mutating func end() {
-            bytes.append(contentsOf: events.bytes)
-            let length = UInt32(truncatingIfNeeded: bytes.count - start - 8).littleEndian
-            let from = start
-            bytes.withUnsafeMutableBytes { all in
-                all.storeBytes(of: length, toByteOffset: from, as: UInt32.self)
-                var checksum = CRC32C()
-                checksum.update(UnsafeRawBufferPointer(rebasing: all[(from + 8)...]))
-                all.storeBytes(of: checksum.value.littleEndian, toByteOffset: from + 4, as: UInt32.self)
-            }
+            var checksum = CRC32C()
+            frames.bytes[(start + 8)...].withUnsafeBytes { checksum.update($0) }
+            let prefix: (UInt32, UInt32) = (UInt32(frames.count - start - 8).littleEndian, checksum.value.littleEndian)
+            withUnsafeBytes(of: prefix) { [start] in frames.overwrite(at: start, with: $0) }
         }
 
-        /// Deletes the frames but keeps the allocated memory.
-        mutating func removeAll() { bytes.removeAll(keepingCapacity: true) }
+        /// Deletes the frames, and makes space for so many bytes; it keeps the allocated memory.
+        mutating func removeAll(reserving byteCount: Int = 0) {
+            frames.removeAll()
+            frames.reserve(byteCount)
+        }
     }
 
     /// Checks the frame at the start of `bytes`.
     static func header(of bytes: UnsafeRawBufferPointer) throws(Failure) -> Header {
         guard bytes.count >= headerByteCount else { throw .short(needed: headerByteCount) }
         let length = Int(UInt32(littleEndian: bytes.loadUnaligned(as: UInt32.self)))
-        guard length >= headerByteCount - 8, length <= maximumByteCount else { throw .damaged }
+        guard length >= headerByteCount - 8 else { throw .damaged }
         guard bytes.count >= length + 8 else { throw .short(needed: length + 8) }
         var checksum = CRC32C()
         checksum.update(UnsafeRawBufferPointer(rebasing: bytes[8..<(length + 8)]))
@@ -89,16 +76,18 @@ enum SpoolFrame {
             events: headerByteCount..<(length + 8))
     }
 
-    /// Decodes the events of a valid frame.
-    static func changes(_ header: Header, in bytes: UnsafeRawBufferPointer) throws(ProtobufError) -> RevisionChanges {
-        var events: [WatchEvent] = []
-        var reader = ProtobufReader(UnsafeRawBufferPointer(rebasing: bytes[header.events]))
-        while let field = try reader.next() {
-            events.append(
-                WatchEvent(
-                    kind: field.number == 1 ? .put : .delete,
-                    keyValue: try KeyValue(decoding: try reader.bytes(field))))
+    /// Decodes the events of a valid frame at the start of `bytes`, which the result shares.
+    static func changes(_ header: Header, in bytes: [UInt8]) throws(ProtobufError) -> RevisionChanges {
+        var events: EventList = EventList(in: bytes)
+        try bytes.span.withUnsafeBytes { (all) throws(ProtobufError) in
+            var reader = ProtobufReader(UnsafeRawBufferPointer(rebasing: all[header.events]))
+            while let field = try reader.next() {
+                let pair: UnsafeRawBufferPointer = try reader.bytes(field)
+                _ = try KeyValueView(decoding: pair)
+                let end: Int = header.events.lowerBound + reader.offset
+                events.add(field.number == 1 ? .put : .delete, at: (end - pair.count)..<end)
+            }
         }
-        return RevisionChanges(revision: header.revision, seenAt: header.seenAt, events: events)
+        return RevisionChanges(revision: header.revision, seenAt: header.seenAt, list: events)
     }
 }

@@ -2,12 +2,12 @@ import Etcd
 import Glibc
 
 /// A buffer with the current part of a segment, in which frames are found.
-struct SpoolWindow: ~Copyable {
+struct SpoolWindow {
     private static let byteCount = 256 << 10
 
     private let descriptor: Int32
     private let path: String
-    private var buffer: UnsafeMutableRawBufferPointer
+    private var buffer: [UInt8] = []
     /// The position of the buffer in the file.
     private var start = 0
     private var count = 0
@@ -18,10 +18,7 @@ struct SpoolWindow: ~Copyable {
     init(_ descriptor: Int32, path: String) {
         self.descriptor = descriptor
         self.path = path
-        buffer = .allocate(byteCount: Self.byteCount, alignment: 8)
     }
-
-    deinit { buffer.deallocate() }
 
     /// The frame at `offset`; nil if there is no complete frame before `limit`.
     mutating func frame(at offset: Int, limit: Int) throws(ReplicationError) -> SpoolFrame.Header? {
@@ -29,7 +26,9 @@ struct SpoolWindow: ~Copyable {
         while offset + needed <= limit {
             if offset < start || offset + needed > start + count { try load(offset, needed, limit) }
             do throws(SpoolFrame.Failure) {
-                return try SpoolFrame.header(of: bytes(from: offset))
+                return try buffer.span.withUnsafeBytes { (all) throws(SpoolFrame.Failure) in
+                    try SpoolFrame.header(of: UnsafeRawBufferPointer(rebasing: all[(offset - start)..<count]))
+                }
             } catch {
                 guard case .short(let more) = error, more > needed else { return nil }
                 needed = more
@@ -39,30 +38,37 @@ struct SpoolWindow: ~Copyable {
     }
 
     /// The changes of a frame that `frame` found at `offset`.
-    func changes(_ header: SpoolFrame.Header, at offset: Int) throws(ReplicationError) -> RevisionChanges {
+    mutating func changes(_ header: SpoolFrame.Header, at offset: Int) throws(ReplicationError) -> RevisionChanges {
+        let frame: [UInt8]
+        if header.byteCount > Self.byteCount {
+            // The buffer has only this frame, and leaves with it.
+            frame = exchange(&buffer, with: [])
+            count = 0
+        } else {
+            frame = Array(buffer[(offset - start)...].prefix(header.byteCount))
+        }
         do {
-            return try SpoolFrame.changes(header, in: bytes(from: offset))
+            return try SpoolFrame.changes(header, in: frame)
         } catch {
             throw SpoolSegment.damaged(path, "revision \(header.revision) cannot be read (\(error))")
         }
     }
 
-    private func bytes(from offset: Int) -> UnsafeRawBufferPointer {
-        UnsafeRawBufferPointer(rebasing: buffer[(offset - start)..<count])
-    }
-
     private mutating func load(_ offset: Int, _ needed: Int, _ limit: Int) throws(ReplicationError) {
-        if needed > buffer.count {
-            buffer.deallocate()
-            buffer = .allocate(byteCount: needed, alignment: 8)
-        } else if needed <= Self.byteCount, buffer.count > Self.byteCount {
-            // Releases the memory of a very large revision.
-            buffer.deallocate()
-            buffer = .allocate(byteCount: Self.byteCount, alignment: 8)
+        let size: Int = max(needed, Self.byteCount)
+        if buffer.count != size {
+            // The former buffer is released first, because both can be very large.
+            buffer = []
+            buffer = [UInt8](repeating: 0, count: size)
         }
-        let part = UnsafeMutableRawBufferPointer(rebasing: buffer[..<min(buffer.count, limit - offset)])
         (start, count) = (offset, 0)
-        count = try SpoolFile.read(descriptor, into: part, at: offset, path: path)
+        let read: Result<Int, ReplicationError> = buffer.withUnsafeMutableBytes { [descriptor, path] all in
+            let part = UnsafeMutableRawBufferPointer(rebasing: all[..<min(size, limit - offset)])
+            return Result { () throws(ReplicationError) in
+                try SpoolFile.read(descriptor, into: part, at: offset, path: path)
+            }
+        }
+        count = try read.get()
         guard count >= needed else { throw SpoolSegment.damaged(path, "it became shorter") }
     }
 }

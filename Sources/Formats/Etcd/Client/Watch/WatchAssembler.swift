@@ -1,7 +1,7 @@
 /// Combines the messages of one watch into batches of whole revisions.
 ///
-/// etcd splits messages above 2 MiB, even within a revision, and marks each part except the last as a fragment. Only
-/// the last revision of a fragment can be incomplete, so only that revision is kept back.
+/// A large message is split, even within a revision, and each part except the last is marked as a fragment. Only the
+/// last revision of a fragment can be incomplete, so only that revision is kept back.
 struct WatchAssembler: Sendable {
     /// The first revision that was not delivered yet, where the watch continues after a broken stream.
     private(set) var nextRevision: Int64

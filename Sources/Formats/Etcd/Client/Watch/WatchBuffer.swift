@@ -55,6 +55,7 @@ final class WatchBuffer: Sendable {
     ///
     /// Also returns whether taking it made space in a full buffer.
     func next(endpoint: String) async throws(EtcdError) -> (batch: WatchBatch, madeRoom: Bool) {
+        if let taken = nextIfHere() { return taken }
         let cancelled = EtcdError(.cancelled, "reading the watch was cancelled", endpoint: endpoint, isIdempotent: true)
         let answer = await withTaskCancellationHandler {
             await withCheckedContinuation { reader in

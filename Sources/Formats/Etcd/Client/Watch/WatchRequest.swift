@@ -2,7 +2,7 @@
 enum WatchRequest {
     /// Creates a watch with a number that the client chose.
     static func create(
-        _ range: KeyRange, number: Int64, revision: Int64, _ options: WatchOptions, inFragments: Bool = true
+        _ range: KeyRange, number: Int64, revision: Int64, _ options: WatchOptions, inFragments: Bool = false
     ) -> [UInt8] {
         var writer = ProtobufWriter()
         writer.message(1) { create in
@@ -16,7 +16,6 @@ enum WatchRequest {
             }
             create.bool(6, options.includesPrevious)
             create.int64(7, number)
-            // Without this option, one message can have 100 MiB or more when a watch catches up.
             create.bool(8, inFragments)
         }
         return writer.bytes

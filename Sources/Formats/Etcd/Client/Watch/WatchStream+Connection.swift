@@ -30,7 +30,9 @@ extension WatchStream {
                 throw EtcdError(.cancelled, "the watch was closed", endpoint: client.endpoint.url)
             }
             (stream, token) = try await client.open(
-                .watch, metadata: [(name: "hasleader", value: "true")], idleTimeout: options.heartbeat * 3,
+                .watch, metadata: [(name: "hasleader", value: "true")],
+                idleTimeout: state.withLock { $0.patience.limit },
+                partSize: WatchMessageReader.partSize,
                 afterRefusalOf: refused)
         } catch {
             return Connection(failure: error)
@@ -85,17 +87,24 @@ extension WatchStream {
 
     /// Reads messages until the connection ends or must be closed.
     private func read(_ stream: GRPCStream, _ client: EtcdClient) async -> EtcdError {
+        var reader: WatchMessageReader = WatchMessageReader()
+        let start: ContinuousClock.Instant = .now
         while true {
             do throws(EtcdError) {
-                let message = try await receive(stream, client)
-                if let failure = await take(message, client) { return failure }
+                let (full, failure): ([Int], EtcdError?) = take(
+                    try await receive(stream, client, with: &reader), client, connectedAt: start)
+                for key in full { await makeRoom(key) }
+                if let failure { return failure }
             } catch {
                 return error
             }
         }
     }
 
-    private func receive(_ stream: GRPCStream, _ client: EtcdClient) async throws(EtcdError) -> WatchMessage {
+    /// Waits for a message or a part of one; nil if that part completes no event.
+    private func receive(
+        _ stream: GRPCStream, _ client: EtcdClient, with reader: inout WatchMessageReader
+    ) async throws(EtcdError) -> WatchMessage? {
         let received: GRPCMessage?
         do {
             received = try await stream.next()
@@ -107,7 +116,7 @@ extension WatchStream {
                 .unavailable, "the member closed the watch stream", endpoint: client.endpoint.url, isIdempotent: true)
         }
         do {
-            return try WatchMessage(received)
+            return try reader.read(received)
         } catch {
             throw client.malformed(error)
         }
@@ -115,28 +124,34 @@ extension WatchStream {
 
     /// Handles a message.
     ///
-    /// Returns the reason if the connection must be closed.
-    private func take(_ message: WatchMessage, _ client: EtcdClient) async -> EtcdError? {
+    /// - Returns: the watches whose buffers are full, and the reason if the connection must be closed.
+    private func take(
+        _ message: WatchMessage?, _ client: EtcdClient, connectedAt start: ContinuousClock.Instant
+    ) -> (full: [Int], failure: EtcdError?) {
+        let now: ContinuousClock.Instant = .now
+        let hasChanges: Bool = message.map { $0.events != nil } ?? true
         let (effects, buffers) = state.withLock { state in
             state.heard += 1
-            if message.events != nil { state.lastChange = .now }
-            let effects = state.table.receive(message, from: client.endpoint.url)
+            if hasChanges { state.lastChange = now }
+            state.patience.noteMessage(hasChanges: hasChanges, age: now - start)
+            let effects: [WatchTable.Effect] = message.map { state.table.receive($0, from: client.endpoint.url) } ?? []
             defer { for case .fail(let key, _) in effects { state.buffers[key] = nil } }
             return (effects, state.buffers)
         }
+        var full: [Int] = []
         var failure: EtcdError?
         for effect in effects {
             switch effect {
             case .deliver(let key, let batch):
                 buffers[key]?.add(batch)
-                await makeRoom(key)
+                if buffers[key]?.isFull == true { full.append(key) }
             case .fail(let key, let error):
                 buffers[key]?.finish(error)
             case .reconnect(let error):
                 failure = error
             }
         }
-        return failure
+        return (full, failure)
     }
 
     /// Handles a full buffer.

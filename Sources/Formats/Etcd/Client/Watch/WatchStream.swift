@@ -7,7 +7,7 @@ import Transport
 /// `run()` must be running while watches are read; `withWatchStream` ensures this. The stream sends a request that the
 /// member always answers at every heartbeat. If nothing arrives during three heartbeats, if the connection breaks or if
 /// the member loses its leader, the stream connects to the next member. There it starts every watch again after the
-/// last delivered revision.
+/// last delivered revision. `WatchPatience` extends that time for a member that needs longer to read the changes.
 public final class WatchStream: Sendable {
     public struct Options: Sendable {
         /// How often the stream checks that the member is alive.
@@ -16,11 +16,6 @@ public final class WatchStream: Sendable {
         public var bufferByteCount = 4 << 20
         /// The longest pause between two attempts to connect.
         public var maximumPause: Duration = .seconds(5)
-        /// Whether the connection after a silent one asks for whole messages; the reader must limit how far it is behind.
-        ///
-        /// The time for a fragment grows with the square of its events (`sendFragments`), and the member answers nothing
-        /// meanwhile. The deletion of 150,000 short keys would never arrive.
-        package var avoidsFragmentsAfterSilence: Bool = false
         /// Is asked before each connection to a member; with the answer false, all watches end as `cancelled`.
         package var mayConnect: (@Sendable (EtcdClient) async throws(EtcdError) -> Bool)?
 
@@ -39,14 +34,15 @@ public final class WatchStream: Sendable {
         var lastFailure: EtcdError?
         /// The number of received messages.
         var heard = 0
-        /// When the last changes arrived.
+        /// When the last changes arrived, or a part of them.
         var lastChange: ContinuousClock.Instant?
+        var patience: WatchPatience
     }
 
     private let clients: [EtcdClient]
     let endpointName: String
     let options: Options
-    let state = Mutex(State())
+    let state: Mutex<State>
     /// Wakes `run` when the first watch is added or a full buffer has space again.
     let wakeup = Wakeup()
     private let moved: Wakeup = Wakeup()
@@ -56,6 +52,7 @@ public final class WatchStream: Sendable {
         clients = endpoints.clients
         endpointName = endpoints.clients.map(\.endpoint.url).joined(separator: ", ")
         self.options = options
+        state = Mutex(State(patience: WatchPatience(usual: options.heartbeat * 3)))
     }
 
     /// Why the last connection ended or could not be opened; nil if there was no failure.
@@ -63,6 +60,12 @@ public final class WatchStream: Sendable {
 
     /// The member that the stream uses or connects to; nil between two attempts.
     package var member: EtcdClient? { state.withLock { $0.member } }
+
+    /// The time since the last bytes of a change, whose revision may be incomplete; nil if none has arrived.
+    package var timeSinceChange: Duration? { state.withLock { $0.lastChange }?.duration(to: .now) }
+
+    /// Whether the stream has left a silent member, and has not received changes since.
+    package var isRetrying: Bool { state.withLock { $0.patience.isRetrying } }
 
     /// Continues all watches at one of the members, without waiting for the present member or for the end of a pause.
     package func move(to member: EtcdClient) {
@@ -113,8 +116,11 @@ public final class WatchStream: Sendable {
                 continue
             }
             disconnect(connection.failure)
-            if options.avoidsFragmentsAfterSilence, connection.brought {
-                state.withLock { $0.table.asksForFragments = connection.failure.code != .timeout }
+            state.withLock { state in
+                let code: EtcdError.Code = connection.failure.code
+                guard connection.brought else { return }
+                state.table.asksForFragments = code == .resourceExhausted || code == .requestTooLarge
+                if code == .timeout { state.patience.noteSilence() }
             }
             // A member forgets its tokens when it restarts, so the same member is tried again with a new token.
             let renewsToken = connection.failure.code == .unauthenticated && connection.doubtsToken

@@ -42,8 +42,10 @@ struct WatchTable: Sendable {
     /// Whether the server may reject a watch because it has forgotten the token.
     private var doubtsToken = false
 
-    /// Whether new watches let the server split large messages.
-    var asksForFragments: Bool = true
+    /// Whether new watches let the server split large messages, until one of them has caught up.
+    ///
+    /// Fragments are only for messages above the 2 GiB that etcd can send; `WatchMessageReader` says why.
+    var asksForFragments: Bool = false
 
     var count: Int { entries.count }
 
@@ -142,7 +144,12 @@ struct WatchTable: Sendable {
         if message.isCanceled { return canceled(keys[message.watchID], message, endpoint) }
         if message.events == nil && !message.isFragment { return progress(message) }
         guard let key = keys[message.watchID], let batch = entries[key]?.assembler?.add(message) else { return [] }
-        return [.deliver(key, batch)]
+        guard asksForFragments, !message.isFragment, batch.revision >= message.header.revision else {
+            return [.deliver(key, batch)]
+        }
+        let end: EtcdError = EtcdError(
+            .cancelled, "the watch needs no more fragments", endpoint: endpoint, isIdempotent: true)
+        return [.deliver(key, batch), .reconnect(end)]
     }
 
     private mutating func created(_ message: WatchMessage, _ endpoint: String) -> [Effect] {

@@ -4,11 +4,13 @@ public struct RevisionChange: Sendable, Hashable {
     /// The changes.
     ///
     /// There is always at least one, because every revision of etcd contains a change.
-    public var events: [WatchEvent]
+    public var events: EventList
 
-    public init(revision: Int64, events: [WatchEvent]) {
+    public init(revision: Int64, events: [WatchEvent]) { self.init(revision: revision, list: EventList(events)) }
+
+    package init(revision: Int64, list: EventList) {
         self.revision = revision
-        self.events = events
+        events = list
     }
 }
 
