@@ -106,7 +106,7 @@ public struct EtcdCommitLog: CommitLog {
         }
         let rest: KeyRange = .range(start, before: keys.records.upperBound ?? start)
         let answer = try await asking { (client) throws(EtcdError) in
-            try await client.firstKeys(of: rest, limit: Self.pageSize, revision: position)
+            try await PageLimit.firstKeys(of: rest, at: client, limit: Self.pageSize, revision: position)
         }
         return LogPage(
             records: answer.keyValues.compactMap(keys.record), revision: revision, position: position,

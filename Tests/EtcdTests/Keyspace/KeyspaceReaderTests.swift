@@ -110,12 +110,12 @@ struct KeyspaceReaderTests {
             }
             var found: [[UInt8]] = []
             try await KeyspaceReader(EtcdEndpoints(client), .all).forEachPage { page in
-                #expect(page.keyCount == 1 || page.byteCount <= EtcdClient.largestPage)
+                #expect(page.keyCount == 1 || page.byteCount <= PageLimit.byteCount)
                 page.forEachKeyValue { found.append([UInt8]($0.key)) }
             }
             #expect(found.count == 1003 && found.elementsEqual(small + large))
-            #expect(await code { try await client.refusingAnswers().get("b/1") } == .answerTooLarge)
-            let first = try await client.firstKeys(of: .prefix("b/"), limit: 100)
+            #expect(await code { try await PageLimit.applied(to: client).get("b/1") } == .answerTooLarge)
+            let first = try await PageLimit.firstKeys(of: .prefix("b/"), at: client, limit: 100)
             #expect(first.keyValues.map(\.keyText) == ["b/1"] && first.hasMore)
         }
     }

@@ -180,7 +180,7 @@ public final class KeyspaceVerification: Sendable {
                 }
             }
             answer = try await cluster.perform(rounds: 3) { (client) throws(EtcdError) in
-                try await client.refusingAnswers().commit(request)
+                try await PageLimit.applied(to: client).commit(request)
             }
         } catch {
             if error.code == .answerTooLarge, keys.count > 1 { return nil }

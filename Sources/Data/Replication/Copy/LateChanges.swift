@@ -11,7 +11,7 @@ struct LateChanges {
     private var byteCount: Int = 0
 
     /// Whether these changes should be settled before more are added.
-    var isFull: Bool { states.count >= 1000 || byteCount >= EtcdClient.largestPage }
+    var isFull: Bool { states.count >= 1000 || byteCount >= PageLimit.byteCount }
 
     mutating func put(_ state: KeyValue) {
         byteCount += state.key.count + state.value.count

@@ -166,7 +166,8 @@ struct LateWriteSettling: Sendable {
     func openConflicts() async throws -> (keys: [[UInt8]], count: Int) {
         let prefix = destination.state.conflicts
         let noted = try await destination.perform { (client) throws(EtcdError) in
-            try await client.firstKeys(of: .prefix(prefix), limit: LateWrites.mostChecked, timeout: destination.timeout)
+            try await PageLimit.firstKeys(
+                of: .prefix(prefix), at: client, limit: LateWrites.mostChecked, timeout: destination.timeout)
         }
         let checked = try await Self.forEach(noted.keyValues) { note -> [UInt8]? in
             let key = Array(note.key.dropFirst(prefix.count))

@@ -216,7 +216,8 @@ public struct ExactReplication: Sendable {
     /// Some keys of the destination that are unchanged since its snapshot, so the source had them too.
     private func firstKeys() async -> [KeyValue] {
         let answer = try? await destination.perform { (client) throws(EtcdError) in
-            try await client.firstKeys(of: .all, limit: SourceHistory.most, isSerializable: true, timeout: .seconds(2))
+            try await PageLimit.firstKeys(
+                of: .all, at: client, limit: SourceHistory.most, isSerializable: true, timeout: .seconds(2))
         }
         return answer?.keyValues.filter { $0.modRevision <= spool.base } ?? []
     }

@@ -18,25 +18,6 @@ extension EtcdClient {
         return try await call(.range, timeout: timeout, lane: .bulk, request.encode(to:), decode: RangePage.init(_:))
     }
 
-    /// Reads the first keys of a range: at most `limit`, and fewer if they exceed `largestPage`, but at least one.
-    ///
-    /// - Throws: `EtcdError`, with `compacted` or `futureRevision` if the revision is not available.
-    public func firstKeys(
-        of keys: KeyRange, limit: Int, revision: Int64 = 0, isSerializable: Bool = false, timeout: Duration? = nil
-    ) async throws(EtcdError) -> RangeResponse {
-        var request: RangeRequest = RangeRequest(keys, revision: revision, isSerializable: isSerializable)
-        var limit: Int = limit
-        while true {
-            request.selection = .first(limit)
-            do {
-                return try await (limit > 1 ? refusingAnswers() : self).range(request, timeout: timeout)
-            } catch {
-                guard error.code == .answerTooLarge, limit > 1 else { throw error }
-                limit = max(limit / 8, 1)
-            }
-        }
-    }
-
     /// Reads one key; nil if it does not exist.
     ///
     /// - Parameters:

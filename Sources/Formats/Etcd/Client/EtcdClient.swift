@@ -9,9 +9,6 @@ public import Transport
 /// The calls are in separate files for each service: `EtcdClient+KV`, `+Watch`, `+Lease`, `+Cluster`, `+Maintenance`,
 /// `+Auth`. Each call has a deadline, ends when its task is cancelled, and throws `EtcdError`.
 public struct EtcdClient: Sendable {
-    /// The size in bytes of the largest answer with several keys that a reader takes.
-    public static let largestPage: Int = 8 << 20
-
     public let endpoint: Endpoint
     /// The default time limit of a call.
     ///
@@ -38,9 +35,9 @@ public struct EtcdClient: Sendable {
     package var leaseLists: LeaseListGuard?
     /// The register of open snapshots; nil if they need no turn.
     package var snapshots: SnapshotAccess?
+    /// The size in bytes above which a call fails with `answerTooLarge`; see `PageLimit`.
+    var answerLimit: Int?
 
-    /// The size in bytes above which an answer is refused; nil for any size.
-    private var answerLimit: Int?
     /// Whether all small idempotent calls use one connection.
     private let sharesConnection: Bool
 
@@ -95,15 +92,6 @@ public struct EtcdClient: Sendable {
     public func close() {
         channel.close()
         http.close()
-    }
-
-    /// The same client, whose calls fail with `answerTooLarge` instead of receiving more than `byteCount` bytes.
-    ///
-    /// etcd limits a range only by its number of keys, so this is how a reader bounds its memory.
-    public func refusingAnswers(above byteCount: Int? = EtcdClient.largestPage) -> EtcdClient {
-        var client: EtcdClient = self
-        client.answerLimit = byteCount
-        return client
     }
 
     /// Sends a call and decodes its answer.

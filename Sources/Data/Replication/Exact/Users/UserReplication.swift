@@ -203,7 +203,7 @@ public final class UserReplication: Sendable {
     /// Requires that the source has the destination's history; one that lost its data has lost its users too.
     private func requireHistory() async throws {
         let first = try await ask(destination) { (client) throws(EtcdError) in
-            try await client.firstKeys(of: .all, limit: SourceHistory.most)
+            try await PageLimit.firstKeys(of: .all, at: client, limit: SourceHistory.most)
         }
         try await SourceHistory(source.endpoints, seen: first.header.revision, witnesses: first.keyValues).check()
     }

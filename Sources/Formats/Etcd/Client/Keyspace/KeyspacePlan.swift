@@ -1,4 +1,4 @@
-/// Plans the order in which the pages of a keyspace are read. It makes no requests.
+/// Plans the order in which the pages of a keyspace are read; it makes no requests.
 ///
 /// etcd needs time for every key in the range of a request, even for keys beyond the limit, and blocks writers during
 /// this time. Every request should therefore end near the end of its page, although the keys are unknown. The first

@@ -17,7 +17,7 @@ public struct KeyspaceReader: Sendable {
         /// The target size of pages in bytes.
         public var pageBytes = 2 << 20
         /// The size in bytes above which a page is refused, unless it has only one key.
-        public var largestPage: Int = EtcdClient.largestPage
+        public var largestPage: Int = PageLimit.byteCount
         /// The target for the maximum number of keys in a page.
         ///
         /// Pages may have up to half more.
@@ -131,7 +131,7 @@ public struct KeyspaceReader: Sendable {
             // At a fixed revision all members return the same answer, so none needs to contact the leader.
             let request = RangeRequest(fetch.range, selection: .first(limit), revision: revision, isSerializable: true)
             do throws(EtcdError) {
-                return try await client.refusingAnswers(above: fetch.byteLimit)
+                return try await PageLimit.applied(to: client, fetch.byteLimit)
                     .rangePage(request, timeout: options.timeout)
             } catch {
                 // The size of the page may be the cause.
