@@ -76,6 +76,7 @@ struct WatchLagTests {
         _ = lag.note(reported: 20, received: 10, at: start)
         let late = start + .seconds(100)
         #expect(!lag.isStuck(at: late, quietFor: .seconds(2)) && lag.isStuck(at: late, quietFor: .seconds(50)))
+        #expect(lag.isOverdue(at: late))
         let movesWhileReceiving = lag.takeMove(at: late, quietFor: .milliseconds(100))
         #expect(!movesWhileReceiving)
         let moves = (0...60).filter { lag.takeMove(at: start + .seconds($0), isConfirmed: true) }

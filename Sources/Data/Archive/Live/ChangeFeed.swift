@@ -117,11 +117,13 @@ public final class ChangeFeed: Sendable {
     /// How the watch compares with the reported revisions.
     var lag: WatchLag { state.withLock { $0.position.lag } }
 
-    /// Whether the watch has brought no byte for long of what the members have.
-    var isStuck: Bool { lag.isStuck(at: .now, quietFor: state.withLock { $0.stream }?.timeSinceChange) }
-
-    /// Whether the watch has left a silent member, and gives its next connection more time.
-    var isRetrying: Bool { state.withLock { $0.stream }?.isRetrying ?? false }
+    /// Whether the member answers the watch, but has sent no byte of overdue changes for long.
+    ///
+    /// A silent member may be reading a large revision; the stream then waits longer with each connection.
+    var isStuck: Bool {
+        let stream: WatchStream? = state.withLock { $0.stream }
+        return stream?.isRetrying != true && lag.isStuck(at: .now, quietFor: stream?.timeSinceChange)
+    }
 
     /// Takes the present revision of a member, nil if none answers, so that changes which arrive late count as caught up.
     ///

@@ -28,12 +28,14 @@ struct WatchLag {
     /// Whether a change has just arrived, so that the watched member is not cut off.
     func isFlowing(at time: Timestamp) -> Bool { lastArrival.map { $0 <= time && time - $0 <= Self.limit } ?? false }
 
-    /// Whether the watched member answers, but has sent nothing of what the others have had for long.
-    ///
-    /// `quiet` is the time since the last bytes of a revision that may still be incomplete.
+    /// Whether the watch has completed no revision of those that members have had for long.
+    func isOverdue(at time: Timestamp) -> Bool {
+        awaited.first.map { time - max($0.since, lastArrival ?? $0.since) > Self.patience } ?? false
+    }
+
+    /// Whether it has not even received a part of them; `quiet` is the time since the last bytes of any change.
     func isStuck(at time: Timestamp, quietFor quiet: Duration? = nil) -> Bool {
-        guard quiet.map({ $0 > Self.patience }) ?? true else { return false }
-        return awaited.first.map { time - max($0.since, lastArrival ?? $0.since) > Self.patience } ?? false
+        isOverdue(at: time) && quiet.map { $0 > Self.patience } ?? true
     }
 
     /// Whether the watch must move now, because it brings nothing of what is awaited; true counts as a move.

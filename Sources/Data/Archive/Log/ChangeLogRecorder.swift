@@ -212,14 +212,14 @@ public struct ChangeLogRecorder: Sendable {
                     var idle: Progress = Progress(revision: through, time: time)
                     idle.isIdle = true
                     report(idle)
-                } else if feed.isCatchingUp || reached != nil && feed.isStuck && feed.isRetrying {
-                    // A new recorder would make the member begin its work again.
-                    report(Progress(revision: through, time: pending.knownAt ?? start, problem: lag(through, reached)))
-                } else if reached != nil, feed.isStuck {
+                } else if let reached, !feed.isCatchingUp, feed.isStuck {
                     throw EtcdError(
                         .unavailable,
-                        "the watched member sends no change after revision \(through), although others have them",
+                        "the watch has not received revision \(through + 1), although the cluster is at revision \(reached)",
                         endpoint: members.clients.map(\.endpoint.url).joined(separator: ", "), isIdempotent: true)
+                } else if feed.isCatchingUp || reached != nil && feed.lag.isOverdue(at: .now) {
+                    // A recording without a reported problem is restarted, and the member would begin its work again.
+                    report(Progress(revision: through, time: pending.knownAt ?? start, problem: lag(through, reached)))
                 }
                 // The wait for silent members counts as a part of the next interval.
                 let spent: Duration = began.duration(to: .now)
