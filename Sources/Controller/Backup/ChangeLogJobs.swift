@@ -211,7 +211,9 @@ struct ChangeLogRecording: Job {
     private func follow(from beginning: Beginning, _ course: Course, _ handle: Handle)
         async throws
     {
-        try await ChangeFeed.with(beginning.members, after: beginning.after, care: beginning.care) { feed in
+        try await ChangeFeed.with(
+            beginning.members, after: beginning.after, care: beginning.care, options: ChangeLogRecorder.watchOptions
+        ) { feed in
             try await renewals.hold(settings) { start in
                 let revision: Int64 = course.unstored.through ?? beginning.after
                 let recorder: ChangeLogRecorder = try await BriefTask.run {

@@ -24,6 +24,8 @@ public struct CallOptions: Sendable {
     public var answerLimit: Int?
     /// The size in bytes of the parts in which a stream delivers a longer message; nil for whole messages.
     public var partSize: Int?
+    /// Whether the answers of a stream may wait up to 10 ms, so that frequent ones are read together.
+    public var isUnhurried: Bool = false
 
     public init(
         timeout: Duration = .seconds(5), metadata: [(name: String, value: String)] = [], isIdempotent: Bool = false,

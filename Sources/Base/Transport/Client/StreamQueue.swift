@@ -15,6 +15,13 @@ final class StreamQueue<Element: Sendable, Failure: Error>: Sendable {
         var end: Result<Void, Failure>?
         var waiting: [CheckedContinuation<Result<Element?, Failure>, Never>] = []
 
+        /// Whether the engine waits for space and there is enough now; it then counts as continued.
+        mutating func takeRoom(below highWater: Int) -> Bool {
+            guard isHeldUp, byteCount <= highWater / 4 else { return false }
+            isHeldUp = false
+            return true
+        }
+
         mutating func popFirst() -> Element? {
             guard head < elements.count else {
                 return nil
@@ -90,6 +97,13 @@ final class StreamQueue<Element: Sendable, Failure: Error>: Sendable {
         }
     }
 
+    /// The next element if it has already arrived; `onRoom` is that of `next`.
+    func nextIfHere(onRoom: () -> Void) -> Element? {
+        let (element, hasRoom): (Element?, Bool) = state.withLock { ($0.popFirst(), $0.takeRoom(below: highWater)) }
+        if hasRoom { onRoom() }
+        return element
+    }
+
     /// Waits for the next element; nil at the end.
     ///
     /// `onRoom` is called if the engine waits for space and there is enough now.
@@ -105,11 +119,7 @@ final class StreamQueue<Element: Sendable, Failure: Error>: Sendable {
                 if ready == nil {
                     state.waiting.append(reader)
                 }
-                let hasRoom = state.isHeldUp && state.byteCount <= highWater / 4
-                if hasRoom {
-                    state.isHeldUp = false
-                }
-                return (ready, hasRoom)
+                return (ready, state.takeRoom(below: highWater))
             }
             if hasRoom {
                 onRoom()

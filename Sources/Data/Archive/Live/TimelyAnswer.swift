@@ -50,7 +50,7 @@ enum TimelyAnswer {
     }
 
     private static func event<Answer>(_ event: Event<Answer>, after delay: Duration) async -> Event<Answer> {
-        try? await Task.sleep(for: delay)  // A cancellation also ends the calls.
+        await SharedTimers.sleep(atMost: delay)  // A cancellation also ends the calls.
         return event
     }
 }

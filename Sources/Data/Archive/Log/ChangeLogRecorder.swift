@@ -50,6 +50,13 @@ public struct ChangeLogRecorder: Sendable {
         }
     }
 
+    /// The options of a watch for a recorder.
+    public static var watchOptions: WatchStream.Options {
+        var options: WatchStream.Options = WatchStream.Options()
+        options.isUnhurried = true
+        return options
+    }
+
     /// How old the stored changes may be before the progress says that the recorder is catching up.
     private static let longestSilentLag: Duration = .seconds(30)
 
@@ -87,7 +94,7 @@ public struct ChangeLogRecorder: Sendable {
     ///   the code `incomplete` if the watch skipped a revision, or if the changes do not continue those in the log;
     ///   with the code `fenced` if the log has a segment of the same name with other changes; `SnapshotFailure`.
     public func run(after revision: Int64, report: @escaping @Sendable (Progress) -> Void) async throws {
-        try await ChangeFeed.with(members, after: revision, care: options.care) {
+        try await ChangeFeed.with(members, after: revision, care: options.care, options: Self.watchOptions) {
             try await run($0, after: revision, report: report)
         }
     }

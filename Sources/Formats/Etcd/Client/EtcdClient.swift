@@ -193,7 +193,7 @@ public struct EtcdClient: Sendable {
     /// If the member rejected the current token (`refused`), a new one is requested.
     func open(
         _ method: EtcdMethod, sending request: [UInt8]? = nil, metadata: [(name: String, value: String)] = [],
-        timeout: Duration? = nil, idleTimeout: Duration?, partSize: Int? = nil,
+        timeout: Duration? = nil, idleTimeout: Duration?, partSize: Int? = nil, isUnhurried: Bool = false,
         afterRefusalOf refused: AuthSession.Token? = nil
     ) async throws(EtcdError) -> (stream: GRPCStream, token: AuthSession.Token?) {
         let token = try await session?.token(afterRefusalOf: refused)
@@ -201,6 +201,7 @@ public struct EtcdClient: Sendable {
             timeout: timeout ?? self.timeout, metadata: metadata + (token?.metadata ?? []),
             isIdempotent: method.isIdempotent, idleTimeout: idleTimeout)
         options.partSize = partSize
+        options.isUnhurried = isUnhurried
         guard let request else { return (channel.open(method.path, options: options), token) }
         return (channel.open(method.path, sending: request, options: options), token)
     }

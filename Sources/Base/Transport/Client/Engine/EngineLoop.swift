@@ -180,7 +180,7 @@ final class EngineLoop: TaskExecutor, @unchecked Sendable {
 
     private func isOpening(_ event: Poller.Event) -> Bool {
         switch event.tag {
-        case Poller.idle: false
+        case Poller.idle, Poller.unhurried: false
         case Poller.grpc: grpc.isOpening(event)
         default: sockets[event.descriptor] == nil
         }
@@ -189,6 +189,7 @@ final class EngineLoop: TaskExecutor, @unchecked Sendable {
     private func handle(_ event: Poller.Event) {
         switch event.tag {
         case Poller.idle: idleConnectionEnded(event.descriptor)
+        case Poller.unhurried: grpc.handleUnhurried()
         case Poller.grpc: grpc.handle(event)
         default:
             mayHaveFinished.insert(event.tag)

@@ -19,8 +19,12 @@ package struct Poller: Sendable {
 
     /// The tag of events that report the end of an idle connection.
     static let idle = Int(UInt32.max)
+    /// The tag of the poller of `UnhurriedSockets`.
+    static let unhurried: Int = idle - 1
     /// The tags of connections for gRPC; those below belong to libcurl.
-    static let grpc: Range<Int> = 1024..<idle
+    static let grpc: Range<Int> = 1024..<unhurried
+    /// The most events of one wait.
+    static let capacity: Int = 256
 
     private let set: Int32
     private let bell: Int32
@@ -62,6 +66,10 @@ package struct Poller: Sendable {
         return errno == ENOENT && epoll_ctl(set, EPOLL_CTL_ADD, descriptor, &event) == 0
     }
 
+    /// Starts or stops reporting that another poller has events; returns false if that fails.
+    @discardableResult
+    func watch(_ other: Poller, tag: Int, isOn: Bool) -> Bool { watch(other.set, tag: tag, reads: isOn, writes: false) }
+
     /// Watches a known socket only for the end of its connection, which is reported once, with the tag `idle`.
     func watchEnd(of descriptor: Int32) {
         var event = epoll_event()
@@ -89,7 +97,7 @@ package struct Poller: Sendable {
     @discardableResult
     package func wait(milliseconds: Int32?, into events: inout [Event]) -> Bool {
         events.removeAll(keepingCapacity: true)
-        return withUnsafeTemporaryAllocation(of: epoll_event.self, capacity: 256) { buffer in
+        return withUnsafeTemporaryAllocation(of: epoll_event.self, capacity: Self.capacity) { buffer in
             guard let start = buffer.baseAddress else { return false }
             // An interrupted wait counts as a wait without events.
             let count = max(0, Int(epoll_wait(set, start, Int32(buffer.count), milliseconds ?? -1)))

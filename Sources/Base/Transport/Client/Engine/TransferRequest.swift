@@ -46,6 +46,8 @@ struct TransferRequest: Sendable {
     var serverGrace: Duration?
     /// Whether the outcome has the certificates of the server; with libcurl, only if it opens a connection for the request.
     var readsCertificates: Bool = false
+    /// Whether it is a gRPC stream whose socket is one of the `UnhurriedSockets`.
+    var isUnhurried: Bool = false
 
     /// Whether it is a gRPC call that shares its connection with others at the same time.
     var isShared: Bool { lane == .shared && isIdempotent && !needsNewConnection }

@@ -115,6 +115,7 @@ final class GRPCConnection: HTTP2Delegate {
         transfer.attemptWasStarted = true
         // A gRPC server may send no header before its first message, so the idle timeout applies from now on.
         loop.hasBegun(transfer)
+        if transfer.request.isUnhurried, let poller = loop.grpc.unhurriedPoller() { link.move(to: poller) }
     }
 
     func body(_ stream: HTTP2Stream, into buffer: UnsafeMutableRawBufferPointer) -> HTTP2Body {

@@ -36,6 +36,7 @@ final class GRPCConnections {
     /// The members of a cluster share their certificates, which cost more to read than a handshake.
     private var contexts: [TLSOptions: CachedContext] = [:]
     private var contextLimit: Int = 16
+    private var unhurried: UnhurriedSockets?
 
     init(_ loop: EngineLoop) { self.loop = loop }
 
@@ -79,6 +80,20 @@ final class GRPCConnections {
         schedule(connection)
     }
 
+    /// The poller for streams whose messages may wait; nil if it cannot be created.
+    func unhurriedPoller() -> Poller? {
+        unhurried = unhurried ?? UnhurriedSockets(in: loop.poller)
+        return unhurried?.poller
+    }
+
+    /// Handles the events of that poller.
+    func handleUnhurried() {
+        unhurried?.runRound { event in
+            handle(event)
+            return all[event.tag]?.link.isBusy ?? false
+        }
+    }
+
     /// Connects to a host whose lookup has ended.
     func resolved(_ host: String, _ answer: NameLookup.Answer) {
         for connection in (lookups.removeValue(forKey: host) ?? []).compactMap({ all[$0] }) { dial(connection, answer) }
@@ -92,10 +107,15 @@ final class GRPCConnections {
     }
 
     /// When `flush` must be called although no event occurs.
-    var nextTimer: ContinuousClock.Instant? { dialing.compactMap(\.link.nextDial).min() }
+    var nextTimer: ContinuousClock.Instant? {
+        let round: ContinuousClock.Instant? = unhurried?.pace.nextRound
+        guard let dial = dialing.compactMap(\.link.nextDial).min() else { return round }
+        return min(dial, round ?? dial)
+    }
 
     /// Opens the new connections, and sends what was added since the last call.
     func flush() {
+        if let round = unhurried?.pace.nextRound, round <= .now { handleUnhurried() }
         for connection in dialing where connection.link.nextDial.map({ $0 <= .now }) == true {
             perform(on: connection) { () throws(TransferFailure) in try connection.link.dialNext() }
         }
@@ -128,6 +148,7 @@ final class GRPCConnections {
             }
         }
         (due, dialing) = ([], [])
+        unhurried = nil
     }
 
     /// Notes that the server or the network ends a connection.

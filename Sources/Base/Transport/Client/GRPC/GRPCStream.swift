@@ -27,6 +27,7 @@ public final class GRPCStream: AsyncSequence, Sendable {
             body: request.map { .bytes(PinnedBody(framing: $0)) } ?? .streamed(byteCount: nil),
             deadline: .after(options.timeout), idleTimeout: options.idleTimeout?.limited,
             isIdempotent: options.isIdempotent)
+        sent.isUnhurried = options.isUnhurried
         do {
             sent.fields = try GRPCRequestHeaders.make(pool.endpoint, method: method, metadata: options.metadata)
         } catch {
@@ -84,11 +85,15 @@ public final class GRPCStream: AsyncSequence, Sendable {
 
     /// Waits for the next message; nil when the server ended the call successfully.
     public func next() async throws(GRPCError) -> GRPCMessage? {
+        // Waiting costs more than handling a small message.
+        if !Task.isCancelled, let message = call.nextIfHere(onRoom: resumeReading) { return message }
         let result = await withTaskCancellationHandler {
-            await call.next { engine.loop.post(.resume(transfer, sending: false)) }
+            await call.next(onRoom: resumeReading)
         } onCancel: {
             cancel()
         }
         return try result.get()
     }
+
+    private func resumeReading() { engine.loop.post(.resume(transfer, sending: false)) }
 }

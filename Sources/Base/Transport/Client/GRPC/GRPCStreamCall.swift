@@ -19,6 +19,8 @@ final class GRPCStreamCall: TransferObserver, @unchecked Sendable {
 
     func next(onRoom: () -> Void) async -> Result<GRPCMessage?, GRPCError> { await queue.next(onRoom: onRoom) }
 
+    func nextIfHere(onRoom: () -> Void) -> GRPCMessage? { queue.nextIfHere(onRoom: onRoom) }
+
     /// Ends the stream for its reader and deletes unread messages.
     func fail(_ error: GRPCError) { queue.finish(.failure(error), discarding: true) }
 

@@ -29,6 +29,8 @@ final class HTTP2Link {
     var isGreeted: Bool = false
     /// Whether the socket is not read, which stops the server; it applies from the next `flush`.
     var isPaused: Bool = false
+    /// Whether the last read returned so much that the server may be waiting for the next one.
+    private(set) var isBusy: Bool = false
     private let endpoint: Endpoint
     private let buffers: Buffers
     private let tag: Int
@@ -123,6 +125,7 @@ final class HTTP2Link {
     /// Reads once, and passes what has arrived to the session.
     func receive() throws(TransferFailure) {
         let count = recv(socket, buffers.received.baseAddress, buffers.received.count, 0)
+        isBusy = count >= Buffers.size / 8
         if count < 0, errno == EAGAIN || errno == EINTR { return }
         guard count > 0 else { throw count == 0 ? ended(.closedEarly, "") : ended(.reset, Self.lastError) }
         var input = UnsafeRawBufferPointer(rebasing: buffers.received[..<count])

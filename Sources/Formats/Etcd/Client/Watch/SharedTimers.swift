@@ -11,8 +11,21 @@ package enum SharedTimers {
     /// - Returns: the time that has come when the signal is sent.
     @discardableResult
     package static func send(_ signal: Wakeup, after delay: Duration) -> ContinuousClock.Instant {
+        send(signal, after: delay, isExact: delay < grain * 20)
+    }
+
+    /// Waits for a time or up to 100 ms less, or until the task is cancelled.
+    ///
+    /// For limits that are rarely reached: the timer of a cancelled `Task.sleep` still wakes a thread for each task.
+    package static func sleep(atMost delay: Duration) async {
+        let signal: Wakeup = Wakeup()
+        _ = send(signal, after: delay, isExact: false)
+        await signal.wait()
+    }
+
+    private static func send(_ signal: Wakeup, after delay: Duration, isExact: Bool) -> ContinuousClock.Instant {
         let exact: Duration = origin.duration(to: .now) + delay
-        let advance: Int128 = delay < grain * 20 ? 0 : exact.attoseconds % grain.attoseconds
+        let advance: Int128 = isExact ? 0 : exact.attoseconds % grain.attoseconds
         let due: ContinuousClock.Instant = origin + exact - Duration(attoseconds: advance)
         let isFirst: Bool = waiting.withLock { waiting in
             defer { waiting[due, default: []].append(signal) }

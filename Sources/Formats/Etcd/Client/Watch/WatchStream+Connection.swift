@@ -32,7 +32,7 @@ extension WatchStream {
             (stream, token) = try await client.open(
                 .watch, metadata: [(name: "hasleader", value: "true")],
                 idleTimeout: state.withLock { $0.patience.limit },
-                partSize: WatchMessageReader.partSize,
+                partSize: WatchMessageReader.partSize, isUnhurried: options.isUnhurried,
                 afterRefusalOf: refused)
         } catch {
             return Connection(failure: error)

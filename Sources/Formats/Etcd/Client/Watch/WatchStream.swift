@@ -16,6 +16,8 @@ public final class WatchStream: Sendable {
         public var bufferByteCount = 4 << 20
         /// The longest pause between two attempts to connect.
         public var maximumPause: Duration = .seconds(5)
+        /// Whether changes may arrive up to 10 ms late, which saves most of the CPU for frequent ones.
+        public var isUnhurried: Bool = false
         /// Is asked before each connection to a member; with the answer false, all watches end as `cancelled`.
         package var mayConnect: (@Sendable (EtcdClient) async throws(EtcdError) -> Bool)?
 
