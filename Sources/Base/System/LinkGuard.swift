@@ -1,3 +1,4 @@
+import CPlatform
 import Glibc
 
 /// The system calls on paths with which root follows no symbolic link that another user controls.
@@ -39,6 +40,16 @@ package enum LinkGuard {
         guard applies else { return Glibc.rename(old, new) }
         return at(old) { from in
             at(new) { renameat(from.directory.descriptor, from.name, $0.directory.descriptor, $0.name) }
+        }
+    }
+
+    /// Renames a file unless the new name exists; some file systems, such as NFS, fail with `EINVAL`.
+    package static func rename(_ old: String, toFree new: String) -> Int32 {
+        guard applies else { return lodestone_rename_to_free_name(AT_FDCWD, old, AT_FDCWD, new) }
+        return at(old) { from in
+            at(new) {
+                lodestone_rename_to_free_name(from.directory.descriptor, from.name, $0.directory.descriptor, $0.name)
+            }
         }
     }
 

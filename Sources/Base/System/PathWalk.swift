@@ -48,7 +48,21 @@ struct PathWalk {
     /// Finds the place of a path; with `followsLast`, that to which its last name leads.
     static func place(of path: String, followsLast: Bool, isForReading: Bool) throws(Stop) -> Place {
         var walk: PathWalk = PathWalk(isForReading: isForReading)
+        if let place = placeWithoutLinks(path) { return followsLast ? try walk.follow(place) : place }
         return try walk.resolve(path, from: Directory(AT_FDCWD, prefix: ""), followsLast: followsLast)
+    }
+
+    /// Finds the place of an absolute path with one call; nil if a directory is a link, or after any other failure.
+    private static func placeWithoutLinks(_ path: String) -> Place? {
+        let slash: UInt8 = UInt8(ascii: "/")
+        guard path.utf8.first == slash, path.utf8.last != slash, let last = path.utf8.lastIndex(of: slash) else {
+            return nil
+        }
+        let prefix: String = String(decoding: path.utf8[...last], as: UTF8.self)
+        let descriptor: Int32 = lodestone_open_without_links(AT_FDCWD, prefix, pathOnly | O_DIRECTORY | O_CLOEXEC)
+        guard descriptor >= 0 else { return nil }
+        let name: String = String(decoding: path.utf8[last...].dropFirst(), as: UTF8.self)
+        return Place(directory: Directory(descriptor, prefix: prefix), name: name)
     }
 
     private init(isForReading: Bool) { self.isForReading = isForReading }

@@ -134,6 +134,18 @@ static inline int lodestone_begin_writing(int descriptor) {
         SYS_sync_file_range, descriptor, (int64_t)0, (int64_t)0, 3 /* SYNC_FILE_RANGE_WAIT_BEFORE and _WRITE */);
 }
 
+/// Opens a path none of whose names is a symbolic link (Linux 5.6); -1 with errno set on failure.
+static inline int lodestone_open_without_links(int directory, const char *path, int flags) {
+    // The fields of open_how: flags, mode and resolve.
+    const uint64_t how[] = {(uint64_t)flags, 0, 4 /* RESOLVE_NO_SYMLINKS */};
+    return (int)syscall(437 /* openat2 */, directory, path, how, sizeof how);
+}
+
+/// Renames a file unless the new name exists, which not all file systems can; -1 with errno set on failure.
+static inline int lodestone_rename_to_free_name(int from, const char *old_name, int to, const char *new_name) {
+    return (int)syscall(SYS_renameat2, from, old_name, to, new_name, 1 /* RENAME_NOREPLACE */);
+}
+
 /// Has the kernel kill this process when the thread that started it ends; -1 with errno set on failure.
 static inline int lodestone_end_with_parent(void) { return prctl(PR_SET_PDEATHSIG, 9UL /* SIGKILL */); }
 

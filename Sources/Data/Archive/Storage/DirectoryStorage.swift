@@ -60,7 +60,8 @@ public struct DirectoryStorage: BackupStorage {
     public func publish(_ file: StagingFile, as key: ObjectKey) async throws -> StoredObject {
         let target = self.file(of: key)
         try file.synchronize()
-        if LinkGuard.link(file.path, target) != 0 {
+        let isRenamed: Bool = LinkGuard.rename(file.path, toFree: target) == 0
+        if !isRenamed, LinkGuard.link(file.path, target) != 0 {
             let code = errno
             guard code != EEXIST else { throw alreadyThere(key) }
             // Some file systems have no hard links. Another writer could publish between the check and the rename, but
@@ -71,7 +72,7 @@ public struct DirectoryStorage: BackupStorage {
             guard access(target, F_OK) != 0 else { throw alreadyThere(key) }
             try FileTree.perform("publishing", target, try File.move(file.path, to: target))
         }
-        file.discard(isLinked: true)
+        file.close(removingName: !isRenamed)
         do throws(ArchiveError) {
             try FileTree.synchronize(File.parent(target))
         } catch {

@@ -23,7 +23,7 @@ public struct KnownDirectories: Sendable {
 
     /// Whether a directory has had its mark, and lacks it now.
     public func hasVanished(_ directory: String) -> Bool {
-        access(note(of: directory), F_OK) == 0 && access("\(directory)/\(Self.mark)", F_OK) != 0 && errno == ENOENT
+        access("\(directory)/\(Self.mark)", F_OK) != 0 && errno == ENOENT && access(note(of: directory), F_OK) == 0
     }
 
     /// - Throws: `ArchiveError` if the directory has vanished, or the folder of a key in it.
@@ -46,8 +46,10 @@ public struct KnownDirectories: Sendable {
     /// Notes that a directory has an object; after a failure, the next object repeats that.
     func remember(_ directory: String, with key: ObjectKey) {
         let mark: String = "\(directory)/\(Self.mark)"
-        if access(mark, F_OK) != 0, !hasVanished(directory) { try? File.replace(mark, with: Array(Self.text.utf8)) }
-        guard access(mark, F_OK) == 0 else { return }
+        if access(mark, F_OK) != 0 {
+            if !hasVanished(directory) { try? File.replace(mark, with: Array(Self.text.utf8)) }
+            guard access(mark, F_OK) == 0 else { return }
+        }
         let folder: String = Self.folder(of: key, in: directory)
         for (note, path) in [(note(of: directory), directory), (note(of: folder, in: directory), folder)]
         where access(note, F_OK) != 0 {

@@ -32,7 +32,7 @@ public final class StagingFile: Sendable {
         let descriptor = LinkGuard.open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0o600)
         guard descriptor >= 0 else { throw .system("creating a file", directory, errno: errno) }
         guard Self.lock(descriptor, at: path) else {
-            close(descriptor)
+            _ = Glibc.close(descriptor)
             throw .system("creating a file", path, errno: ENOENT)
         }
         self.path = path
@@ -139,15 +139,20 @@ public final class StagingFile: Sendable {
     /// Deletes the hidden file and the directories that become empty.
     ///
     /// A second call does nothing.
-    ///
-    /// A storage also calls this after it gave the file its final name; if it `isLinked`, its directory is not empty.
-    public func discard(isLinked: Bool = false) {
+    public func discard() {
+        guard close(removingName: true), let root else { return }
+        FileTree.removeEmptyDirectories(from: File.parent(path), upTo: root)
+    }
+
+    /// Ends the use of the hidden file, for a storage that has given it its final name; false if it had ended before.
+    @discardableResult
+    func close(removingName: Bool) -> Bool {
         state.withLock { state in
-            guard state.descriptor >= 0 else { return }
-            LinkGuard.unlink(path)
-            close(state.descriptor)
+            guard state.descriptor >= 0 else { return false }
+            if removingName { LinkGuard.unlink(path) }
+            _ = Glibc.close(state.descriptor)
             state.descriptor = -1
-            if let root, !isLinked { FileTree.removeEmptyDirectories(from: File.parent(path), upTo: root) }
+            return true
         }
     }
 }
