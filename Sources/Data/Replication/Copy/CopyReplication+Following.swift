@@ -20,9 +20,9 @@ extension CopyReplication {
                     let isBehind = plan.revision > turn.checkpoint.revision
                     var next = isBehind ? try await watch.next(within: .seconds(2)) : try await watch.next()
                     // Changes that arrived during the last transaction go into the next one.
-                    while let batch = next {
+                    while var batch = next.take() {
                         meter.source(max(batch.revision, batch.header.revision))
-                        try take(batch, &plan, history)
+                        try take(&batch, &plan, history)
                         next = plan.isFull ? nil : watch.nextIfHere()
                     }
                     // After a restart, the watch may continue in another history.
@@ -51,11 +51,11 @@ extension CopyReplication {
         }
     }
 
-    private func take(_ batch: ChangeBatch, _ plan: inout TailPlan, _ history: SourceHistory) throws {
+    private func take(_ batch: inout ChangeBatch, _ plan: inout TailPlan, _ history: SourceHistory) throws {
         var isWhole = true
         var newest: WatchEvent?
         var left = batch.eventCount
-        batch.forEachEvent { event in
+        batch.drain { event in
             left -= 1
             if left == 0 { newest = WatchEvent(event) }
             if isWhole { isWhole = plan.add(revision: event.keyValue.modRevision, write(for: event)) }
