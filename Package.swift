@@ -94,12 +94,13 @@ let package = Package(
         library("Model", ["CPlatform"]),
         library("Base/System", ["CPlatform"], bytes),
         library("Base/Threads", [], bytes),
-        library("Base/Crypto", ["COpenSSL"], bytes),
+        library("Base/Crypto", ["Model", "COpenSSL"], bytes),
         library("Base/HTTP2", ["CNGHTTP2", "CLibSSL"], bytes),
         library("Base/Transport", ["HTTP2", "Threads", "CCurl", "CMicroHTTPD", "CZlib", "CPlatform"], bytes),
 
         // Layer 2: one foreign format or system each.
         library("Base/Telemetry", ["Model", "System"]),
+        library("Base/Terminal", ["Model"]),
         library("Base/Programs", ["Model", "System", "Threads"], unoptimised),
         library("Formats/Manifests", ["Model", "CYAML"]),
         library("Formats/EtcdSettings", ["Model", "Manifests"]),
@@ -111,6 +112,7 @@ let package = Package(
             "Data/Archive", ["Model", "System", "Threads", "Transport", "Etcd", "Crypto", "CPlatform", "CZstd"]),
         library("Formats/Kubernetes", ["Model", "Etcd"]),
         library("Data/KeyRestore", ["Model", "Crypto", "Etcd", "Kubernetes"]),
+        library("Formats/KeyText", ["Model", "Crypto", "Manifests", "Terminal", "KeyRestore"]),
         library("Server/EtcdStore", ["Model", "System", "Store", "Transport", "Etcd"]),
         library("Inspectors", ["Model"]),
         library("Fleet/Observers", ["Model", "Inspectors", "System", "Transport", "Etcd", "EtcdSettings", "Crypto"]),
@@ -171,7 +173,7 @@ let package = Package(
             [
                 "Model", "System", "Threads", "Telemetry", "Crypto", "Store", "Etcd", "Archive", "Hosts", "Observers",
                 "ControllerRuntime", "Plans", "Members", "Past", "Kubernetes", "KeyRestore", "Inspectors",
-            ], unoptimised),
+            ], plans),
         library(
             "Controller",
             [
@@ -193,7 +195,7 @@ let package = Package(
                 "Model", "System", "Threads", "Crypto", "Manifests", "Transport", "Etcd", "Archive", "Observers",
                 "Inspectors", "Report", "LogAnalysis", "Build", "CPlatform",
                 "Kubernetes", "KeyRestore", "EtcdSettings", "Pods", "Programs", "Diagnosis", "NodeReading",
-                "NodeRepair",
+                "NodeRepair", "Terminal", "KeyText",
             ], unoptimised),
 
         // Layer 6: the one executable.
@@ -233,7 +235,7 @@ let package = Package(
             [
                 "Model", "Report", "Inspectors", "Manifests", "Transport", "Telemetry", "Crypto", "Store", "Etcd",
                 "Archive", "API", "Build", "Plans", "System", "TestSupport",
-                "Kubernetes", "KeyRestore", "Pods", "Diagnosis", "NodeReading", "NodeRepair",
+                "Kubernetes", "KeyRestore", "Pods", "Diagnosis", "NodeReading", "NodeRepair", "Terminal", "KeyText",
             ]),
         tests(of: "Diagnosis", ["Model", "Inspectors", "Hosts", "Etcd", "Archive"]),
         tests(

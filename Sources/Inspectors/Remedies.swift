@@ -66,7 +66,7 @@ struct Remedies {
     /// With a user, etcdctl asks for the password.
     private func etcdctlLine(_ endpoints: String, _ command: ShellCommand) -> ShellCommand {
         let user: [String] = login.map { ["--user=\($0.user)"] } ?? []
-        return "etcdctl --endpoints=\(endpoints) \(user) \(command)"
+        return "etcdctl --endpoints=\(endpoints) \(user) \(command)" as ShellCommand
     }
 
     /// Saves a snapshot of a member, with the options that the command also needs.

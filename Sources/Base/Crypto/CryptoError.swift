@@ -1,3 +1,5 @@
+import Model
+
 /// An error with a key or a certificate.
 public enum CryptoError: Error, Equatable, Sendable, CustomStringConvertible {
     /// The text does not contain a valid certificate or key.
@@ -24,7 +26,7 @@ public enum CryptoError: Error, Equatable, Sendable, CustomStringConvertible {
             "the \(what) is not valid PEM text; use the unencrypted PEM form, which starts with -----BEGIN (\(reason))"
         case .encryptedKey(let file):
             "the private key is encrypted with a passphrase, which is not supported; write a copy without it: "
-                + "openssl pkey -in \(file) -out plain.key"
+                + "openssl pkey -in \(shell: file) -out plain.key"
         case .keyMismatch(let subject):
             "the private key does not belong to the certificate of \(subject); use the key of this certificate"
         case .notAnAuthority(let subject):

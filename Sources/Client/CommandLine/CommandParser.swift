@@ -30,7 +30,7 @@ struct CommandParser<Root: Command> {
 
     private func unknownOption(_ option: String, suggestion: String? = nil) -> UsageError {
         error(
-            "unknown option \(option) for \"lodestone \(Root.name)\""
+            "unknown option \(option) for \"lodestone \(shell: ShellCommand(stringLiteral: Root.name))\""
                 + (suggestion.map { "; did you mean \($0)?" } ?? ""))
     }
 

@@ -4,7 +4,7 @@ struct ManualPage {
 
     func text(version: String) -> String {
         var lines = [
-            ".TH LODESTONE 1 \"\" \(Self.quoted("lodestone \(version)")) \"User Commands\"", ".SH NAME",
+            ".TH LODESTONE 1 \"\" \(Self.quoted("lodestone " + version)) \"User Commands\"", ".SH NAME",
             "lodestone \\- a control plane for fleets of etcd clusters", ".SH SYNOPSIS", ".B lodestone",
             "\\fICOMMAND\\fR [\\fIoptions\\fR]", ".SH DESCRIPTION",
         ]
@@ -48,7 +48,7 @@ struct ManualPage {
     private func section<Root: Command>(of command: Root.Type) -> [String] {
         let blank = Invocation<Root>()
         var lines = [
-            ".SS \(Self.quoted("lodestone \(Root.name)"))",
+            ".SS \(Self.quoted("lodestone " + Root.name))",
             Self.line(Root.summary.prefix(1).uppercased() + Root.summary.dropFirst() + "."),
             ".PP",
             "\\fBlodestone \(Self.escaped(Root.name))\\fR "

@@ -34,7 +34,7 @@ struct ContextUseCommand: Command {
             if let other = sets.first(where: { $0.entries.entry(.contexts, context) != nil }) {
                 throw CommandFailure(
                     "the context \"\(context)\" is in \(other.files[0].shownAs), but commands in this directory read "
-                        + "\(first.files[0].shownAs) first; give --context \(context) with each command, or set "
+                        + "\(first.files[0].shownAs) first; give --context \(shell: context) with each command, or set "
                         + "LODESTONE_KUBECONFIG=\(other.files[0].shownAs)", code: .unreachable)
             }
             _ = try KubeconfigSet.find(named: kubeconfig.file, context: context, in: session)

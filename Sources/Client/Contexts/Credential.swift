@@ -35,7 +35,7 @@ enum Credential: Sendable {
             guard isTrusted else {
                 throw user.file.failure(
                     "runs the program \(program["command"]?.string ?? "") for \"\(user.name)\", but other users can "
-                        + "write this file; if you trust the program, use --kubeconfig \(user.file.shownAs)")
+                        + "write this file; if you trust the program, use --kubeconfig \(shell: user.file.shownAs)")
             }
             self = .program(try CredentialProgram(program, of: user))
         } else if user.content["auth-provider"] != nil {

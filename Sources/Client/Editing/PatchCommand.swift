@@ -34,7 +34,8 @@ struct PatchCommand: Command {
 
     func complaint() -> String? {
         guard document == nil else { return nil }
-        return "--patch \(patch == nil ? "is missing" : "is not a JSON object"); write it in single quotes, like "
+        return
+            "\(patch == nil ? "--patch is missing" : "--patch is not a JSON object"); write it in single quotes, like "
             + #"-p '{"spec":{"size":5}}'"#
     }
 

@@ -56,7 +56,8 @@ struct HostInviteCommand: Command {
             try session.warnOnce(
                 "other machines cannot reach \(server); give the controller's address with --server URL")
         }
-        let line: String = "echo \(secret) | lodestone host join \(name) --server \(server) --authority \(fingerprint)"
+        let line: String =
+            "echo \(shell: secret) | lodestone host join \(shell: name) --server \(shell: server) --authority \(shell: fingerprint)"
         if let result = session.result {
             // The secret stays out of standard error, which is often logged.
             result.add(["name": .string(name), "command": .string(line), "expires": answer["expires"] ?? Value.null])

@@ -34,7 +34,7 @@ struct HostRemoveCommand: Command {
         guard host.status.members == 0 || isForced else {
             throw CommandFailure(
                 "the machine \"\(name)\" still has members (\(host.status.members)); move them to other machines with "
-                    + "\"lodestone host drain \(name)\", or use --force if the machine is lost")
+                    + "\"lodestone host drain \(shell: name)\", or use --force if the machine is lost")
         }
         if isForced, !isDryRun {
             // The controller gives up a machine that does not answer only if its members may leave it.

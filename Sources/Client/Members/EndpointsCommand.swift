@@ -198,10 +198,7 @@ struct ClientAccess: Structure {
                 files.first { $0.hasSuffix("/\(variable.file)") }.map { (variable.name, $0) }
             }
         return [hasOneAPI ? "unset ETCDCTL_API" : "export ETCDCTL_API=3"]
-            + variables.map { name, value in
-                let quoted = value.split(separator: "'", omittingEmptySubsequences: false).joined(separator: "'\\''")
-                return "export ETCDCTL_\(name)='\(quoted)'"
-            }
+            + variables.map { name, value in "export ETCDCTL_\(shell: name)=\(shell: value)" }
     }
 
     /// What the user must add, because passwords are not printed, and certificates only on request.

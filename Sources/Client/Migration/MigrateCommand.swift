@@ -120,7 +120,7 @@ struct MigrateCommand: Command {
         }
         if let rule = (select ?? "").split(separator: ",").first(where: { $0.hasSuffix("=") }) {
             return
-                "\"--select \(rule)\" has no prefix after \"=\"; name one, such as \"\(rule)/new/\", or remove \"=\" to "
+                "\"--select \(shell: rule)\" has no prefix after \"=\"; name one, such as \"\(rule)/new/\", or remove \"=\" to "
                 + "keep the prefix"
         }
         return acceptance.complaint

@@ -81,7 +81,7 @@ struct RecoveryEnding {
                 return .success
             }
             try say(
-                "If the controller does not follow by itself, run `lodestone recover \(evidence.cluster ?? "NAME") --here` on a node with its kubeconfig."
+                "If the controller does not follow by itself, run `lodestone recover \(shell: evidence.cluster ?? "NAME") --here` on a node with its kubeconfig."
             )
             try say(
                 "If the controller's machine was lost, no new backups are made; see `lodestone controller restore --help`."

@@ -82,7 +82,7 @@ struct RefusalText {
                 "\(name) is a sound member, but the alarm \(alarm) stops all writes; `lodestone check` shows the steps"
         case .onlyInMemory:
             return
-                "etcd runs on deleted files, and no other member has its data; do not stop it\nfirst make a backup with `lodestone backup \(evidence.cluster ?? "NAME")`, then run \(choosing(.storage, over: .disk))"
+                "etcd runs on deleted files, and no other member has its data; do not stop it\nfirst make a backup with `lodestone backup \(shell: evidence.cluster ?? "NAME")`, then run \(choosing(.storage, over: .disk))"
         case .disputed:
             return
                 "the serving members have different data, and no majority shows which is right; compare them with `lodestone check`"

@@ -59,7 +59,7 @@ struct RepairStateText {
     private var back: String? {
         if let learner = progress.learner, !progress.done.contains(.promote) {
             return
-                "to continue without this node, stop its etcd, and run `etcdctl member remove \(learner)` at a serving member"
+                "to continue without this node, stop its etcd, and run `etcdctl member remove \(shell: learner)` at a serving member"
         }
         guard plan.choice.group == nil, isSetAside, !progress.kept.isEmpty else { return nil }
         return

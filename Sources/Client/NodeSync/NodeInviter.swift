@@ -68,7 +68,7 @@ struct NodeInviter {
         if HostName.isLoopback(host) {
             let address: String = "\(own.contains(":") ? "[::]" : "0.0.0.0"):\(url.split(separator: ":").last ?? "")"
             try session.warnOnce(
-                "other nodes cannot reach a controller that listens on \(host); first restart it with --listen \(address). For the "
+                "other nodes cannot reach a controller that listens on \(host); first restart it with --listen \(shell: address). For the "
                     + "service, add that to LODESTONE_OPTIONS in /etc/lodestone/controller.env, and run `systemctl restart lodestone`"
             )
         }

@@ -55,7 +55,7 @@ struct SyncTimer {
         for words in [["daemon-reload"], ["enable", "--now", "--quiet", "\(Self.name).timer"]] {
             let call: Subprocess = Subprocess("systemctl", words, environment: session.environment, directory: "/")
             guard (try? await call.output(input: .nothing, limit: .seconds(120)).code) == 0 else {
-                throw CommandFailure("systemctl \(words[0]) failed")
+                throw CommandFailure("systemctl \(shell: words[0]) failed")
             }
         }
     }

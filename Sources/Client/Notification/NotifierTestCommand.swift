@@ -46,7 +46,7 @@ struct NotifierTestCommand: Command {
             try await FollowedRecord<EtcdNotifier>(
                 client: client, query: query, limit: timeout,
                 late: { _ in
-                    "the controller has not sent the message within \(timeout.goText); see `lodestone get en \(name)`"
+                    "the controller has not sent the message within \(timeout.goText); see `lodestone get en \(shell: name)`"
                 },
                 gone: "etcdnotifier/\(name) was deleted during the test"
             ).follow(after: record) { latest, _ in latest.status.test?.id == id }.record

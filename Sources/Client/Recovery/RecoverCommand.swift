@@ -174,7 +174,7 @@ struct RecoverCommand: Command {
         guard !isDryRun else { return .success }
         guard !hasNewerCopy || !isApproved || source != nil else {
             throw CommandFailure(
-                "another cluster has newer data, so \"--yes\" chooses nothing; to lose those writes, add --from \(choice.name)"
+                "another cluster has newer data, so \"--yes\" chooses nothing; to lose those writes, add --from \(shell: choice.name)"
             )
         }
         let question = "Create etcdcluster/\(cluster) again from \(choice.consequence)?"

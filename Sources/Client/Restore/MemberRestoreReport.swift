@@ -99,7 +99,7 @@ struct MemberRestoreReport {
             "--member \(member) --data-dir \(directory) \(owner) --initial-cluster \(MemberChoice.list(restore.members))"
         let state = plan.arguments(bump: outcome.bump) + (files?.restore.arguments ?? [])
         if let record, command.isControllerOpen {
-            return record.metadata.command("restore member \(record.metadata.name) \(own) \(state)")
+            return record.metadata.command("restore member \(record.metadata.name) \(own) \(state)" as ShellCommand)
         }
         var direct: StateOptions = command.source
         if let record {
@@ -112,7 +112,8 @@ struct MemberRestoreReport {
             }
         }
         let from = plan.location.isEmpty ? command.location ?? "" : plan.location
-        return "lodestone restore member --from \(from) \(direct.accessArguments) \(own) \(state)"
+        return
+            "lodestone restore member --from \(shell: from) \(shell: direct.accessArguments) \(shell: own) \(shell: state)"
     }
 }
 
@@ -133,7 +134,7 @@ extension StatePlan {
     }
 
     /// The options with which a machine reads this state without the controller.
-    var directAccess: String { "--from \(ShellCommand(arguments: [location]).line)\(accessWords)" }
+    var directAccess: String { "--from \(shell: location)" + accessWords }
 
     /// The options of `lodestone restore member` that name exactly this state.
     func arguments(bump: Int64) -> [String] {

@@ -250,7 +250,7 @@ struct RestoreMemberCommand: Command {
             throw CommandFailure(
                 "\(directory.path) has revision \(former), so clients may have seen more than the raised revision "
                     + "\(plan.revision + outcome.bump); restore all members with --revision-bump "
-                    + "\(MemberChoice.bump(from: plan.revision, highest: former, wish: nil))")
+                    + "\(shell: MemberChoice.bump(from: plan.revision, highest: former, wish: nil))")
         }
         try await look(
             as: members.first { $0.name == name }, among: backup.candidates, plan,

@@ -135,7 +135,7 @@ struct FolderGuard: Sendable {
         let apart: String = place.apart(for: cluster.metadata).argument
         let remedy: String =
             isFirst
-            ? "give this cluster a folder of its own: import it under another name, or with --to \(apart)"
+            ? "give this cluster a folder of its own: import it under another name, or with --to \(shell: apart)"
             : "use another place, such as \(apart)"
         return ArchiveError(.fenced, subject, reason, remedy: remedy)
     }

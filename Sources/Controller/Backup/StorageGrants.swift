@@ -42,7 +42,8 @@ public struct StorageGrants: Sendable {
                 reason: "RemoteNotGranted",
                 description:
                     "storage.rclone.remote: \"\(spec.remote)\" is not granted to namespace \"\(namespace)\"; start the "
-                    + "controller with `--rclone-config FILE --rclone-remote \(spec.remote)=\(namespace)`")
+                    + "controller with `--rclone-config FILE --rclone-remote \(shell: spec.remote)=\(shell: namespace)`"
+            )
         }
         return try RclonePlace(
             remote: spec.remote, path: spec.path, configuration: rcloneConfiguration, environment: environment)

@@ -75,7 +75,8 @@ final class OrphanBoard: Sendable {
             "no record exists for \(what) of cluster \(name)\(there); running processes: "
                 + "\(pids.joined(separator: ", ")). The controller does not inspect, restart or back them up. "
                 + "Data: \(paths)",
-            remedy: "\(adoption) If the cluster is not needed, run `kill \(ShellCommand(arguments: pids))`\(there).")
+            remedy:
+                "\(adoption) If the cluster is not needed, run `kill \(shell: ShellCommand(arguments: pids))`\(there).")
     }
 
     /// Metrics for Prometheus; none before the first search.

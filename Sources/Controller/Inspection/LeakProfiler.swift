@@ -75,7 +75,7 @@ struct LeakProfiler: Component {
         events.normal(
             cluster, "ProfilesKept",
             "\(member) may have a leak, so the controller kept a heap and a goroutine profile; "
-                + "run `lodestone diagnose \(name) -n \(namespace)` to get them")
+                + "run `lodestone diagnose \(shell: name) -n \(shell: namespace)` to get them")
         return nil
     }
 }

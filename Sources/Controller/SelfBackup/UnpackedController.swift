@@ -34,7 +34,8 @@ package struct UnpackedController {
             let older: SelfBackupName? = names.first { $0 < name && $0.installation == name.installation }
             throw TerminalError(
                 "\(error.subject) is damaged: \(error.detail). Nothing was restored. "
-                    + (older.map { "For the backup before it, add --backup \($0.name)" } ?? "No older backup exists"))
+                    + (older.map { "For the backup before it, add --backup \(shell: $0.name)" }
+                        ?? "No older backup exists"))
         }
         try StoreCopy.raiseRevision(of: path, by: RevisionRaise.usual)
         for (file, text) in [

@@ -74,7 +74,7 @@ extension NodeError: CustomStringConvertible {
         case .copiedData(let directory, let original, let member):
             "\(directory) is a copy of \(original), which still exists. Member \(member) is not started here, because "
                 + "two processes with the same identity would damage the cluster. If no controller uses the original "
-                + "any more, rename it: `mv \(original) \(original).old`."
+                + "any more, rename it: `mv \(shell: original) \(shell: original).old`."
         case .unmarkedData(let directory):
             "\(directory) contains files of an unknown owner. Move the directory to another place."
         case .dataLost(let directory, let member):
@@ -96,7 +96,7 @@ extension NodeError: CustomStringConvertible {
                 + "(Last messages: \(evidence.joined(separator: "; ")))"
         case .stillRunning(let directory, let pid, let after):
             "Process \(pid) of \(directory) still runs \(after.goText) after SIGTERM. If it hangs, run "
-                + "`kill -9 \(pid)`."
+                + "`kill -9 \(shell: pid)`."
         case .otherFileSystem(let directory, let quarantine):
             "\(directory) cannot be moved to \(quarantine), because the quarantine is on another file system. "
                 + "Put both on the same file system."

@@ -57,7 +57,7 @@ package struct Sizing: Sendable, Equatable {
         guard facts.isLocal else {
             return Advice(
                 dimension.subject, reason, change, because: evidence,
-                "Restart the members, one after the other, with --quota-backend-bytes=\(wanted).")
+                "Restart the members, one after the other, with --quota-backend-bytes=\(shell: wanted).")
         }
         let spec: Value =
             switch dimension {

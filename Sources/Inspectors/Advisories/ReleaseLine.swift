@@ -28,7 +28,7 @@ public struct ReleaseLine: Sendable, Equatable {
     static func additions(of version: String, for architectures: [String]) -> [ShellCommand] {
         let place = "https://github.com/etcd-io/etcd/releases/download/v\(version)"
         return architectures.map {
-            "lodestone etcd add \(place)/etcd-v\(version)-linux-\($0).tar.gz --sums \(place)/SHA256SUMS"
+            "lodestone etcd add \(shell: place)/etcd-v\(shell: version)-linux-\(shell: $0).tar.gz --sums \(shell: place)/SHA256SUMS"
         }
     }
 

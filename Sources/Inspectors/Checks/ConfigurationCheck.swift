@@ -69,7 +69,7 @@ struct ConfigurationCheck: Check {
         else { return [] }
         let lower: Remedy =
             evidence.remedies.patch(["storage": ["quota": most.encoded]]).map { "Run \($0)." }
-            ?? "Restart the members, one after the other, with --quota-backend-bytes=\(most.bytes)."
+            ?? "Restart the members, one after the other, with --quota-backend-bytes=\(shell: most.bytes)."
         let split: Remedy = "Delete data that is not needed, or move a part of the keys to another cluster."
         return [
             Finding(

@@ -156,7 +156,7 @@ struct LatencyCheck: Check {
             "heartbeatInterval": Duration.milliseconds(wanted).encoded,
             "electionTimeout": Duration.milliseconds(wanted * 10).encoded,
         ]
-        let flags = "--heartbeat-interval=\(wanted) and --election-timeout=\(wanted * 10)"
+        let flags = "--heartbeat-interval=\(wanted) and --election-timeout=\(shell: wanted * 10)"
         let change: Remedy =
             evidence.cluster.flatMap { evidence.remedies.patch($0.spec.patch(tuning: tuning)) }.map { "run \($0)" }
             ?? "restart the members, one after the other, with \(flags)"

@@ -70,7 +70,7 @@ struct VersionCheck: Check {
             let names = members.filter { member in defective.contains { $0.version == member.version } }.map(\.name)
             let list: Remedy =
                 evidence.cluster.map { "\($0.metadata.command("advisories \($0.metadata.name)"))" }
-                ?? "`lodestone advisories \(first.version)`"
+                ?? "`lodestone advisories \(shell: first.version)`"
             findings.append(
                 Finding(
                     .versionDefective, severity, members: names, defective.map(Self.problem).joined(separator: " "),

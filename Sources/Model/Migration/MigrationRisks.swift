@@ -105,7 +105,7 @@ package struct MigrationRisks {
             parts.append(
                 (
                     "v2 keys below \(first.inert)",
-                    "move them first with `lodestone migrate \(source) \(source) --method V2ToV3`, and restart the members "
+                    "move them first with `lodestone migrate \(shell: source) \(shell: source) --method V2ToV3`, and restart the members "
                         + "without --enable-v2"
                 ))
         }

@@ -60,6 +60,16 @@ public struct Remedy: Equatable, Sendable, ExpressibleByStringInterpolation, Cus
             if open == nil { done.append(command: command.arguments) } else { open?.appendInterpolation(command) }
         }
 
+        /// Adds a value to the current argument of a command, or to the text with quotes for a shell.
+        public mutating func appendInterpolation(shell value: some CustomStringConvertible) {
+            if open == nil { done.append(text: "\(shell: value)") } else { open?.appendInterpolation(value) }
+        }
+
+        /// Adds arguments to the current command, or to the text with quotes for a shell.
+        public mutating func appendInterpolation(shell command: ShellCommand) {
+            if open == nil { done.append(text: command.line) } else { open?.appendInterpolation(command) }
+        }
+
         /// Adds the steps of another remedy.
         public mutating func appendInterpolation(_ remedy: Remedy) { done += remedy }
     }

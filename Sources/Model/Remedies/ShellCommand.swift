@@ -1,6 +1,8 @@
 /// A command that users can paste into a shell: a program and its arguments.
 ///
 /// In a literal, only the literal's own spaces separate arguments: `"describe ec \(name)"` has three for every name.
+///
+/// Any other literal writes a value in a command as `\(shell: name)`, which `scripts/check-commands` demands.
 public struct ShellCommand: Hashable, Sendable, ExpressibleByStringInterpolation, CustomStringConvertible {
     /// Collects the arguments of a literal.
     public struct StringInterpolation: StringInterpolationProtocol {
@@ -30,6 +32,14 @@ public struct ShellCommand: Hashable, Sendable, ExpressibleByStringInterpolation
         public mutating func appendInterpolation(_ value: some CustomStringConvertible) {
             append(value.description)
         }
+
+        /// Adds a value to the current argument, in a literal whose type a reader cannot see.
+        public mutating func appendInterpolation(shell value: some CustomStringConvertible) {
+            appendInterpolation(value)
+        }
+
+        /// Adds the arguments of another command, in a literal whose type a reader cannot see.
+        public mutating func appendInterpolation(shell command: ShellCommand) { appendInterpolation(command) }
 
         private mutating func append(_ text: String) {
             if arguments.isEmpty { arguments.reserveCapacity(4) }
@@ -101,4 +111,14 @@ public struct ShellCommand: Hashable, Sendable, ExpressibleByStringInterpolation
         }
         return String(decoding: bytes, as: UTF8.self)
     }
+}
+
+extension DefaultStringInterpolation {
+    /// Adds a value that is quoted for a shell, as one argument or as a part of one.
+    public mutating func appendInterpolation(shell value: some CustomStringConvertible) {
+        appendInterpolation(shell: ShellCommand(arguments: [value.description]))
+    }
+
+    /// Adds the line of a command, or of some arguments.
+    public mutating func appendInterpolation(shell command: ShellCommand) { appendLiteral(command.line) }
 }

@@ -95,7 +95,7 @@ struct RepairPlan {
                 return .act(ClusterAction(.restart, member.name, id: member.id, for: .repair, because: reason))
             }
             message +=
-                ". \(member.name) runs but does not answer; if its log shows no progress, run `kill -9 \(pid)` on "
+                ". \(member.name) runs but does not answer; if its log shows no progress, run `kill -9 \(shell: pid)` on "
                 + "machine \(member.hostName) to restart it with its data"
         }
         return .wait(reason: "NoQuorum", message)

@@ -120,7 +120,8 @@ struct SpacePlan {
         while wanted.bytes < min(max(used, quota), MemberNumbers.largestAmount) / 2 * 3 { wanted.bytes *= 2 }
         let setting =
             situation.spec.provider == .local
-            ? "set spec.storage.quota to \(wanted)" : "start the members with --quota-backend-bytes=\(wanted.bytes)"
+            ? "set spec.storage.quota to \(wanted)"
+            : "start the members with --quota-backend-bytes=\(shell: wanted.bytes)"
         return .stop(
             reason: "DatabaseFull",
             "the cluster rejects writes: its newest data needs \(ByteCount(used).rounded) of a quota of "

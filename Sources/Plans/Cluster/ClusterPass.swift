@@ -56,7 +56,7 @@ package struct ClusterPass {
     func namingSilentHosts(of cluster: EtcdCluster, after failure: String, work: String, risk: String) -> String {
         cluster.hostedMembers.byHost.map(\.name).filter(silentHosts.contains).reduce(failure) { message, host in
             "\(message.withoutFullStop). The \(work) \(FixedPhrase.awaitedHost(host)) \(risk). "
-                + "If it never returns, run `lodestone host remove \(host) --force`"
+                + "If it never returns, run `lodestone host remove \(shell: host) --force`"
         }
     }
 }

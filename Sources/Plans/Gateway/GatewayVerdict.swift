@@ -166,8 +166,8 @@ struct GatewayVerdict {
     private var lostHost: Remedy {
         guard let host = instances.first(where: { $0.phase == .unknown })?.host else { return inspection }
         return """
-            Check machine \(host). If it is lost, run `lodestone host drain \(host)` and \
-            `lodestone host remove \(host)`.
+            Check machine \(host). If it is lost, run `lodestone host drain \(shell: host)` and \
+            `lodestone host remove \(shell: host)`.
             """
     }
 

@@ -272,6 +272,6 @@ extension Placement {
         return Condition(
             .placed, .false, reason: "MachineShared",
             message: "node \(shared) runs \(sharing.map(\.name).joined(separator: ", ")); when another node has room, "
-                + "run `lodestone host drain \(sharing.last?.hostName ?? "")`")
+                + "run `lodestone host drain \(shell: sharing.last?.hostName ?? "")`")
     }
 }

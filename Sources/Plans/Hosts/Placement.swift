@@ -234,7 +234,7 @@ package struct Placement: Equatable, Sendable {
         guard pool.isEmpty else {
             let cause =
                 reasons.isEmpty
-                ? "it has not created one yet; `lodestone describe ehp \(pool)` shows whether it works, and for which "
+                ? "it has not created one yet; `lodestone describe ehp \(shell: pool)` shows whether it works, and for which "
                     + "namespaces" : reasons.joined(separator: "; ")
             return ChangeRefusal(
                 reason: Self.waiting, description: "a member waits for a Pod of pool \(pool): \(cause)")

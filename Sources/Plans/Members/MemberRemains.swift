@@ -48,7 +48,7 @@ package struct MemberRemains: Equatable, Sendable {
             reason: "MachinesSilent",
             description: "the data of \(retired.joined(separator: ", ")) is in quarantine, so newer members may run on "
                 + "machines that do not answer: \(silent.joined(separator: ", ")). If \(first) never returns, run "
-                + "`lodestone host remove \(first)`, and then recover the cluster")
+                + "`lodestone host remove \(shell: first)`, and then recover the cluster")
     }
 
     /// Rejects a recovery while enough members can serve again, which loses nothing.
@@ -63,7 +63,7 @@ package struct MemberRemains: Equatable, Sendable {
         guard hopeful.count >= quorum else { return }
         let reasons = hopeful.compactMap { member in
             let silence = member.silentHost.map { name in
-                "its machine \(name) does not answer. If it never returns, run `lodestone host remove \(name)`, and "
+                "its machine \(name) does not answer. If it never returns, run `lodestone host remove \(shell: name)`, and "
                     + "then recover the cluster."
             }
             return silence.map { "\(member.name): \($0)" }

@@ -90,7 +90,7 @@ package struct NotifierStep: TimedStage {
     private mutating func showUntried(_ period: String) {
         set(
             .unknown, "NothingSent",
-            "no message was sent \(period); run `lodestone notifier test \(notifier.metadata.name)`")
+            "no message was sent \(period); run `lodestone notifier test \(shell: notifier.metadata.name)`")
     }
 
     /// Nothing fails and nothing waits until the notifier is resumed.

@@ -241,8 +241,8 @@ package struct PoolStep: Sendable {
         contested = Set(
             others.filter { [.pod, .claim].contains($0.key.kind) && $0.quarantineTime == nil }.compactMap(\.owner))
         let command =
-            "kubectl -n \(pool.spec.namespace) label pod,pvc,service,secret,pdb -l \(PodNames.poolLabel)="
-            + "\(pool.metadata.name) \(PodNames.uidLabel)=\(pool.metadata.uid) --overwrite"
+            "kubectl -n \(shell: pool.spec.namespace) label pod,pvc,service,secret,pdb -l \(shell: PodNames.poolLabel)="
+            + "\(shell: pool.metadata.name) \(shell: PodNames.uidLabel)=\(shell: pool.metadata.uid) --overwrite"
         notes.append(
             "\(first.key)\(others.count > 1 ? " and \(others.count - 1) more belong" : " belongs") to another pool with "
                 + "this name; if its records are lost, take them over with `\(command)`")
@@ -314,7 +314,7 @@ package struct PoolStep: Sendable {
             .poolProblem, .warning, members: [],
             "pool \"\(pool.metadata.name)\" cannot keep its Pods: \(ready.message)",
             remedy:
-                "Members keep serving, but a Pod that ends may not return. See `lodestone describe ehp \(pool.metadata.name)`."
+                "Members keep serving, but a Pod that ends may not return. See `lodestone describe ehp \(shell: pool.metadata.name)`."
         )
         finding.since = ready.lastTransitionTime
         return finding

@@ -27,7 +27,9 @@ package struct RestoredFleet {
 
     /// `data` is the directory in which the controller will run.
     package init(_ facts: Facts, in data: String) {
-        start = "lodestone controller --data-dir \(data) \(Self.portable(facts.arguments, without: facts.placeOptions))"
+        start =
+            "lodestone controller --data-dir \(data) \(Self.portable(facts.arguments, without: facts.placeOptions))"
+            as ShellCommand
         held = facts.held.map {
             ($0.metadata.annotations[ObjectMeta.heldKey] ?? "", UnfinishedWork.release($0.kind, $0.metadata))
         }

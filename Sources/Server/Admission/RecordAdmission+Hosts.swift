@@ -8,7 +8,8 @@ extension RecordAdmission {
         guard let host = try? EtcdHost(document: record) else { return nil }
         let name = host.metadata.name
         guard name != HostName.own else {
-            return "it is the controller's own machine; to run no members there, run `lodestone host drain \(name)`"
+            return
+                "it is the controller's own machine; to run no members there, run `lodestone host drain \(shell: name)`"
         }
         // A lost machine can be given up with the members that are still on it.
         if host.spec.drained, !host.status.answers { return nil }
@@ -19,7 +20,7 @@ extension RecordAdmission {
             return try await GatewayRules(store: store).objection(toRemovingHost: name)
         }
         let others = members.count == 1 ? "" : " and \(members.count - 1) more"
-        return "it runs \(first)\(others); first run `lodestone host drain \(name)`"
+        return "it runs \(first)\(others); first run `lodestone host drain \(shell: name)`"
     }
 
     /// What draining a machine would do, for a dry run.

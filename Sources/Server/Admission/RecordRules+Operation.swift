@@ -12,7 +12,7 @@ extension RecordRules {
             return FieldProblem(
                 field, .forbidden,
                 "another request waits for the end of an operation; try again later, or remove it first with "
-                    + "`kubectl annotate ec \(new.metadata.name) \(key)-`")
+                    + "`kubectl annotate ec \(shell: new.metadata.name) \(shell: key)-`")
         }
         do throws(InvalidRequest) {
             var cluster = new

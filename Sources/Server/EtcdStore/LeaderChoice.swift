@@ -48,7 +48,7 @@ public struct LeaderChoice: Sendable {
                     .controllerMissing, .warning,
                     "controller \"\(controller.name)\" does not run, or cannot reach the records; \(reserve)",
                     remedy: "Check the machine of \(controller.url), its network and its service lodestone. If it is "
-                        + "lost permanently, run `lodestone controller remove \(controller.name)`.")
+                        + "lost permanently, run `lodestone controller remove \(shell: controller.name)`.")
                 finding.since = since
                 return finding
             }

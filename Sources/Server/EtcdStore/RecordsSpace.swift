@@ -78,7 +78,7 @@ public struct RecordsSpace: Sendable, Equatable {
 
     private var remedy: Remedy {
         let tool: ShellCommand = "etcdctl --endpoints \(endpoints.joined(separator: ","))"
-        var commands: [ShellCommand] = revision.map { ["\(tool) compact --physical \($0)"] } ?? []
+        var commands: [ShellCommand] = revision.map { ["\(tool) compact --physical \(shell: $0)"] } ?? []
         commands.append("\(tool) defrag")
         if isFull { commands.append("\(tool) alarm disarm") }
         return "With the credentials of the --store options, run \(Remedy(inOrder: commands)). To prevent this, start "

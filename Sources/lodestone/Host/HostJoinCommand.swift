@@ -56,7 +56,7 @@ struct HostJoinCommand: Command {
         if let joined = try HostIdentity(path: path) {
             throw CommandFailure(
                 "this machine has joined as \"\(joined.name)\" already; to join again, first run "
-                    + "\"lodestone host remove \(joined.name)\" and delete \(path)")
+                    + "\"lodestone host remove \(shell: joined.name)\" and delete \(path)")
         }
         let secret = String(
             decoding: try session.environment["LODESTONE_HOST_TOKEN"].map { Array($0.utf8) } ?? session.readInput(),

@@ -39,7 +39,7 @@ struct APIErrorTests {
         access = ClientAccess(cluster)
         #expect(
             access.shellLines(certificates: []) == [
-                "export ETCDCTL_API=3", "export ETCDCTL_ENDPOINTS='http://127.0.0.1:1,http://127.0.0.1:1'",
+                "export ETCDCTL_API=3", "export ETCDCTL_ENDPOINTS=http://127.0.0.1:1,http://127.0.0.1:1",
             ])
         #expect(access.shellLines(certificates: [], version: "3.5.30").first == "export ETCDCTL_API=3")
         #expect(access.shellLines(certificates: [], version: "3.6.14").first == "unset ETCDCTL_API")
@@ -52,8 +52,8 @@ struct APIErrorTests {
         access = ClientAccess(cluster)
         #expect(access.tlsSecret == "orders-client" && access.notes(hasCertificates: true).isEmpty)
         let files = ["/it's/ca.crt", "/it's/tls.crt", "/it's/tls.key"]
-        #expect(access.shellLines(certificates: files).last == #"export ETCDCTL_KEY='/it'\''s/tls.key'"#)
+        #expect(access.shellLines(certificates: files).last == #"export ETCDCTL_KEY=$'/it\x27s/tls.key'"#)
         // A Secret of a cluster that asks for no client certificate has only the first file.
-        #expect(access.shellLines(certificates: ["/d/ca.crt"]).last == "export ETCDCTL_CACERT='/d/ca.crt'")
+        #expect(access.shellLines(certificates: ["/d/ca.crt"]).last == "export ETCDCTL_CACERT=/d/ca.crt")
     }
 }

@@ -1,4 +1,5 @@
 import Etcd
+import KeyText
 import Model
 import Observers
 import TestSupport
@@ -17,6 +18,14 @@ struct DashboardRuleTests {
         let part = Part.decode(value, &decoding)
         try #require(decoding.problems.isEmpty, "\(decoding.problems)")
         return try #require(part)
+    }
+
+    @Test("Commands are quoted alike")
+    func commands() async throws {
+        let values = ["plain/a=1", "", "a b", "a'$(b)'", "a\nb", "`b`", #"a\x0a"#, #"'\"#, "ä", "a\u{202E}"]
+        let found = try await rules.map(
+            values.map { .string($0) }, "(value) => page.shell`lodestone a/${'b'} ${value} ${[]} ${['-n', value]}`")
+        #expect(found == values.map { .string(("lodestone a/b \($0) -n \($0)" as ShellCommand).line) })
     }
 
     @Test("The same members count as hidden")

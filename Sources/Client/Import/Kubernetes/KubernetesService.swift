@@ -54,7 +54,7 @@ struct KubernetesService: Sendable {
         services.filter(\.isCandidate).map { service in
             let ports = service.ports.map(\.description).joined(separator: ", ")
             let facts = [service.isHeadless ? "headless" : "", ports.isEmpty ? "" : "ports \(ports)"]
-            return "  --kubernetes \(service.namespace)/\(service.name)   "
+            return "  --kubernetes \(shell: service.namespace)/\(shell: service.name)   "
                 + facts.filter { !$0.isEmpty }.joined(separator: ", ")
         }.sorted()
     }

@@ -1,4 +1,5 @@
 import Glibc
+import Model
 import System
 
 /// The program of the etcd that runs on a data directory, also if it is in a container or was replaced on the disk.
@@ -16,7 +17,7 @@ package final class RunningBinary: Sendable {
         else {
             throw RehearsalError(
                 "another user can change the program of the running etcd; if you trust it, add "
-                    + "--current-etcd /proc/\(found.pid)/exe")
+                    + "--current-etcd /proc/\(shell: found.pid)/exe")
         }
     }
 

@@ -135,9 +135,10 @@ package actor MemberPlanner {
 
     /// The leftovers of a cluster and the remedy.
     private static func describe(_ homes: [MemberHome], of metadata: ObjectMeta) -> String {
-        let running = homes.compactMap { home in home.pid.map { "\($0)" } }.joined(separator: " ")
+        let pids: [String] = homes.compactMap { home in home.pid.map { "\($0)" } }
+        let running: String = pids.joined(separator: " ")
         let paths = homes.map(\.path).joined(separator: ", ")
-        let removal = running.isEmpty ? "move" : "run `kill \(running)` and move"
+        let removal = running.isEmpty ? "move" : "run \("kill \(pids)" as ShellCommand) and move"
         return "members of an earlier cluster with this name exist"
             + (running.isEmpty ? "" : "; running processes: \(running)")
             + "; data: \(paths). No member is started beside them. To keep their data, run "

@@ -40,10 +40,10 @@ enum AnswerRewriter {
         return edited ?? [UInt8](message)
     }
 
-    private static func refusal(_ method: String, command: String) -> CallStatus {
+    private static func refusal(_ method: String, command: ShellCommand) -> CallStatus {
         CallStatus(
             .failedPrecondition,
             "gateway: \(method) applies to one member, but this address is a gateway to all of them; "
-                + "run `lodestone \(command) CLUSTER`, or connect to the member")
+                + "run \("lodestone \(command) CLUSTER" as ShellCommand), or connect to the member")
     }
 }

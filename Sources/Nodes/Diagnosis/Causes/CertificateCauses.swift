@@ -79,7 +79,7 @@ struct CertificateCauses {
                 \(written)Run `kubeadm certs renew all` on each control-plane node; etcd uses the new files at once.\(start) \
                 Restart the other Pods of the control plane afterwards.
                 """
-        case .server(let service): return "Run `systemctl restart --no-block \(service)`, which renews them."
+        case .server(let service): return "Run `systemctl restart --no-block \(shell: service)`, which renews them."
         case .service, .unknown:
             return "\(written)Replace the files with new ones from the same authority; etcd uses them at once.\(start)"
         }
@@ -127,7 +127,9 @@ struct CertificateCauses {
         // kubeadm keeps a file that exists, and takes the address of the default route.
         let former: [String] = ["crt", "key"].map { "\(stem).\($0)" }.filter { flaw != .missing($0) }
         let steps: [ShellCommand] =
-            former.map { "mv --backup=numbered \($0) \($0).unfit" } + ["kubeadm init phase certs etcd-\(name)"]
+            former.map { "mv --backup=numbered \(shell: $0) \(shell: $0).unfit" } + [
+                "kubeadm init phase certs etcd-\(shell: name)"
+            ]
         return """
             Make sure that the authority of etcd is the same as on the other nodes. Run \(Remedy(inOrder: steps)), with \
             --config if you made the node with a file.

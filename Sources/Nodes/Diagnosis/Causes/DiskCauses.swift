@@ -44,7 +44,7 @@ struct DiskCauses {
                 return node.cause(
                     .nodeDiskUnusable, .critical, message,
                     remedy:
-                        "Run `mount \(point)`, then \(node.recover()). If that disk is gone, remove it from /etc/fstab.",
+                        "Run `mount \(shell: point)`, then \(node.recover()). If that disk is gone, remove it from /etc/fstab.",
                     .obstacle)
             }
             return node.cause(
@@ -52,7 +52,7 @@ struct DiskCauses {
                 "\(message); etcd runs with other data below that mount point\(node.facts.ownSighting?.revision.map { ", at revision \($0)" } ?? "")",
                 remedy: """
                     If etcd serves the right data, do not mount the disk over it; remove the disk from /etc/fstab. \
-                    Otherwise save what etcd serves with "lodestone snapshot save", run `mount \(point)`, and \(node.restart).
+                    Otherwise save what etcd serves with "lodestone snapshot save", run `mount \(shell: point)`, and \(node.restart).
                     """, .obstacle)
         }
     }
@@ -63,7 +63,7 @@ struct DiskCauses {
             .nodeDiskUnusable, "the file system of \(volume.directory) is read-only",
             steps: """
                 Run `dmesg --level=err,warn`. If it shows errors of the disk, repair or replace the disk. Otherwise run \
-                `mount -o remount,rw \(volume.mountPoint)`.
+                `mount -o remount,rw \(shell: volume.mountPoint)`.
                 """)
     }
 
@@ -76,8 +76,8 @@ struct DiskCauses {
         let message: String = "the file system of \(volume.directory) has \(state)"
         let measure: String = volume.hasFreeInodes ? "--human-readable" : "--inodes"
         let steps: Remedy = """
-            Free space in \(volume.mountPoint), or enlarge it; `du --one-file-system --max-depth=2 \(measure) \
-            \(volume.mountPoint)` shows what uses it. Delete nothing in \(machine.dataDirectory)/member.
+            Free space in \(volume.mountPoint), or enlarge it; `du --one-file-system --max-depth=2 \(shell: measure) \
+            \(shell: volume.mountPoint)` shows what uses it. Delete nothing in \(machine.dataDirectory)/member.
             """
         guard !node.serves, isExhausted || !node.runs && node.exitReason == .diskFull else {
             return node.cause(.nodeDiskFull, isExhausted ? .critical : .warning, message, remedy: steps, .advice)
@@ -92,9 +92,9 @@ struct DiskCauses {
         else { return [] }
         let commands: [ShellCommand] = machine.closedPaths.map { closed in
             switch closed.role {
-            case .data: "chown -R \(user): \(closed.path)"
-            case .file: "chown \(user) \(closed.path)"
-            case .passage: "chmod o+x \(closed.path)"
+            case .data: "chown -R \(shell: user): \(shell: closed.path)"
+            case .file: "chown \(shell: user) \(shell: closed.path)"
+            case .passage: "chmod o+x \(shell: closed.path)"
             }
         }
         return [
@@ -109,7 +109,8 @@ struct DiskCauses {
             node.cause(
                 .filesNotAccessible, .critical,
                 "\(holder.program) (process \(holder.process)) has locked the database, and etcd waits for it",
-                remedy: "Wait until that program has ended, or run `kill \(holder.process)` if it hangs.", .obstacle)
+                remedy: "Wait until that program has ended, or run `kill \(shell: holder.process)` if it hangs.",
+                .obstacle)
         }
     }
 
@@ -133,7 +134,7 @@ struct DiskCauses {
         let raise: Remedy =
             node.isRepairable
             ? "Run \(node.recover()) here and then on each other node, while all members serve; it raises the quota to \(raised.rounded)."
-            : "Restart one member after the other with --quota-backend-bytes=\(raised.bytes), and then end the alarm NOSPACE."
+            : "Restart one member after the other with --quota-backend-bytes=\(shell: raised.bytes), and then end the alarm NOSPACE."
         let isFull: Bool = node.facts.ownSighting?.alarms.contains("NOSPACE") == true
         return node.cause(
             .quotaFilledByKeys, isFull ? .critical : .warning,

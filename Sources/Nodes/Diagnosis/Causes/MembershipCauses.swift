@@ -182,7 +182,7 @@ struct MembershipCauses {
         return node.cause(
             .peerURLStale, .warning, message,
             remedy: node.machine.starter == .unknown
-                ? "Run `etcdctl member update \(entry.id) --peer-urls=\(urls.joined(separator: ","))` with the options for your cluster."
+                ? "Run `etcdctl member update \(shell: entry.id) --peer-urls=\(shell: urls.joined(separator: ","))` with the options for your cluster."
                 : "Run \(node.recover()); it changes the peer URL to \(urls.listed).",
             .cure(.updatePeerURLs(of: entry.id, to: urls)))
     }

@@ -39,7 +39,7 @@ struct NetworkCauses {
                 rival.process.map { "\(rival.program) (process \($0)\(rival.unit.map { ", \($0)" } ?? ""))" }
                 ?? "a process that this command cannot see"
             let stop: ShellCommand? =
-                rival.unit.map { "systemctl disable --now \($0)" } ?? rival.process.map { "kill \($0)" }
+                rival.unit.map { "systemctl disable --now \(shell: $0)" } ?? rival.process.map { "kill \($0)" }
             return node.hindrance(
                 .portTaken, "\(owner) listens at \(ports.count == 1 ? "port" : "the ports") \(ports.listed) of etcd",
                 steps: stop.map { "If nothing needs that program, run \($0). Otherwise give it another port." }

@@ -52,7 +52,7 @@ package enum NodeCure: Sendable, Equatable {
             let settings: String = flags.map { "--\($0.key)=\($0.value)" }.sorted().joined(separator: " ")
             return "Set \(settings)\(restarts ? ", and restart etcd" : "")."
         case .raiseQuota(let quota):
-            return "Set --quota-backend-bytes=\(quota.bytes), restart etcd, and end the alarm NOSPACE."
+            return "Set --quota-backend-bytes=\(shell: quota.bytes), restart etcd, and end the alarm NOSPACE."
         case .updatePeerURLs(let id, let urls):
             return "Change the peer URL of member \(id) to \(urls.joined(separator: ","))."
         case .remove(let members):

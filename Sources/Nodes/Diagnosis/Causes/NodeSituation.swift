@@ -140,8 +140,9 @@ struct NodeSituation {
     /// The step that makes a running etcd open its files again.
     var restart: Remedy {
         switch machine.starter {
-        case .service(let unit), .server(let unit): "run `systemctl restart --no-block \(unit)`"
-        case .staticPod: machine.process.map { "run `kill \($0.id)`, so that the kubelet starts etcd again" } ?? start
+        case .service(let unit), .server(let unit): "run `systemctl restart --no-block \(shell: unit)`"
+        case .staticPod:
+            machine.process.map { "run `kill \(shell: $0.id)`, so that the kubelet starts etcd again" } ?? start
         case .unknown: "restart etcd"
         }
     }
@@ -154,12 +155,13 @@ struct NodeSituation {
         case .unknown: return "start etcd"
         case _ where !isPlain: return "run \(recover())"
         case .staticPod(let manifest, isParked: true):
-            return "run `mv \(manifest) /etc/kubernetes/manifests/`, then `systemctl restart kubelet`"
+            return "run `mv \(shell: manifest) /etc/kubernetes/manifests/`, then `systemctl restart kubelet`"
         // The kubelet waits up to five minutes before it starts a container that has crashed.
         case .staticPod: return "run `systemctl restart kubelet`"
         case .service(let unit), .server(let unit):
             // Without a quorum, etcd never reports that it has started.
-            return "run `systemctl daemon-reload`, then `systemctl \(runs ? "restart" : "start") --no-block \(unit)`"
+            return
+                "run `systemctl daemon-reload`, then `systemctl \(shell: runs ? "restart" : "start") --no-block \(shell: unit)`"
         }
     }
 }

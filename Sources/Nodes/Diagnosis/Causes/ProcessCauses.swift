@@ -111,7 +111,7 @@ struct ProcessCauses {
         guard let process = node.machine.process, process.isSuspended else { return nil }
         return node.cause(
             .memberStopped, .critical, "etcd (process \(process.id)) is suspended",
-            remedy: "Run `kill -CONT \(process.id)`.", .repair)
+            remedy: "Run `kill -CONT \(shell: process.id)`.", .repair)
     }
 
     private var exhausted: NodeCause? {

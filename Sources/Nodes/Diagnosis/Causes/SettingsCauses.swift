@@ -32,11 +32,11 @@ struct SettingsCauses {
             case .rightToExecute(let path):
                 node.hindrance(
                     .serviceIncomplete, "\(path) may not be executed",
-                    steps: "Run `chmod a+x \(path)`; its file system must not have the option noexec.")
+                    steps: "Run `chmod a+x \(shell: path)`; its file system must not have the option noexec.")
             case .user(let name):
                 node.hindrance(
                     .serviceIncomplete, "the user \(name) of the service does not exist",
-                    steps: "Run `useradd --system \(name)`.")
+                    steps: "Run `useradd --system \(shell: name)`.")
             }
         }
     }
@@ -113,7 +113,8 @@ struct SettingsCauses {
         return node.cause(
             .manifestsDuplicated, node.serves ? .warning : .critical,
             "the kubelet also reads \(machine.manifestCopies.listed), and may start etcd with these settings",
-            remedy: "Run `mv --backup=numbered \(ShellCommand(arguments: machine.manifestCopies)) /etc/kubernetes/`.",
+            remedy:
+                "Run `mv --backup=numbered \(shell: ShellCommand(arguments: machine.manifestCopies)) /etc/kubernetes/`.",
             node.serves ? .advice : .obstacle)
     }
 }

@@ -27,7 +27,7 @@ struct LogReader {
             log = EtcdLog(command: "tail -n 50 \(newest)")
             for file in podFiles.suffix(2) { log.add(container: Self.end(of: file)) }
         } else if let unit {
-            log = EtcdLog(command: "journalctl --unit \(unit) --lines 50 --no-pager")
+            log = EtcdLog(command: "journalctl --unit \(shell: unit) --lines 50 --no-pager")
             log.add(journal: await journal(of: unit), isOfServer: node.server != nil)
         } else if node.starter == .staticPod {
             log = EtcdLog(command: "journalctl --unit kubelet --lines 50 --no-pager")

@@ -131,7 +131,7 @@ package struct PeerSurvey: Sendable {
             if seen.serves || seen.demandsUser {
                 let url: String = (seen.servingURL ?? seen.member.clientURLs.first ?? "URL").inert
                 let problem: String =
-                    "only saved files of nodes name it, so it gets no password; if it is a member, add --join \(url)"
+                    "only saved files of nodes name it, so it gets no password; if it is a member, add --join \(shell: url)"
                 seen = PeerSighting(member: seen.member, distrust: problem)
             }
             seen.isUnproven = true

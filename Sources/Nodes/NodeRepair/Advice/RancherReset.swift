@@ -15,7 +15,7 @@ struct RancherReset {
         let remarks: [String?] = [
             server.settings?.service == nil ? "Add the flags and variables with which the server starts." : nil,
             command.arguments.contains { $0.hasSuffix(Self.mask) }
-                ? "For each \(Self.mask), take the value that `systemctl cat \(server.service.inert)` shows." : nil,
+                ? "For each \(Self.mask), take the value that `systemctl cat \(shell: server.service)` shows." : nil,
             "The reset drops the last requests of the log that are not marked as committed.",
         ]
         return (["Run \(command)."] + remarks.compactMap(\.self)).joined(separator: " ")
@@ -35,6 +35,7 @@ struct RancherReset {
         }
         let words: [String] = reset.arguments.map { $0.replacing("$", with: "$$") }
         return "systemd-run --wait --pipe -p Delegate=yes -p KillMode=process \(files) \(variables) \(words)"
+            as ShellCommand
     }
 
     /// The flags without `--server`, and without `--token`, which the server has stored.

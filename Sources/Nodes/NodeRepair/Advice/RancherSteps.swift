@@ -33,7 +33,7 @@ package struct RancherSteps {
     }
 
     private var database: String { "\(server.directory)/db" }
-    private var start: String { run("systemctl start \(server.service)") }
+    private var start: String { run("systemctl start \(shell: server.service)") }
 
     package func steps(for choice: NodeChoice) -> [String] {
         let further: String = "Run \(elsewhere) on each other server."
@@ -45,16 +45,18 @@ package struct RancherSteps {
             return [stop] + removals(of: former) + files + [aside] + joining(group) + [start]
         case .found(fromDisk: true):
             // A tombstone makes the server put its data away, and the flag of an earlier reset makes it refuse.
-            let marks: [String] = server.marks.map { run("mv \($0) \(FormerFile.name(of: $0, at: now))") }
-            return [stop, run("cp -a \(database) \(kept)")] + files + marks
+            let marks: [String] = server.marks.map { run("mv \(shell: $0) \(shell: FormerFile.name(of: $0, at: now))") }
+            return [stop, run("cp -a \(shell: database) \(shell: kept)")] + files + marks
                 + [RancherReset(server: server).step, start, further]
         case .found(fromDisk: false):
-            return [stop, run("\(restore) --latest --initial-cluster \(MemberChoice.list([own]))"), start, further]
+            return [
+                stop, run("\(restore) --latest --initial-cluster \(shell: MemberChoice.list([own]))"), start, further,
+            ]
         case .promote:
             return ["Keep \(server.service) running; the leader promotes the learner when it has caught up."]
         case .start, .nothing, .refuse:
             // The service of RKE2 can run while its etcd does not.
-            return files + [run("systemctl restart \(server.service)")]
+            return files + [run("systemctl restart \(shell: server.service)")]
         }
     }
 
@@ -106,7 +108,7 @@ package struct RancherSteps {
     /// RKE2 puts neither kubectl on the `PATH` nor its kubeconfig in the usual place.
     private func kubectl(_ words: ShellCommand) -> ShellCommand {
         server.program == "k3s"
-            ? "k3s kubectl \(words)"
+            ? "k3s kubectl \(shell: words)"
             : "\(NodeFiles.directory(of: server.directory))/bin/kubectl --kubeconfig /etc/rancher/rke2/rke2.yaml \(words)"
     }
 

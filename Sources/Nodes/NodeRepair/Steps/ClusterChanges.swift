@@ -41,7 +41,7 @@ struct ClusterChanges {
                     let remedy: String =
                         silent.isEmpty
                         ? "run the command again"
-                        : "start \(silent.listed), or add --gone \(silent.joined(separator: ","))"
+                        : "start \(silent.listed), or add --gone \(shell: silent.joined(separator: ","))"
                     throw NodeFailure("cannot \(action.inert); \(remedy.inert) (\(error))")
                 }
             }

@@ -89,7 +89,8 @@ public struct ServerFiles: Sendable {
         guard !isSecret || status.st_mode & 0o007 == 0 else {
             throw .inaccessible(
                 path: path,
-                reason: "all users of this machine can access the private key (\"chmod 600 \(path)\" corrects this)")
+                reason:
+                    "all users of this machine can access the private key (\"chmod 600 \(shell: path)\" corrects this)")
         }
         guard let text = try CredentialFile(path: path).read(closing: false) else {
             throw .inaccessible(path: path, reason: "the file does not exist")

@@ -13,7 +13,7 @@ import { isInOutage, recovery } from "./recovery.js";
 import { inspectionList } from "./verdicts.js";
 import { loadRights, missingRight } from "./rights.js";
 import { link } from "./list.js";
-import { backupPolicy, isHidden } from "./rules.js";
+import { backupPolicy, isHidden, shell } from "./rules.js";
 import { adviceList, follow as followAdvice, resourceList, resourcesOf } from "./sizing.js";
 import { locationOf } from "./storages.js";
 import { trendSection } from "./trends.js";
@@ -224,5 +224,5 @@ function factList(cluster, record, quota, scope, silences) {
     ["Paused", cluster.paused && "yes: the controller makes no changes"],
     ["Silenced", silences.length > 0 && silences.map(({ notifier, until, reason }) => h("div", notifier, until && ` until ${stamp(until)}`, reason && `: ${reason}`))],
   ];
-  return [h("h2", "Facts"), h("dl", rows.filter(([, value]) => value).flatMap(([title, value]) => [h("dt", title), h("dd", value)])), command(`lodestone describe ec ${cluster.name}${scope}`)];
+  return [h("h2", "Facts"), h("dl", rows.filter(([, value]) => value).flatMap(([title, value]) => [h("dt", title), h("dd", value)])), command(shell`lodestone describe ec ${cluster.name}${scope}`)];
 }

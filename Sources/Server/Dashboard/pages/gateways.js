@@ -6,7 +6,7 @@ import { setSpec } from "./actions.js";
 import { act, propose } from "./propose.js";
 import { badge, command, count, num, table, words } from "./parts.js";
 import { scopeOf } from "./places.js";
-import { isGatewayStale, servedCluster } from "./rules.js";
+import { isGatewayStale, servedCluster, shell } from "./rules.js";
 
 /** Selects the gateways that serve a cluster. */
 export const servedBy = (name) => (gateway) => servedCluster(gateway) === name;
@@ -20,7 +20,7 @@ export function noGateway(isShown, namespace, name, obstacle) {
   const create = () => propose({
     title: `Create a gateway for ${name}`, action: "Create",
     facts: () => ["One instance starts at a free port, with the TLS and the users of the cluster.", "The client Secrets and lodestone endpoints then name the gateway. Clients that know the members keep using them."],
-    text: () => `lodestone expose ${name}${scopeOf(namespace)}`, steps: () => [{ method: "POST", path: recordPath("etcdgateways", namespace), body }],
+    text: () => shell`lodestone expose ${name}${scopeOf(namespace)}`, steps: () => [{ method: "POST", path: recordPath("etcdgateways", namespace), body }],
   });
   return isShown && [h("h2", "This cluster has no gateway"), h("p", "A gateway is one address in front of the members. It shows which clients read and write which keys, and it can limit them."),
     h("div.acts", act("Create a gateway…", obstacle, create))];
@@ -64,7 +64,7 @@ export function policyList(gateways, all, obstacle, text, done) {
       title: `${next} ${metadata.name}`, action: next, done, steps: () => [setSpec("etcdtrafficpolicies", policy, { mode: next })],
       facts: () => (isEnforced ? ["All requests pass. The policy only counts what it would limit."]
         : ["The gateway delays and rejects requests beyond the limits.", `So far it would have delayed ${count(sum("wouldDelay"), "request")} and rejected ${num(sum("wouldReject"))}.`]),
-      text: () => `lodestone edit etp ${metadata.name}${scopeOf(metadata.namespace)}`,
+      text: () => shell`lodestone edit etp ${metadata.name}${scopeOf(metadata.namespace)}`,
     });
     return [h("h2", `Policy ${metadata.name}`), h("div.acts", h("p", isEnforced ? "Enforce: the gateway delays and rejects requests. " : "Observe: all requests pass. ", ready.status !== "True" && h("span.attention", ready.message ?? "The policy is not applied yet.")), act(`${next}…`, obstacle, change)),
       rows.length > 0 && table(`Rules of ${metadata.name}`, [["Rule"], ["Requests"], ["Limits"], ["Matched", "n"], [isEnforced ? "Delayed" : "Would delay", "n"], [isEnforced ? "Rejected" : "Would reject", "n"], ["Last limited"]], rows)];

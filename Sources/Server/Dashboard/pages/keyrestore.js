@@ -1,12 +1,13 @@
 // Restores some keys into the running cluster: the plan, the question, the result, and the way back.
 import { h, fill } from "./h.js";
 import { ask, problemOf, recordPath } from "./api.js";
-import { command, count, num, quoted, words } from "./parts.js";
-import { decodeBytes, encodeKey, keyBytes, keyName, keyText } from "./keytext.js";
+import { command, count, num, words } from "./parts.js";
+import { decodeBytes, encodeKey, keyArgument, keyBytes, keyName, keyText } from "./keytext.js";
 import { pointOption, pointText } from "./past.js";
 import { scopeOf } from "./places.js";
 import { act, choice, entry, propose } from "./propose.js";
 import { loadRights, missingRight } from "./rights.js";
+import { shell } from "./rules.js";
 import { yaml } from "./yaml.js";
 
 /** Each list of a plan shows so many keys at a time. */
@@ -69,7 +70,7 @@ function report(namespace, name, { entries = [], failure, undo, notes: all }, do
   box.showModal();
 }
 
-const undoText = (namespace, name, undo) => `lodestone restore keys ${name} --undo ${quoted(undo)}${scopeOf(namespace)}`;
+const undoText = (namespace, name, undo) => shell`lodestone restore keys ${name} --undo ${undo}${scopeOf(namespace)}`;
 
 function undoRestore(namespace, name, undo, done) {
   propose({
@@ -85,9 +86,9 @@ const listOf = (text) => text.split(/[\s,]+/).filter(Boolean);
 
 /** The keys that the fields select, as a request has them and as a command does. */
 export function selectionOf({ by, text, kinds, names }, keys) {
-  const encoded = (all) => all.map((one) => encodeKey(keyBytes(one))), options = (flag, all) => all.map((one) => `${flag} ${quoted(one)}`);
-  if (keys || by === "key") return [{ keys: encoded(keys ?? [text]) }, options("--key", keys ?? [text])];
-  if (by === "prefix") return [{ prefixes: encoded([text]) }, [quoted(text)]];
+  const encoded = (all) => all.map((one) => encodeKey(keyBytes(one))), options = (flag, all) => all.flatMap((one) => [flag, one]);
+  if (keys || by === "key") return [{ keys: encoded(keys ?? [text]) }, options("--key", (keys ?? [text]).map(keyArgument))];
+  if (by === "prefix") return [{ prefixes: encoded([text]) }, [keyArgument(text)]];
   const kubernetes = { namespaces: listOf(text), kinds: listOf(kinds), names: listOf(names) };
   return [{ kubernetes }, [...options("--kubernetes-namespace", kubernetes.namespaces), ...options("--kind", kubernetes.kinds), ...options("--name", kubernetes.names)]];
 }
@@ -127,8 +128,8 @@ export function restoreKeys({ namespace, name, point, keys, preset, done }) {
       ...(!encrypted && !hasOldEncryption && { encrypted: "" }) }),
     obstacle: ({ by, text, kinds, names }) => (keys || (by === "kubernetes" ? listOf(`${text} ${kinds} ${names}`).length : text) ? "" : `Enter a ${by === "kubernetes" ? "namespace, a kind or a name" : by}.`),
     facts: () => [`${keys ? `The ${count(keys.length, "chosen key")} ${keys.length === 1 ? "gets its value" : "get their values"}` : "The keys get their values"} ${pointText(point).replace(/^(at|in)/, "from")}. Clients of ${name} see new writes.`, "No key is deleted, and you can undo the restore."],
-    text: (values) => [`lodestone restore keys ${name}`, ...selectionOf(values, keys)[1], pointOption(point), values.existing === "overwrite" && "--overwrite", values.leases !== "skip" && `--leases ${values.leases}`,
-      values.encrypted && "--allow-old-encryption"].filter(Boolean).join(" ") + scopeOf(namespace),
+    text: (values) => shell`lodestone restore keys ${name} ${selectionOf(values, keys)[1]} ${pointOption(point)} ${[values.existing === "overwrite" && "--overwrite",
+      values.leases !== "skip" && ["--leases", values.leases], values.encrypted && "--allow-old-encryption"].filter(Boolean).flat()}${scopeOf(namespace)}`,
     ...steps,
     async tryOut(values) {
       const answer = await steps.tryOut(values), save = () => saveManifests(namespace, name, selected(values), saved);

@@ -1,5 +1,6 @@
 import { h, fill } from "./h.js";
 import { ask, askKeys, problemOf, recordPath, records } from "./api.js";
+import { shell } from "./rules.js";
 import { age, now } from "./time.js";
 import { num } from "./parts.js";
 import { restoreButton } from "./keyrestore.js";
@@ -70,7 +71,7 @@ export function keysPage(query, namespace, name) {
     if (focused) buttons().find((one) => one.textContent === focused)?.focus();
   }
 
-  const inspect = (check) => `lodestone inspect ${name} ${check}${scopeOf(namespace)}`;
+  const inspect = (check) => shell`lodestone inspect ${name} ${check}${scopeOf(namespace)}`;
 
   /** Loads what the last checkups found out about the data. */
   async function loadReport() {

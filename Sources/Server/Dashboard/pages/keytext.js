@@ -12,6 +12,9 @@ export function keyText(bytes) {
   return [...bytes].map((byte) => (byte >= 0x20 && byte < 0x7f && byte !== 0x5c ? String.fromCharCode(byte) : `\\x${byte.toString(16).padStart(2, "0")}`)).join("");
 }
 
+/** The text of a key in a command, where a comma separates keys and a hyphen begins an option. */
+export const keyArgument = (text) => text.replaceAll(",", "\\x2c").replace(/^-/, "\\x2d");
+
 /** The whole name of a key, which continues on the next line after a slash if it must. */
 export const keyName = (text) => h("span.name", text.split(/(?<=\/)/).map((part, i) => [i > 0 && h("wbr"), part]));
 

@@ -3,6 +3,7 @@ import { lines, problemOf, recordPath, send } from "./api.js";
 import { feed } from "./feed.js";
 import { command, count, num } from "./parts.js";
 import { addressOf, heading, pageLinks, scopeOf } from "./places.js";
+import { shell } from "./rules.js";
 import { stamp } from "./time.js";
 
 /** The page keeps so many lines, and so many characters of each. */
@@ -99,7 +100,7 @@ export function logsPage(query, namespace, name) {
       fill(body, h("div.empty", h("p", "Lodestone does not run the members of an Imported cluster, so it does not have their logs. To find slow requests in them, run on a member's machine:"),
         command("journalctl -u etcd | lodestone logs analyze -")));
     } else if (!names) {
-      fill(analysis, command(`lodestone logs analyze ${name}${scopeOf(namespace)}`));
+      fill(analysis, command(shell`lodestone logs analyze ${name}${scopeOf(namespace)}`));
       isStarted = true;
       restart();
     }

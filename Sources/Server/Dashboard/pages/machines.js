@@ -1,6 +1,7 @@
 import { h, part } from "./h.js";
 import { ask, recordPath } from "./api.js";
 import { feed } from "./feed.js";
+import { shell } from "./rules.js";
 import { age, duration } from "./time.js";
 import { act, propose } from "./propose.js";
 import { loadRights, missingRight } from "./rights.js";
@@ -60,7 +61,7 @@ export function machines() {
 
   function buttons(host, obstacle) {
     const { metadata: { name }, spec = {}, status = {} } = host;
-    const open = (action, fields, facts, more = {}) => act(`${action}…`, obstacle, () => propose({ title: `${action} ${name}`, action, facts: () => facts, text: () => `lodestone host ${action.toLowerCase()} ${name}`, steps: () => [setSpec("etcdhosts", host, fields)], done: reload, ...more }));
+    const open = (action, fields, facts, more = {}) => act(`${action}…`, obstacle, () => propose({ title: `${action} ${name}`, action, facts: () => facts, text: () => shell`lodestone host ${action.toLowerCase()} ${name}`, steps: () => [setSpec("etcdhosts", host, fields)], done: reload, ...more }));
     if (spec.drained || spec.unschedulable) {
       return [open("Uncordon", { unschedulable: false, drained: false }, [`${name} gets members again.`, "Clusters whose members share a machine move one to it."]),
         !spec.drained && drain(open, name, status)];

@@ -1,12 +1,13 @@
 import { h, s, fill, part } from "./h.js";
 import { ask, records } from "./api.js";
 import { feed } from "./feed.js";
+import { scopeOf } from "./places.js";
 import { age, clock, now, stamp } from "./time.js";
 import { setSpec } from "./actions.js";
 import { act, propose } from "./propose.js";
 import { loadRights, missingRight } from "./rights.js";
 import { badge, command, count, drawing, mark, meaning, num, oldRecords, prose, words } from "./parts.js";
-import { acceptsLostWrites, hasWayBack, isMigrationOver, isRollbackRefused, openRisks } from "./rules.js";
+import { acceptsLostWrites, hasWayBack, isMigrationOver, isRollbackRefused, openRisks, shell } from "./rules.js";
 
 /** The migrations that are in progress or need attention. */
 export function migrationList() {
@@ -61,7 +62,7 @@ export function migrationPage(namespace, name) {
       isOpen && h("p", "To remove it: ", prose(risk.remedy)),
     ];
   })]);
-  const scope = namespace === "default" ? "" : ` -n ${namespace}`;
+  const scope = scopeOf(namespace);
   const next = part("section.next.acts", ([first, ...others], obstacle) => {
     const step = ([verb, text, action]) => [h("p", text), action && h("div", act(`${action}…`, obstacle, () => open(verb, action)))];
     return first && [h("h2", "Next step"), step(first), others.length > 0 && [h("h2", "Other steps"), others.map(step)]];
@@ -77,7 +78,7 @@ export function migrationPage(namespace, name) {
       approve: { fields: { cutover: { ...spec.cutover, approved: true } }, typed: source, facts: [`${source} takes no writes while the last changes are copied and both clusters are compared. It takes them again if a step fails.`, `${destination} then serves clients. Gateways switch to it; connect other clients yourself.`, status.lagRevisions != null && `${destination} is ${num(status.lagRevisions)} revisions behind.`,
         waiting.length > 0 && `The cut-over waits until ${count(waiting.length, "risk")} ${waiting.length === 1 ? "is" : "are"} gone or accepted.`] },
       accept: {
-        fields: accepting(waiting.map((risk) => risk.type)), typed: source, line: `edit em ${name}`,
+        fields: accepting(waiting.map((risk) => risk.type)), typed: source, line: ["edit", "em", name],
         facts: [...waiting.map((risk) => `${words(risk.type)}: ${risk.message}`), "An approved cut-over then starts."],
       },
       cancel: { fields: { goal: "Cancelled" }, facts: [`${source} takes writes as before.`, `The members of ${destination} stop, if the migration created them. Their data is kept until the record of ${destination} is deleted.`] },
@@ -87,13 +88,13 @@ export function migrationPage(namespace, name) {
           `${destination} is then retired, unless it can hold other data.`],
       },
       lose: {
-        fields: accepting(["LostWrites"]), typed: source, line: `migrate rollback ${name} --lose-writes`,
+        fields: accepting(["LostWrites"]), typed: source, line: ["migrate", "rollback", name, "--lose-writes"],
         facts: [`${source} serves again without ${lossOf(record)}.`,
           `${destination} keeps these writes until it is deleted.`],
       },
       failover: { fields: { goal: "FailedOver" }, typed: destination, facts: [`Use this only if ${source} is lost. ${destination} serves clients without the missing changes.`, spec.method === "Exact" && spec.failoverRevisionBump !== 0 && "Its revision is raised, so that clients read everything again.", `${destination} will have revision ${num(kept)}. ${source} was last seen at revision ${num(seen)}${status.sourceTime ? ` at ${status.sourceTime}` : ""}. ${seen > kept ? `At least ${num(seen - kept)} revisions are` : "An unknown number of later writes is"} lost.`, status.recordedElsewhere != null && `A former leader has the changes up to revision ${num(status.recordedElsewhere)}. They are kept only if it answers.`] },
     }[verb];
-    propose({ title: `${action}: ${source} → ${destination}`, action, name: typed, facts: () => facts, steps: () => [setSpec("etcdmigrations", record, fields)], text: () => `lodestone ${line ?? `migrate ${verb} ${name}${["rollback", "failover"].includes(verb) ? " --yes" : ""}`}${scope}`, done: load });
+    propose({ title: `${action}: ${source} → ${destination}`, action, name: typed, facts: () => facts, steps: () => [setSpec("etcdmigrations", record, fields)], text: () => shell`lodestone ${line ?? ["migrate", verb, name, ...(["rollback", "failover"].includes(verb) ? ["--yes"] : [])]}${scope}`, done: load });
   }
   const old = oldRecords(), events = part("section", (all) => all.length > 0 && [h("h2", "Events"), h("ol.events", all.map((event) => h("li", age(event.lastTimestamp), h("b", words(event.reason)), h("span.text", prose(event.message)))))]);
   const body = h("div.split", h("div.column", old, message, risks, lag, proof), h("aside.rail", { "aria-label": "Next step and events" }, next, events));

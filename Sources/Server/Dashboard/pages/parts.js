@@ -25,9 +25,6 @@ export const words = (name) => (name ?? "Unknown").replace(/([a-z])([A-Z])/g, (_
 /** "1 cluster", "2 clusters" */
 export const count = (number, noun) => `${num(number)} ${noun}${number === 1 ? "" : "s"}`;
 
-/** A text as one argument for a shell. */
-export const quoted = (text) => (/^[\w./:,=@%+-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`);
-
 /** The states, worst first. */
 export const states = ["Critical", "Unknown", "Attention", "OK", "Hibernated", "Retired"];
 

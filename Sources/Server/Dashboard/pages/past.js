@@ -1,6 +1,6 @@
 // Points in the past, as addresses, requests, commands and sentences name them: {atTime}, {atRevision} or {backup}.
 import { h } from "./h.js";
-import { num, quoted } from "./parts.js";
+import { num } from "./parts.js";
 import { now, readTime, stamp } from "./time.js";
 
 /** The point of an address; null for the present. */
@@ -19,7 +19,7 @@ export const written = (time) => (Number.isNaN(new Date(time).getTime()) ? time 
 export const pointText = ({ atTime, atRevision, backup }) => (atTime ? `at ${written(atTime)} UTC` : atRevision ? `at revision ${num(atRevision)}` : `in the backup ${backup}`);
 
 /** The option of a command that names a point. */
-export const pointOption = ({ atTime, atRevision, backup }) => `${atTime ? "--at-time" : atRevision ? "--at-revision" : "--from-backup"} ${quoted(String(atTime ?? atRevision ?? backup))}`;
+export const pointOption = ({ atTime, atRevision, backup }) => [atTime ? "--at-time" : atRevision ? "--at-revision" : "--from-backup", atTime ?? atRevision ?? backup];
 
 /** The parameters that name the state of an answer again, whatever is stored meanwhile. */
 export const pinned = ({ revision, backup, incarnation }) => Object.fromEntries(Object.entries({ atRevision: revision, backup, incarnation }).filter(([, value]) => value));

@@ -1,13 +1,14 @@
 import { h, fill } from "./h.js";
 import { askKeys, problemOf, recordPath } from "./api.js";
 import { feed } from "./feed.js";
-import { command, count, num, quoted } from "./parts.js";
+import { command, count, num } from "./parts.js";
 import { diffLines } from "./changes.js";
 import { restoreButton } from "./keyrestore.js";
-import { decodeBytes, encodeKey, keyBytes, keyName, keyText } from "./keytext.js";
+import { decodeBytes, encodeKey, keyArgument, keyBytes, keyName, keyText } from "./keytext.js";
 import { masked } from "./keyvalue.js";
 import { instant, timeField, written } from "./past.js";
 import { addressOf, heading, pageLinks, scopeOf } from "./places.js";
+import { shell } from "./rules.js";
 import { now } from "./time.js";
 
 const pageSize = 200;
@@ -111,8 +112,8 @@ export function periodPage(query, namespace, name) {
     fill(tools, timeField("Since (UTC)", view.since, "an hour ago", (since) => go({ since })), timeField("Until", view.until, "the end of the log", (until) => go({ until })),
       [["prefix", "Prefix"], ["kubernetesNamespace", "Kubernetes namespace"]].map(([key, title]) => h("label", h("span.aside", title),
         h("input", { value: view[key], size: 12, placeholder: "all", spellcheck: "false", onchange: ({ currentTarget }) => go({ [key]: currentTarget.value }) }))));
-    const options = [["--since ", view.since], ["--until ", view.until], ["--kubernetes-namespace ", view.kubernetesNamespace], ["", view.prefix]].filter(([, text]) => text);
-    fill(same, command(`lodestone changes ${name} ${options.map(([flag, text]) => flag + quoted(text)).join(" ")}${scopeOf(namespace)}`));
+    const options = [["--since", view.since], ["--until", view.until], ["--kubernetes-namespace", view.kubernetesNamespace], [keyArgument(view.prefix ?? "")]].filter((words) => words.at(-1));
+    fill(same, command(shell`lodestone changes ${name} ${options.flat()}${scopeOf(namespace)}`));
     load();
   }
   return { title: `Changes of ${name}`, node, update, follows: { namespace, cluster: name } };

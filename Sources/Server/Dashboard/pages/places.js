@@ -9,8 +9,8 @@ export function addressOf(namespace, name, page = "", parameters = {}) {
   return `#/clusters/${encodeURIComponent(namespace)}/${encodeURIComponent(name)}${page && `/${page}`}${query.size ? `?${query}` : ""}`;
 }
 
-/** The option that selects a namespace in a command. */
-export const scopeOf = (namespace) => (namespace === "default" ? "" : ` -n ${namespace}`);
+/** The arguments that select a namespace in a command. */
+export const scopeOf = (namespace) => (namespace === "default" ? [] : ["-n", namespace]);
 
 /** The name of a cluster as the heading of a page. */
 export const heading = (namespace, name) => h("h1", h("a.ns", { href: "#/" }, `${namespace}/`), name);

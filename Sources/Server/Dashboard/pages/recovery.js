@@ -8,7 +8,7 @@ import { addressOf, scopeOf } from "./places.js";
 import { act } from "./propose.js";
 import { missingRight } from "./rights.js";
 import { command, count, isAtRest, mark, num } from "./parts.js";
-import { backupPolicy } from "./rules.js";
+import { backupPolicy, shell } from "./rules.js";
 import { stateAt, storagesOf } from "./storages.js";
 import { timeline } from "./timeline.js";
 
@@ -119,7 +119,7 @@ export function recovery() {
     some.show(state && pointIn(state), missingRight(namespace, "get", "etcdclusters/keys", name),
       restoreObstacle(namespace, name));
     const source = state && sourceOf(storage, time, state);
-    how.show(source && `lodestone restore ${name}-restored${scope(cluster)} ${restoreSource(name, source)}`,
+    how.show(source && shell`lodestone restore ${name}-restored${scope(cluster)} ${restoreSource(name, source)}`,
       Boolean(record), obstacle);
     how.open = () => restore({ report: cluster, record, scope: scope(cluster), namespace, ...source });
   }
@@ -146,7 +146,7 @@ export function recovery() {
     for (const node of [picture, choice]) node.hidden = last < 0;
     if (last > 0) return explain();
     some.show(null);
-    how.show(!cluster.backup?.recoverableTo && `lodestone backup ${cluster.name}${scope(cluster)}`, false);
+    how.show(!cluster.backup?.recoverableTo && shell`lodestone backup ${cluster.name}${scope(cluster)}`, false);
   };
   return box;
 }

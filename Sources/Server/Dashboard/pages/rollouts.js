@@ -9,7 +9,7 @@ import { loadRights, missingRight } from "./rights.js";
 import { badge, command, count, mark, num, oldRecords, table, words } from "./parts.js";
 import { link } from "./list.js";
 import { scopeOf } from "./places.js";
-import { isRolloutOver } from "./rules.js";
+import { isRolloutOver, shell } from "./rules.js";
 import { yaml } from "./yaml.js";
 
 /** The states of clusters in a rollout, those first that need a look. */
@@ -118,7 +118,7 @@ export function rolloutPage(namespace, name) {
     const present = record, action = rolloutActions(present).find((one) => one.label === label);
     if (!action) return;
     propose({ title: `${label} ${name}`, action: label, name: action.typed ? name : "", facts: () => action.facts, steps: () => [setSpec("etcdrollouts", present, action.fields)],
-      text: () => `lodestone rollout ${action.verb} ${name}${action.verb === "approve" ? ` ${present.status.wave}` : ""}${scopeOf(namespace)}`, done: () => { due = 0; load(); } });
+      text: () => shell`lodestone rollout ${action.verb} ${name}${action.verb === "approve" ? [present.status.wave] : []}${scopeOf(namespace)}`, done: () => { due = 0; load(); } });
   }
 
   function load() {
@@ -192,5 +192,5 @@ function authorOf(metadata) {
 function factList(metadata, { change, selector, namespaces = [metadata.namespace], stopWhen = {} }) {
   const rows = [["Version", change.version], ["Patch", change.patch && h("pre", yaml(change.patch))], ["Clusters", pairs(selector) || "all"], ["Namespaces", namespaces.includes("*") ? "all" : namespaces.join(", ")], ["Author", authorOf(metadata)],
     ["Stops after", stopWhen.lasting && `${span(duration(stopWhen.lasting))} with new findings, or with reads that are ${stopWhen.slowerPercent} % and ${stopWhen.slowerBy} slower`], ["Ignores", stopWhen.ignoredFindings?.join(", ")]];
-  return [h("h2", "Facts"), h("dl", rows.filter(([, value]) => value).flatMap(([title, value]) => [h("dt", title), h("dd", value)])), command(`lodestone rollout status ${metadata.name}${scopeOf(metadata.namespace)}`)];
+  return [h("h2", "Facts"), h("dl", rows.filter(([, value]) => value).flatMap(([title, value]) => [h("dt", title), h("dd", value)])), command(shell`lodestone rollout status ${metadata.name}${scopeOf(metadata.namespace)}`)];
 }

@@ -53,3 +53,20 @@ export function backupPolicy(spec) {
   const policy = unlessDeclined(spec?.backup);
   return policy && { ...policy, encryption: unlessDeclined(policy.encryption), log: unlessDeclined(policy.log) };
 }
+
+/** A text as one argument for a shell (`ShellCommand`). */
+function quoted(text) {
+  if (/^[\w./:,=@%+-]+$/.test(text)) return text;
+  if (!/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}`']/u.test(text)) return `'${text}'`;
+  const escaped = (character) =>
+    [...new TextEncoder().encode(character)].map((byte) => `\\x${byte.toString(16).padStart(2, "0")}`).join("");
+  return `$'${text.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}`'\\]/gu, escaped)}'`;
+}
+
+/** The tag of a command: a value is one argument or a part of one, and a list adds an argument for each element. */
+export function shell([start, ...texts], ...values) {
+  const add = (line, value) => (Array.isArray(value)
+    ? [line.trimEnd(), ...value.map((one) => quoted(String(one)))].join(" ")
+    : line + quoted(String(value)));
+  return values.reduce((line, value, place) => add(line, value) + texts[place], start);
+}

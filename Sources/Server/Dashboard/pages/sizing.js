@@ -5,7 +5,7 @@ import { age } from "./time.js";
 import { bytes, command, count, mark, size, table } from "./parts.js";
 import { act, propose } from "./propose.js";
 import { scopeOf } from "./places.js";
-import { appliedResources } from "./rules.js";
+import { appliedResources, shell } from "./rules.js";
 import { yaml } from "./yaml.js";
 
 /** "500m" or "2" in processors; null if there is none. */
@@ -55,4 +55,4 @@ export const adviceList = (namespace, name, open) => (mode, { advice = [], decis
     h("div.acts", one.patch && act("Apply…", missing, () => open(one)))))) : !message && h("p.aside", "There is no advice now."),
   decisions.length > 0 && h("div.decisions", table("Decisions of the autopilot", [["Decided"], ["Change"], ["Reason", "long"]],
     decisions.slice(0, 5).map((one) => [age(one.time, { suffix: " ago" }), `${one.subject} ${one.from ?? "none"} → ${one.to}`, one.message]))),
-  command(`lodestone advise ${name}${scopeOf(namespace)}`)];
+  command(shell`lodestone advise ${name}${scopeOf(namespace)}`)];

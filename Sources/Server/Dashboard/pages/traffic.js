@@ -2,6 +2,7 @@
 import { h, part } from "./h.js";
 import { ask, askAll, problemOf, recordPath, records } from "./api.js";
 import { feed } from "./feed.js";
+import { shell } from "./rules.js";
 import { age, clock, duration, stamp } from "./time.js";
 import { bytes, command, count, mark, num, remedyList, table, words } from "./parts.js";
 import { keyName } from "./keytext.js";
@@ -50,7 +51,7 @@ export function trafficPage(namespace, name) {
     trouble.show(problem, answer?.traffic?.time);
     findings.show(feed.clusters.get(`${namespace}/${name}`)?.findings?.filter(({ code }) => answer?.findings?.some((one) => one.code === code)));
     none.show(answer && !hasGateway, namespace, name, missingRight(namespace, "create", "etcdgateways"));
-    totals.show(hasGateway && answer, isPaused, `lodestone top ${name}${scope}`);
+    totals.show(hasGateway && answer, isPaused, shell`lodestone top ${name}${scope}`);
     for (const one of tables) {
       // A new table stays where the user has scrolled the old one.
       const old = one.node.querySelector(".scroll"), [left, hasFocus] = [old?.scrollLeft ?? 0, old === document.activeElement];
@@ -60,7 +61,7 @@ export function trafficPage(namespace, name) {
     }
     const own = found.gateways.filter(servedBy(name)), names = own.map((one) => one.metadata.name);
     gateways.show(own, feed.isSilent);
-    policies.show(names, found.policies.filter((one) => names.includes(one.spec.gatewayRef?.name)), missingRight(namespace, "patch", "etcdtrafficpolicies"), `lodestone top ${name}${scope} --policy-for CLIENT`);
+    policies.show(names, found.policies.filter((one) => names.includes(one.spec.gatewayRef?.name)), missingRight(namespace, "patch", "etcdtrafficpolicies"), shell`lodestone top ${name}${scope} --policy-for CLIENT`);
   }
 
   function load() {

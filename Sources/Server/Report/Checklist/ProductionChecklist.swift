@@ -225,7 +225,8 @@ package struct ProductionChecklist: Sendable {
                 "Alerts", .manual, "no notifier sends all findings; add one, or the rules for Prometheus")
         }
         return ChecklistItem(
-            "Alerts", .open, "the notifier \(name) is not known to work", "Run `lodestone notifier test \(name)`.")
+            "Alerts", .open, "the notifier \(name) is not known to work",
+            "Run `lodestone notifier test \(shell: name)`.")
     }
 
     // MARK: The cluster

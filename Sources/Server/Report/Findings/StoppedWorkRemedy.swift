@@ -158,7 +158,7 @@ struct StoppedWorkRemedy {
                 && words.first?.first != "-"
         }
         if let host = closed?.first, cluster.spec.pool.isEmpty {
-            remedy += "To use machine \(host) again, run `lodestone host uncordon \(host)`. "
+            remedy += "To use machine \(host) again, run `lodestone host uncordon \(shell: host)`. "
         }
         if FixedPhrase.lacksLabel.occurs(in: message), cluster.spec.placement?.hostSelector.isEmpty == false {
             remedy += "To allow machines without the labels, run \(patch(["placement": ["hostSelector": .null]])). "
@@ -168,7 +168,7 @@ struct StoppedWorkRemedy {
         }
         guard cluster.spec.pool.isEmpty else {
             return
-                "\(remedy)Give Kubernetes what the Pod waits for; `lodestone describe ehp \(cluster.spec.pool)` names it."
+                "\(remedy)Give Kubernetes what the Pod waits for; `lodestone describe ehp \(shell: cluster.spec.pool)` names it."
         }
         return "\(remedy)The work continues when a machine has what the message names, or when such a machine joins."
     }
@@ -217,7 +217,7 @@ struct StoppedWorkRemedy {
         let used: Set<String> = Set((cluster.status.members + cluster.status.learners).map(\.host))
         let hosts: [String] = used.filter { FixedPhrase.awaitedHost($0).occurs(in: message) }.sorted()
         guard !hosts.isEmpty else { return nil }
-        let removals: Remedy = Remedy(inOrder: hosts.map { "lodestone host remove \($0) --force" })
+        let removals: Remedy = Remedy(inOrder: hosts.map { "lodestone host remove \(shell: $0) --force" })
         return
             "Start the agent on \(hosts.joined(separator: ", ")). Only for a machine that never returns, run \(removals)."
     }

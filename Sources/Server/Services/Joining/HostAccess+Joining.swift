@@ -33,7 +33,7 @@ extension HostAccess {
         guard host != LocalHost.localName, try await store.find(EtcdHost.self, named: host) == nil else {
             throw HostAccessProblem(
                 description: "the machine \"\(host)\" exists already; choose another name, or remove it first with "
-                    + "`lodestone host remove \(host)`")
+                    + "`lodestone host remove \(shell: host)`")
         }
         var record = EtcdHost()
         record.metadata = ObjectMeta(name: host, namespace: "")

@@ -34,7 +34,7 @@ public struct RecordKeyFile: Sendable {
         guard status.st_mode & S_IFMT == S_IFREG else { throw bad("it is not a regular file") }
         guard status.st_mode & 0o077 == 0 else {
             throw bad(
-                "other users can access it, so they may know its keys; run \"chmod 600 \(path)\", "
+                "other users can access it, so they may know its keys; run \"chmod 600 \(shell: path)\", "
                     + "then replace the keys with \"lodestone secrets-key rotate\"")
         }
         guard status.st_size <= Self.limit else { throw bad("it is larger than 1 MiB") }

@@ -1,3 +1,4 @@
+import Model
 import Synchronization
 import System
 
@@ -55,6 +56,6 @@ final class RcloneCall: Sendable {
         return reason.contains("no space left")
             ? ArchiveError(.storageFull, subject, detail)
             : ArchiveError(
-                .storageUnavailable, subject, detail, remedy: "check the remote with `rclone lsd \(remote):`")
+                .storageUnavailable, subject, detail, remedy: "check the remote with `rclone lsd \(shell: remote):`")
     }
 }

@@ -160,7 +160,7 @@ final class S3Versions: Sendable {
             }
             guard let last = newest else { return nil }
             return "the bucket keeps \(count.counted("deleted object")) as versions; to read them without a lock, add "
-                + "--s3-version-at \(last.text(fractionDigits: 3)), the time of the last write, or another time before the deletion"
+                + "--s3-version-at \(shell: last.text(fractionDigits: 3)), the time of the last write, or another time before the deletion"
         } catch let failure as S3Failure where failure.isDenied {
             return "check the location; to find deleted backups in a bucket with versions, \(Self.permissions)"
         } catch {
