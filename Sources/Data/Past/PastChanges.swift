@@ -4,73 +4,80 @@ import Model
 
 /// Reads which keys changed between two states; only their former values need a backup.
 struct PastChanges {
-    struct Item: Sendable {
-        /// Whether the key existed before its first change.
-        let existed: Bool
-        var exists: Bool = false
-        var wasDeleted: Bool = false
-        var writes: Int = 0
-        var revision: Int64 = 0
-        var time: Timestamp?
+    /// The two states, and the segments between them in their order.
+    struct Span {
+        let since: PastState
+        let until: Int64
+        let segments: [LogSegmentName]
 
-        var change: ChangedKey.Change {
-            switch (existed, exists) {
-            case (false, true): .created
-            case (false, false): .transient
-            case (true, false): .deleted
-            case (true, true): wasDeleted ? .recreated : .changed
+        /// The position of the first segment that has a revision of the span.
+        func holder(of revision: Int64) -> Int {
+            var (low, high): (Int, Int) = (0, segments.count - 1)
+            while low < high {
+                let middle: Int = (low + high) / 2
+                if segments[middle].through < revision { low = middle + 1 } else { high = middle }
             }
+            return low
         }
     }
 
+    /// The changed keys of a request, from which its further pages are served.
+    struct Index: Sendable {
+        /// What the pass selected; an index serves only equal requests.
+        let subject: [String]
+        let table: KeyTable
+        var values: ChangedValues?
+    }
+
     let session: PastSession
-    /// The memory of an index, and of the values on each side of a page, in bytes.
-    let budget: Int
 
     func page(_ query: ChangeQuery, where isWanted: (([UInt8]) -> Bool)?) async throws -> StoredChanges {
         let finder = StateFinder(session: session, opensBackup: false)
         let since = try await finder.state(at: query.since)
         let until = try await finder.state(at: query.until)
         if until.revision > max(since.revision, session.settledEnd) { try await session.catchUp() }
-        let segments = try chain(from: since, to: until)
-        let (prefix, keys) = (query.keys.prefix, query.keys)
+        let span: Span = Span(since: since, until: until.revision, segments: try chain(from: since, to: until))
+        let prefix: [UInt8] = query.keys.prefix
         let subject =
             since.subject + until.subject
             + [EtcdKey(prefix).text, "\(query.isSingleKey)", query.kubernetesNamespace ?? "", query.kind ?? ""]
-        var index = session.memory.changes.take()
-        defer { session.memory.changes = index }
-        let found = try await KeyIndex.page(from: keys.firstKey ?? [], limit: keys.limit, of: subject, in: &index) {
-            var window = KeyWindow<Item>(from: $0, budget: budget)
-            try await session.replay(
-                segments, .keys(with: prefix, from: window.start), of: since, after: since.revision,
-                through: until.revision
-            ) { event in
-                guard query.isSingleKey ? event.isOf(prefix) : event.key.begins(with: prefix),
-                    isWanted?(Array(event.key)) ?? true
-                else { return }
-                window.update(event.key) { $0 = Self.item($0, with: event) }
-            }
-            return KeyIndex(window, of: subject) { $0 }
+        let table: KeyTable = try await table(of: subject, in: span, below: prefix) { event in
+            (!query.isSingleKey || event.isOf(prefix)) && isWanted?(Array(event.key)) ?? true
         }
         var answer = StoredChanges()
-        (answer.page.since, answer.page.until, answer.page.hasMore) = (
-            session.source(of: since), until.source, found.hasMore
-        )
-        answer.page.changes = found.items.map { key, item in
-            var change = ChangedKey()
-            (change.key, change.change, change.writes) = (EtcdKey(key), item.change, item.writes)
-            (change.revision, change.time) = (item.revision, item.time)
-            return change
+        var cursor: KeyTable.Cursor = try KeyTable.Cursor(table, from: query.keys.firstKey ?? [])
+        var size: Int = 0
+        while answer.page.changes.count < query.keys.limit, size < KeyQuery.pageBytes,
+            let change = cursor.withRow(ChangedKey.init(_:))
+        {
+            answer.page.changes.append(change)
+            size += change.key.bytes.count
+            try cursor.advance()
         }
-        if query.readsValues { try await addValues(to: &answer, since: since, segments) }
+        (answer.page.since, answer.page.until) = (session.source(of: since), until.source)
+        answer.page.hasMore = !cursor.isAtEnd
+        guard query.readsValues, let first = answer.page.changes.first?.key.bytes else { return answer }
+        if session.memory.changes?.values?.covers(first) != true {
+            let most: Int = max(query.keys.limit, session.memory.changes?.values.take()?.nextCount ?? 0)
+            let values: ChangedValues = try await ChangedValues(of: table, from: first, most: most, in: span, session)
+            session.memory.changes?.values = values
+        }
+        try session.memory.changes?.values?.add(to: &answer, budget: KeyQuery.pageBytes)
         return answer
     }
 
-    private static func item(_ known: Item?, with event: PastEvent) -> Item {
-        var item = known ?? Item(existed: event.version != 1)
-        (item.exists, item.revision, item.time) = (!event.isDeletion, event.revision, event.time)
-        if event.isDeletion { item.wasDeleted = true } else { item.writes += 1 }
-        return item
+    private func table(
+        of subject: [String], in span: Span, below prefix: [UInt8], where isWanted: (PastEvent) -> Bool
+    ) async throws -> KeyTable {
+        if let index = session.memory.changes, index.subject == subject { return index.table }
+        session.memory.changes = nil
+        var sorter: KeySorter = session.sorter(for: .changes)
+        try await session.replay(
+            span.segments, .keys(with: prefix), of: span.since, after: span.since.revision, through: span.until
+        ) { if isWanted($0) { sorter.add($0, keepsValue: false) } }
+        let table: KeyTable = try sorter.finish()
+        session.memory.changes = Index(subject: subject, table: table)
+        return table
     }
 
     private func chain(from since: PastState, to until: PastState) throws(KeyReadingError) -> [LogSegmentName] {
@@ -90,63 +97,20 @@ struct PastChanges {
         let last = min(catalog.segments.first { $0.after > end }?.after ?? .max, until.revision)
         let next = catalog.backups.map(\.content.revision).first { $0 >= last }
         let parts = [
-            end > since.revision ? "--until-revision \(end)" : nil,
-            next.flatMap { $0 < until.revision ? "--since-revision \($0)" : nil },
+            end > since.revision ? "--until-revision \(shell: end)" : nil,
+            next.flatMap { $0 < until.revision ? "--since-revision \(shell: $0)" : nil },
         ].compactMap(\.self)
         throw KeyReadingError(
             .compacted,
             "the change log has a gap: the changes of \(Revisions(after: end, through: last).text) are not stored"
                 + (parts.isEmpty ? "" : "; list the others with \(parts.joined(separator: " and with "))"))
     }
+}
 
-    /// Reads the values of a page, and ends the page early if they are too large together.
-    private func addValues(to answer: inout StoredChanges, since: PastState, _ segments: [LogSegmentName]) async throws
-    {
-        let changes = answer.page.changes
-        let former = changes.filter { ![.created, .transient].contains($0.change) }
-        let present = changes.filter { ![.deleted, .transient].contains($0.change) }
-        var (before, after) = (Values(of: former, budget: budget), Values(of: present, budget: budget))
-        if !former.isEmpty { await session.prepare(since.backup) }
-        let last = segments.filter { name in
-            present.contains { name.after < $0.revision && $0.revision <= name.through }
-        }
-        try await session.replay(
-            last, after.selection, of: since, after: since.revision, through: answer.page.until.revision
-        ) {
-            after.add($0)
-        }
-        if !former.isEmpty { try await session.replay(since, before.selection) { before.add($0) } }
-        for (key, value) in before.window.sorted { answer.before[EtcdKey(key)] = value }
-        for (key, value) in after.window.sorted { answer.after[EtcdKey(key)] = value }
-        let ends = [before.window.end, after.window.end].compactMap(\.self)
-        answer.page.changes = changes.filter { change in ends.allSatisfy(change.key.bytes.isBefore) }
-        if answer.page.changes.count < changes.count { answer.page.hasMore = true }
-        // A missing value would look like a created key.
-        if let lost = former.first(where: { ends.allSatisfy($0.key.bytes.isBefore) && answer.before[$0.key] == nil }) {
-            throw KeyReadingError(
-                .compacted,
-                "the change log does not continue the backup \(since.source.backup): it changes the key \(lost.key), "
-                    + "which does not exist at revision \(since.revision)")
-        }
-    }
-
-    /// The last values of some keys.
-    private struct Values {
-        var window: KeyWindow<[UInt8]>
-        private let isWanted: @Sendable (UnsafeRawBufferPointer) -> Bool
-
-        var selection: LogSegment.Selection { LogSegment.Selection(isWanted) }
-
-        init(of changes: [ChangedKey], budget: Int) {
-            let keys = Set(changes.map(\.key.bytes))
-            let (first, end) = (changes.first?.key.bytes ?? [], (changes.last?.key.bytes ?? []) + [0])
-            isWanted = { $0.isBefore(end) && !$0.isBefore(first) && keys.contains(Array($0)) }
-            window = KeyWindow(budget: budget) { $0.count }
-        }
-
-        mutating func add(_ event: PastEvent) {
-            guard isWanted(event.key) else { return }
-            window.update(event.key) { $0 = event.isDeletion ? nil : Array(event.value) }
-        }
+extension ChangedKey {
+    fileprivate init(_ row: KeyRow) {
+        self.init()
+        (key, change, writes) = (EtcdKey(Array(row.key)), row.trace.change, row.trace.writes)
+        (revision, time) = (row.trace.revision, row.trace.time)
     }
 }

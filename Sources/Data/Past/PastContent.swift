@@ -7,4 +7,17 @@ package struct PastContent: Sendable {
     package var source: PastSource
     /// The keys, in their order in etcd.
     package var keys: [KeyValue]
+
+    /// The bytes with which a key counts for a limit besides its name and its value.
+    private static let overhead: Int = 200
+
+    /// The bytes with which keys count for a limit; `bytes` are those of their names and values.
+    package static func size(of count: Int, bytes: Int) -> Int { count * overhead + bytes }
+
+    static func refusal(of size: Int, limit: Int) -> KeyReadingError {
+        KeyReadingError(
+            .invalid,
+            "the selected keys have \(ByteCount(Int64(size)).rounded), with \(overhead) bytes for each besides its name "
+                + "and value, but the limit is \(ByteCount(Int64(limit)).rounded); select fewer keys at a time")
+    }
 }

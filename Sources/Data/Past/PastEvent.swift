@@ -5,10 +5,10 @@ import Model
 /// A write or a deletion, from a backup or from the log; its bytes are valid only during the call that receives it.
 struct PastEvent {
     let key: UnsafeRawBufferPointer
-    let value: UnsafeRawBufferPointer
+    private(set) var value: UnsafeRawBufferPointer
     let revision: Int64
     /// The number of writes since the creation of the key; 0 for a deletion.
-    let version: Int64
+    private(set) var version: Int64
     let createRevision: Int64
     let lease: Int64
     /// When the controller received it; nil in a backup, and if it was caught up.
@@ -16,7 +16,21 @@ struct PastEvent {
 
     var isDeletion: Bool { version == 0 }
 
-    func isOf(_ wanted: [UInt8]) -> Bool { key.count == wanted.count && key.begins(with: wanted) }
+    /// A deletion of the same key at the same revision.
+    var deleting: PastEvent {
+        var event: PastEvent = self
+        event.version = 0
+        return event
+    }
+
+    /// The same write with another value.
+    func writing(_ value: UnsafeRawBufferPointer) -> PastEvent {
+        var event: PastEvent = self
+        event.value = value
+        return event
+    }
+
+    func isOf(_ wanted: [UInt8]) -> Bool { key.equals(wanted) }
 
     /// A copy of the write; nil for a deletion.
     var write: KeyValue? {
@@ -67,6 +81,8 @@ extension UnsafeRawBufferPointer {
     func begins(with prefix: [UInt8]) -> Bool {
         prefix.withUnsafeBytes { UnsafeRawBufferPointer(rebasing: self.prefix($0.count)).compare($0) == 0 }
     }
+
+    func equals(_ key: [UInt8]) -> Bool { count == key.count && begins(with: key) }
 
     /// Whether these bytes come before a key in etcd's order.
     func isBefore(_ key: [UInt8]) -> Bool { key.withUnsafeBytes { compare($0) < 0 } }

@@ -84,7 +84,7 @@ struct PastHistory {
                 return "earlier revisions were used twice, because the data was replaced; read them with --at-time"
             }
             guard !isBegun || .now < deadline else {
-                return "the search ended at its time limit; continue with --at-revision \(cursor)"
+                return "the search ended at its time limit; continue with --at-revision \(shell: cursor)"
             }
             isBegun = true
             if catalog.index.holder(of: cursor) != nil {
@@ -100,7 +100,7 @@ struct PastHistory {
             }
         }
         return versions.count > limit + 1 || versions.count > limit && cursor > 1
-            ? "only \(limit) earlier versions are listed; continue with --at-revision \(versions[limit].modRevision)"
+            ? "only \(limit) earlier versions are listed; continue with --at-revision \(shell: versions[limit].modRevision)"
             : ""
     }
 

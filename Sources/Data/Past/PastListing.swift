@@ -4,22 +4,14 @@ package import Model
 
 /// Reads many keys of a state: pages without values, or all keys of some ranges with their values.
 struct PastListing {
-    /// A key or a directory in an index.
-    enum Item: Sendable {
-        case key(version: Int64, createRevision: Int64, modRevision: Int64, lease: Int64)
-        case directory(count: Int)
-    }
-
-    /// A key or a directory during a pass.
-    private struct Collected: Sendable {
-        var key: Item?
-        /// The hashes of the keys in a directory.
-        var members: Set<Int> = []
+    /// The keys of a state below a prefix, without their values.
+    struct Index: Sendable {
+        let subject: [String]
+        let prefix: [UInt8]
+        let table: KeyTable
     }
 
     let session: PastSession
-    /// The memory of an index in bytes.
-    let budget: Int
 
     func page(_ query: KeyQuery, at point: PastPoint) async throws -> KeyPage {
         var finder = StateFinder(session: session)
@@ -29,58 +21,44 @@ struct PastListing {
         var page = KeyPage()
         (page.revision, page.source) = (state.revision, state.source)
         guard let start = query.firstKey else { return page }
-        let subject = state.subject + [EtcdKey(query.prefix).text, query.delimiter.map { "\($0)" } ?? ""]
-        var index = session.memory.keys.take()
-        defer { session.memory.keys = index }
-        let found = try await KeyIndex.page(from: start, limit: query.limit, of: subject, in: &index) { start in
-            KeyIndex(try await collect(query, of: state, from: start), of: subject) {
-                $0.key ?? .directory(count: $0.members.count)
+        var cursor: KeyTable.Cursor = try KeyTable.Cursor(
+            try await table(below: query.prefix, of: state), from: start.isBefore(query.prefix) ? query.prefix : start)
+        var (last, size): ([UInt8]?, Int) = (nil, 0)
+        while let found = cursor.withRow({ $0.stored }), found.key.starts(with: query.prefix) {
+            guard page.keys.count + page.directories.count < query.limit, size < KeyQuery.pageBytes else {
+                page.hasMore = true
+                break
             }
-        }
-        for (key, item) in found.items {
-            switch item {
-            case .key(let version, let created, let modified, let lease):
-                let write = KeyValue(
-                    key: key, value: [], createRevision: created, modRevision: modified, version: version, lease: lease)
-                page.keys.append(KeyEntry(write))
-            case .directory(let count):
+            if let prefix = query.directory(of: found.key) {
                 var directory = KeyDirectory()
-                (directory.prefix, directory.count) = (EtcdKey(key), count)
+                (directory.prefix, directory.count) = (EtcdKey(prefix), try cursor.skip { $0.begins(with: prefix) })
                 page.directories.append(directory)
+                last = prefix
+            } else {
+                page.keys.append(KeyEntry(found))
+                last = found.key
+                try cursor.advance()
             }
+            size += last?.count ?? 0
         }
         page.source = session.source(of: state)
-        page.hasMore = found.hasMore
-        if found.hasMore, query.delimiter != nil { page.next = found.items.last.map { EtcdKey($0.key) } }
+        if page.hasMore, query.delimiter != nil { page.next = last.map { EtcdKey($0) } }
         return page
     }
 
-    private func collect(_ query: KeyQuery, of state: PastState, from start: [UInt8]) async throws -> KeyWindow<
-        Collected
-    > {
-        var window = KeyWindow<Collected>(from: start, budget: budget)
-        let (prefix, delimiter) = (query.prefix, query.delimiter)
-        try await session.replay(state, .keys(with: prefix, from: start)) { event in
-            guard event.key.begins(with: prefix) else { return }
-            guard let delimiter, let last = event.key[prefix.count...].firstIndex(of: delimiter) else {
-                let key = Item.key(
-                    version: event.version, createRevision: event.createRevision, modRevision: event.revision,
-                    lease: event.lease)
-                return window.update(event.key) { $0 = event.isDeletion ? nil : Collected(key: key) }
-            }
-            window.update(UnsafeRawBufferPointer(rebasing: event.key[...last])) { item in
-                var hasher = Hasher()
-                hasher.combine(bytes: event.key)
-                var directory = item.take() ?? Collected()
-                if event.isDeletion {
-                    directory.members.remove(hasher.finalize())
-                } else {
-                    directory.members.insert(hasher.finalize())
-                }
-                item = directory.members.isEmpty ? nil : directory
-            }
+    /// A table with at least the keys below a prefix.
+    private func table(below prefix: [UInt8], of state: PastState) async throws -> KeyTable {
+        if let index = session.memory.keys, index.subject == state.subject, prefix.starts(with: index.prefix) {
+            return index.table
         }
-        return window
+        session.memory.keys = nil
+        var sorter: KeySorter = session.sorter(for: .state)
+        try await session.replay(state, .keys(with: prefix)) { event in
+            if event.key.begins(with: prefix) { sorter.add(event, keepsValue: false) }
+        }
+        let table: KeyTable = try sorter.finish()
+        session.memory.keys = Index(subject: state.subject, prefix: prefix, table: table)
+        return table
     }
 
     /// All wanted keys of some ranges, with their values.
@@ -90,19 +68,25 @@ struct PastListing {
     ) async throws -> PastContent {
         let state = try await StateFinder(session: session).state(at: point)
         let bounds = ranges.map { (start: $0.start, end: $0.upperBound) }
-        var window = KeyWindow<KeyValue>(budget: limit) { $0.value.count }
         let isInRange: @Sendable (UnsafeRawBufferPointer) -> Bool = { key in
             bounds.contains { !key.isBefore($0.start) && $0.end.map(key.isBefore) ?? true }
         }
+        var sorter: KeySorter = session.sorter(for: .state)
         try await session.replay(state, LogSegment.Selection(isInRange)) { event in
             guard isInRange(event.key), isWanted(Array(event.key)) else { return }
-            window.update(event.key) { $0 = event.write.flatMap(keeping) }
+            guard let kept = event.write.flatMap(keeping) else { return sorter.add(event.deleting, keepsValue: false) }
+            kept.value.withUnsafeBytes { sorter.add(event.writing($0), keepsValue: true) }
         }
-        guard window.end == nil else {
-            throw KeyReadingError(
-                .invalid, "the selected keys have more than \(ByteCount(Int64(limit)).rounded); select fewer keys")
+        let table: KeyTable = try sorter.finish()
+        let size: Int = PastContent.size(of: table.count, bytes: table.contentBytes)
+        guard size <= limit else { throw PastContent.refusal(of: size, limit: limit) }
+        var (cursor, keys): (KeyTable.Cursor, [KeyValue]) = (try KeyTable.Cursor(table), [])
+        keys.reserveCapacity(table.count)
+        while let found = cursor.withRow({ $0.stored }) {
+            keys.append(found)
+            try cursor.advance()
         }
-        return PastContent(source: session.source(of: state), keys: window.sorted.map(\.value))
+        return PastContent(source: session.source(of: state), keys: keys)
     }
 }
 

@@ -10,7 +10,7 @@ import Threads
 /// Two requests run at a time, and one of each namespace. Each has at most one unpacked backup, which stays for further
 /// pages until it is idle or another cluster needs its place. So there are never more than two copies on the disk.
 package final class PastReader: Sendable {
-    /// The place for unpacked backups.
+    /// The place for unpacked backups and for large tables of keys.
     package struct Scratch: Sendable {
         let directory: String
         let requireRoom: @Sendable (Int) throws -> Void
@@ -22,7 +22,7 @@ package final class PastReader: Sendable {
     }
 
     package struct Limits: Sendable {
-        /// The memory of the keys that one pass collects, in bytes.
+        /// The memory of a table of keys, in bytes; the rest of it is in a scratch file.
         package var window: Int = 8 << 20
         /// How long a history is searched.
         package var history: Duration = .seconds(5)
@@ -54,8 +54,8 @@ package final class PastReader: Sendable {
     ///
     /// - Throws: `KeyReadingError`, `ArchiveError`, `CancellationError`; so do all other functions.
     package func page(_ query: KeyQuery, at point: PastPoint, in place: PastPlace) async throws -> KeyPage {
-        try await reading(place) { [limits] in
-            try await PastListing(session: $0, budget: limits.window).page(query, at: point)
+        try await reading(place) {
+            try await PastListing(session: $0).page(query, at: point)
         }
     }
 
@@ -90,12 +90,12 @@ package final class PastReader: Sendable {
     package func changes(
         _ query: ChangeQuery, in place: PastPlace, where isWanted: (@Sendable ([UInt8]) -> Bool)? = nil
     ) async throws -> StoredChanges {
-        try await reading(place) { [limits] in
-            try await PastChanges(session: $0, budget: limits.window).page(query, where: isWanted)
+        try await reading(place) {
+            try await PastChanges(session: $0).page(query, where: isWanted)
         }
     }
 
-    /// Reads all wanted keys of some ranges at a point, unless they have more than `limit` bytes with their values.
+    /// Reads all wanted keys of some ranges at a point, unless those that exist then have more than `limit` bytes.
     ///
     /// `keeping` returns what is kept of a wanted key; only that counts for the limit.
     package func content(
@@ -103,8 +103,8 @@ package final class PastReader: Sendable {
         where isWanted: @escaping @Sendable ([UInt8]) -> Bool,
         keeping: @escaping @Sendable (KeyValue) -> KeyValue? = { $0 }
     ) async throws -> PastContent {
-        try await reading(place) { [limits] in
-            try await PastListing(session: $0, budget: limits.window).content(
+        try await reading(place) {
+            try await PastListing(session: $0).content(
                 of: ranges, at: point, limit: limit, where: isWanted, keeping: keeping)
         }
     }
@@ -121,7 +121,9 @@ package final class PastReader: Sendable {
         defer { turns.release(namespace) }
         let name = "\(place.cluster) in \(place.reader.storage.location)"
         return try await BlockingTask.run {
-            let session = PastSession(place, self.take(name) ?? PastMemory(reader: place.reader), scratch: self.scratch)
+            let session = PastSession(
+                place, self.take(name) ?? PastMemory(reader: place.reader), scratch: self.scratch,
+                budget: self.limits.window)
             let result: Result<Answer, any Error>
             do {
                 result = .success(try await Self.passingDamage(session, read))

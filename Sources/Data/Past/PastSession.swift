@@ -11,8 +11,8 @@ struct PastMemory: Sendable {
     /// When the storage was listed; nil if the listing must not be used again.
     var listed: ContinuousClock.Instant?
     var backup: OpenBackup?
-    var keys: KeyIndex<PastListing.Item>?
-    var changes: KeyIndex<PastChanges.Item>?
+    var keys: PastListing.Index?
+    var changes: PastChanges.Index?
     /// Why the changes of a state may be those of another cluster, because an index answers without reading them again.
     var doubt: (subject: [String], sentence: String)?
     /// The last key that was read, because a long value is sent in parts.
@@ -37,6 +37,8 @@ final class PastSession {
     /// What the cluster has answered during this request.
     private(set) var present: ChangeLogRecorder.Progress?
     private let scratch: PastReader.Scratch
+    /// The memory of a table of keys in bytes.
+    private let budget: Int
     private var opening: (backup: BackupManifest, task: Task<OpenBackup, any Error>)?
     private var isListed: Bool = false
     private var isAsked: Bool = false
@@ -47,10 +49,11 @@ final class PastSession {
     /// The revision after which the recorder may still bring changes.
     var settledEnd: Int64 { catalog.end(settledAt: .now - place.patience) }
 
-    init(_ place: PastPlace, _ memory: PastMemory, scratch: PastReader.Scratch) {
+    init(_ place: PastPlace, _ memory: PastMemory, scratch: PastReader.Scratch, budget: Int) {
         self.place = place
         self.memory = memory
         self.scratch = scratch
+        self.budget = budget
     }
 
     // MARK: Listing
@@ -131,6 +134,10 @@ final class PastSession {
     }
 
     // MARK: Reading
+
+    func sorter(for purpose: KeySorter.Purpose) -> KeySorter {
+        KeySorter(for: purpose, budget: budget, scratch: scratch)
+    }
 
     /// Reads segments in the given order.
     func queue(_ names: some Sequence<LogSegmentName>, _ selection: LogSegment.Selection = .times) -> SegmentReader {

@@ -1,5 +1,10 @@
 /// The keys that a client reads.
 public struct KeyQuery: Sendable, Equatable {
+    /// The largest number of keys in a page.
+    package static let mostKeys: Int = 10_000
+    /// The size of its keys, values or differences from which a page ends early, in bytes.
+    package static let pageBytes: Int = 2 << 20
+
     public var namespace = ""
     public var cluster = ""
     /// The beginning of the keys; a whole key if one value is read.

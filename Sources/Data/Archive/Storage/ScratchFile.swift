@@ -6,7 +6,7 @@ import System
 /// A temporary file without a name, which disappears with the process in any case.
 ///
 /// It is never synced. Most scratch files exist for seconds, so their bytes rarely reach the disk.
-final class ScratchFile: Sendable {
+package final class ScratchFile: Sendable {
     /// A file that expects more lives long enough for the kernel to write it, so it goes to the disk in portions.
     private static let largestInMemory: Int = 512 << 20
 
@@ -20,7 +20,7 @@ final class ScratchFile: Sendable {
     /// Creates the file in a directory, which is created if it does not exist.
     ///
     /// - Throws: `ArchiveError`.
-    init(in directory: String) throws(ArchiveError) {
+    package init(in directory: String) throws(ArchiveError) {
         try FileTree.makeDirectories(directory)
         let name = "\(directory)/\(StagingFile.prefix)scratch-\(String(UInt64.random(in: 0 ... .max), radix: 36))"
         descriptor = LinkGuard.open(name, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0o600)
@@ -43,7 +43,7 @@ final class ScratchFile: Sendable {
     }
 
     /// The number of written bytes.
-    var byteCount: Int { count.withLock { $0 } }
+    package var byteCount: Int { count.withLock { $0 } }
 
     /// The free bytes of its file system; 0 if they are unknown.
     var freeSpace: Int {
@@ -74,7 +74,7 @@ final class ScratchFile: Sendable {
     /// Appends bytes.
     ///
     /// - Throws: `ArchiveError` with the code `storageFull` if there is no space.
-    func append(_ bytes: UnsafeRawBufferPointer) throws(ArchiveError) {
+    package func append(_ bytes: UnsafeRawBufferPointer) throws(ArchiveError) {
         let isLarge: Bool = expected.withLock { $0 } > Self.largestInMemory
         let code: Int32 =
             isLarge
@@ -82,5 +82,17 @@ final class ScratchFile: Sendable {
             : File.write(bytes, to: descriptor, at: byteCount)
         guard code == 0 else { throw .system("writing \(bytes.count) bytes", directory, errno: code) }
         count.withLock { $0 += bytes.count }
+    }
+
+    /// Reads bytes that were appended.
+    ///
+    /// - Throws: `ArchiveError`.
+    package func read(_ range: Range<Int>) throws(ArchiveError) -> [UInt8] {
+        var bytes: [UInt8] = [UInt8](repeating: 0, count: range.count)
+        let done: Int? = bytes.withUnsafeMutableBytes {
+            try? File.read(descriptor, path, into: $0, at: range.lowerBound)
+        }
+        guard done == range.count else { throw .system("reading \(range.count) bytes", directory, errno: EIO) }
+        return bytes
     }
 }
