@@ -54,6 +54,7 @@ struct RestorePlannerTests {
         let plan = Keys.plan(past: past) { $0.kubernetes.namespaces = ["shop"] }
         let names = ["shop", "widgets.example.com", "y", "x", "w", "s", "web", "web-1", "web-1-a"]
         #expect(plan.summary == names.map { "Create \($0)" } + ["Event e"])
+        #expect(plan.writes.map(\.stage) == [0, 0, nil, nil, 5, nil, 5, nil, nil])
         #expect(!plan.notes.contains { $0.contains("without their") })
         let single = Keys.plan(past: past, present: [past[0]]) {
             ($0.kubernetes.kinds, $0.overwrites) = (["Widget"], true)

@@ -1,25 +1,21 @@
 import Model
 
 extension APIClient {
-    /// Reads a page of a cluster's keys.
+    /// The largest part of a value that is requested, in bytes; the controller reads the whole value for each part.
+    private static let partSize: Int = 4 << 20
+
+    /// Reads up to `query.limit` keys of one state without their values, page by page.
     ///
-    /// - Parameters:
-    ///   - cluster: The cluster.
-    ///   - prefix: The beginning of the keys.
-    ///   - after: The last key of the previous page.
-    ///   - revision: The revision to read; nil for the latest.
-    ///   - limit: The largest number of keys.
-    ///   - past: The state to read from backups instead of `revision`.
-    /// - Returns: The keys without their values.
-    /// - Throws: `APIError`.
-    func keys(
-        of cluster: RecordQuery, prefix: EtcdKey, after: EtcdKey?, revision: Int64?, limit: Int, past: PastPoint? = nil
-    ) async throws -> KeyPage {
-        let parameters: [(String, String?)] = [
-            ("prefix", prefix.text), ("after", after?.text), ("revision", revision.map { "\($0)" }),
-            ("limit", "\(limit)"),
-        ]
-        return try await decoded(KeyPage.self, at: cluster.path + "/keys", parameters + (past?.parameters ?? []))
+    /// - Throws: `APIError`, and the errors of `show`.
+    func keys(of cluster: RecordQuery, _ query: KeyQuery, show: (KeyPage) throws -> Void) async throws {
+        try await pages(at: cluster.path + "/keys", listing: "keys", from: query, show: show) { query in
+            query.parameters + [("revision", query.revision.map { "\($0)" })] + (query.past?.parameters ?? [])
+        } next: { query, end, count in
+            var next: KeyQuery = query
+            (next.past, next.revision) = (end.source?.point, end.source == nil ? end.revision : nil)
+            (next.after, next.limit) = (end.keys.last?.key.bytes, query.limit - count)
+            return end.hasMore && next.limit > 0 ? next : nil
+        }
     }
 
     /// Reads the value of a key, or a part of it.
@@ -43,37 +39,66 @@ extension APIClient {
             ("key", key.text), ("format", format?.rawValue), ("offset", offset > 0 ? "\(offset)" : nil),
             ("revision", revision.map { "\($0)" }), ("history", history > 0 ? "\(history)" : nil),
             ("deleted", history > 0 ? "true" : nil), ("reveal", isRevealed ? "true" : nil),
-            ("log", history > 0 ? "true" : nil),
+            ("log", history > 0 ? "true" : nil), ("limit", history > 0 ? nil : "\(Self.partSize)"),
         ]
-        return try await decoded(KeyContent.self, at: cluster.path + "/value", parameters + (past?.parameters ?? []))
+        return try decoded(try await document(at: cluster.path + "/value", parameters + (past?.parameters ?? [])))
     }
 
-    /// Reads a page of the keys that changed between two states of a cluster.
+    /// Reads up to `query.keys.limit` keys that changed between two states of a cluster, page by page.
     ///
-    /// - Throws: `APIError`.
-    func changes(of cluster: RecordQuery, _ query: ChangeQuery, isRevealed: Bool) async throws -> ChangePage {
-        var parameters: [(String, String?)] = [
-            ("prefix", EtcdKey(query.keys.prefix).text), ("after", query.keys.after.map { EtcdKey($0).text }),
-            ("limit", "\(query.keys.limit)"), ("kubernetesNamespace", query.kubernetesNamespace), ("kind", query.kind),
-            ("incarnation", query.since.incarnation), ("diff", query.readsValues ? "true" : nil),
-            ("reveal", isRevealed ? "true" : nil),
-        ]
-        for (name, point) in [("since", query.since), ("until", query.until)] {
-            parameters.append((name, point.time?.text(fractionDigits: 3)))
-            parameters.append((name + "Revision", point.revision.map { "\($0)" }))
+    /// - Throws: `APIError`, and the errors of `show`.
+    func changes(
+        of cluster: RecordQuery, _ query: ChangeQuery, isRevealed: Bool, show: (ChangePage) throws -> Void
+    ) async throws {
+        try await pages(at: cluster.path + "/changes", listing: "changes", from: query, show: show) { query in
+            var parameters: [(String, String?)] = [
+                ("kubernetesNamespace", query.kubernetesNamespace), ("kind", query.kind),
+                ("incarnation", query.since.incarnation), ("diff", query.readsValues ? "true" : nil),
+                ("reveal", isRevealed ? "true" : nil),
+            ]
+            for (name, point) in [("since", query.since), ("until", query.until)] {
+                parameters.append((name, point.time?.text(fractionDigits: 3)))
+                parameters.append((name + "Revision", point.revision.map { "\($0)" }))
+            }
+            return query.keys.parameters + parameters
+        } next: { query, end, count in
+            var next: ChangeQuery = query
+            (next.since, next.until) = (end.since.point, end.until.point)
+            (next.keys.after, next.keys.limit) = (end.changes.last?.key.bytes, query.keys.limit - count)
+            return end.hasMore && next.keys.limit > 0 ? next : nil
         }
-        return try await decoded(ChangePage.self, at: cluster.path + "/changes", parameters)
     }
 
-    private func decoded<Answer: Structure>(
-        _ type: Answer.Type, at path: String, _ parameters: [(String, String?)]
-    ) async throws -> Answer {
+    /// Reads each page while the one before it is decoded and shown.
+    ///
+    /// `next` gets a page with only the last element of its list, and the length of that list.
+    private func pages<Query, Page: Structure>(
+        at path: String, listing name: String, from first: Query, show: (Page) throws -> Void,
+        parameters: (Query) -> [(String, String?)], next: (Query, Page, Int) -> Query?
+    ) async throws {
+        var (query, present): (Query, Value) = (first, try await document(at: path, parameters(first)))
+        while let list = present[name]?.array, let last = list.last {
+            var end: Value = present
+            end[name] = [last]
+            guard let following = next(query, try decoded(end), list.count) else { break }
+            let asked: [(String, String?)] = parameters(following)
+            async let coming: Value = document(at: path, asked)
+            try show(try decoded(present))
+            (query, present) = (following, try await coming)
+        }
+        try show(try decoded(present))
+    }
+
+    private func document(at path: String, _ parameters: [(String, String?)]) async throws -> Value {
         let given = parameters.compactMap { name, text in text.map { (name, $0) } }
         var body = Value.Members()
         for (name, text) in given { body.append(name, .string(text)) }
         // Long keys do not fit into a URL.
         let isLong = given.reduce(0) { $0 + $1.1.utf8.count } > 2000
-        let document = try await isLong ? json("POST", path, body: .object(body)) : json("GET", path, given)
+        return try await isLong ? json("POST", path, body: .object(body)) : json("GET", path, given)
+    }
+
+    private func decoded<Answer: Structure>(_ document: Value) throws -> Answer {
         var decoding = Decoding.ignoringUnknownFields
         guard let answer = Answer.decode(document, &decoding) else {
             throw APIError.unintelligible(
@@ -81,5 +106,15 @@ extension APIClient {
                     + "lodestone here: compare them with \"lodestone version\"")
         }
         return answer
+    }
+}
+
+extension KeyQuery {
+    /// The parameters that select the keys of the next page.
+    fileprivate var parameters: [(String, String?)] {
+        [
+            ("prefix", EtcdKey(prefix).text), ("after", after.map { EtcdKey($0).text }),
+            ("limit", "\(min(limit, Self.mostKeys))"),
+        ]
     }
 }

@@ -25,8 +25,11 @@ extension APIClient {
     private func post(
         _ request: KeyRestoreRequest, to path: String, _ parameters: [(String, String)] = []
     ) async throws -> Value {
+        var client: APIClient = self
+        // The answer names each selected key, and those of Kubernetes twice.
+        client.answerLimit = 512 << 20
         do {
-            return try await json("POST", path, parameters, body: request.body)
+            return try await client.json("POST", path, parameters, body: request.body)
         } catch let error as APIError where request.file != nil {
             // An earlier controller refuses the field, or the size of the body before it reads the field.
             guard var status = error.status,

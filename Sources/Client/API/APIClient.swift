@@ -28,6 +28,8 @@ struct APIClient: Sendable {
     var result: CommandResult?
     /// The records that a dry run takes as written.
     var preceding: [Value] = []
+    /// The largest answer in bytes; nil for the usual limit.
+    var answerLimit: Int?
 
     /// Creates a client.
     ///
@@ -280,6 +282,7 @@ struct APIClient: Sendable {
     ) async throws -> [UInt8] {
         try await proveServer()
         var request = request(method, path, parameters, accept: accept)
+        if let answerLimit { request.maximumAnswerByteCount = answerLimit }
         if let body {
             request.body = body
             request.headers.append((name: "Content-Type", value: type))

@@ -1,3 +1,4 @@
+import KeyText
 import Manifests
 import Model
 import System
@@ -127,16 +128,5 @@ enum DiffText {
             record["metadata"]?[name] = nil
         }
         return record.yaml.split(separator: "\n").map(String.init)
-    }
-}
-
-extension LineDifference.Line {
-    func painted(_ paint: Paint) -> String {
-        switch self {
-        case .place: paint(.dim, text)
-        case .same: text
-        case .removed: paint(.red, text)
-        case .added: paint(.green, text)
-        }
     }
 }

@@ -1,4 +1,4 @@
-import Manifests
+import KeyText
 import Model
 
 /// `lodestone changes`: lists the keys that were created, changed and deleted between two points in time.
@@ -95,19 +95,26 @@ struct ChangesCommand: Command {
         (query.kubernetesNamespace, query.kind, query.readsValues) = (kubernetesNamespace, kind, showsDiff)
         query.since = PastPoint(time: since?.time, revision: sinceRevision.map { Int64($0) }, incarnation: incarnation)
         query.until = PastPoint(time: until?.time, revision: untilRevision.map { Int64($0) }, incarnation: incarnation)
-        var rest = limit == 0 ? Int.max : limit
-        var (text, first) = (ChangesText(output: output, console: session.console), nil as ChangePage?)
-        while true {
-            query.keys.limit = min(rest, 200)
-            let page = try await connection.client.changes(of: record, query, isRevealed: isRevealed)
-            try text.add(page)
-            let whole = first ?? page
-            (first, rest, query.keys.after) = (whole, rest - page.changes.count, page.changes.last?.key.bytes)
-            (query.since, query.until) = (page.since.point, page.until.point)
-            guard !page.hasMore || rest == 0 || page.changes.isEmpty else { continue }
-            try text.finish(from: whole.since, to: whole.until, hasMore: page.hasMore)
-            try session.warn(ofState: whole.since.warnings + whole.until.warnings)
-            return .success
+        query.keys.limit = limit == 0 ? .max : limit
+        let console: Console = session.console
+        var (text, hasMore): (ChangesText, Bool) = (ChangesText(), false)
+        var states: (since: PastSource, until: PastSource)?
+        try await connection.client.changes(of: record, query, isRevealed: isRevealed) { page in
+            switch output {
+            case .name: try console.print(lines: ChangesText.names(in: page))
+            case .json: try console.write(ChangesText.json(of: page))
+            case .table where showsDiff: try console.print(lines: ChangesText.differences(in: page, console.paint))
+            case .table: try console.print(lines: ChangesText.tables(of: page, console.paint))
+            }
+            text.count(page)
+            (states, hasMore) = (states ?? (page.since, page.until), page.hasMore)
         }
+        guard let states else { return .success }
+        try console.note("\(text.totals ?? "no changes") between \(states.since.moment) and \(states.until.moment)")
+        if hasMore { try console.note("more keys follow; list all with --limit 0, or give a prefix") }
+        if text.isMasked { try console.note("the values of Secrets are masked; see --reveal") }
+        if output == .table, !showsDiff, text.totals != nil { try console.note("--diff shows how the values changed") }
+        try session.warn(ofState: states.since.warnings + states.until.warnings)
+        return .success
     }
 }

@@ -1,3 +1,4 @@
+import KeyText
 import Model
 
 /// `lodestone keys`: lists keys of a cluster.
@@ -57,57 +58,28 @@ struct KeysCommand: Command {
     }
 
     func run(in session: Session) async throws -> ExitCode {
-        var point = past.point
-        let connection = try await (point == nil ? connection : connection.forBackups).connect(in: session)
-        let query = RecordQuery(EtcdCluster.kind, namespace: connection.namespace, name: cluster)
-        var last = after.map(EtcdKey.init(argument:))
-        var revision = revision.map { Int64($0) }
-        var rest = limit == 0 ? Int.max : limit
-        var widths: [Int] = []
-        var isFirst = true
-        while rest > 0 {
-            let page = try await connection.client.keys(
-                of: query, prefix: EtcdKey(argument: prefix ?? ""), after: last, revision: revision,
-                limit: min(rest, 200), past: point)
-            if point != nil, page.source == nil { throw PastOptions.unsupported }
+        var query: KeyQuery = KeyQuery()
+        (query.past, query.revision) = (past.point, revision.map { Int64($0) })
+        query.prefix = EtcdKey(argument: prefix ?? "").bytes
+        query.after = after.map { EtcdKey(argument: $0).bytes }
+        query.limit = limit == 0 ? .max : limit
+        let connection = try await (query.past == nil ? connection : connection.forBackups).connect(in: session)
+        let record = RecordQuery(EtcdCluster.kind, namespace: connection.namespace, name: cluster)
+        let console: Console = session.console
+        var (text, isFirst, last): (KeysText, Bool, EtcdKey?) = (KeysText(), true, nil)
+        try await connection.client.keys(of: record, query) { page in
+            if query.past != nil, page.source == nil { throw PastOptions.unsupported }
             if isFirst { try page.source?.announce(in: session) }
-            (isFirst, point) = (false, page.source?.point)
-            try show(page, &widths, session.console)
-            (last, revision) = (page.keys.last?.key ?? last, point == nil ? page.revision : nil)
-            rest -= page.keys.count
-            guard page.hasMore else { return .success }
+            switch output {
+            case .name: try console.print(lines: KeysText.names(in: page))
+            case .json: try console.write(KeysText.json(of: page))
+            case .table: try console.print(lines: text.table(of: page, console.paint))
+            }
+            (isFirst, last) = (false, page.hasMore ? page.keys.last?.key : nil)
         }
-        let place = last.map { " --after '\($0.argument)'" } ?? ""
-        try session.console.note("more keys follow; continue with\(place), or list all keys with --limit 0")
+        guard let last else { return .success }
+        try console.note(
+            "more keys follow; continue with --after \(shell: last.argument), or list all keys with --limit 0")
         return .success
-    }
-
-    private func show(_ page: KeyPage, _ widths: inout [Int], _ console: Console) throws {
-        switch output {
-        case .name:
-            for entry in page.keys { try console.print(entry.key.argument) }
-        case .json:
-            let keys = page.keys.map { entry in
-                entry.encoded.merging(patch: ["key": .string(entry.key.argument)])
-            }
-            var document: Value = [
-                "revision": .integer(page.revision), "keys": .array(keys), "hasMore": .bool(page.hasMore),
-            ]
-            if let source = page.source { document["source"] = source.encoded }
-            try console.write(document.prettyJSON + "\n")
-        case .table:
-            var table = TextTable(["WRITES", "REVISION", "LEASE", "KEY"], rightAligned: [0, 1])
-            for entry in page.keys {
-                table.add([
-                    .init("\(entry.version)"), .init("\(entry.modRevision)"), .init(entry.lease),
-                    .init(entry.key.argument),
-                ])
-            }
-            let isFirst = widths.isEmpty
-            let lines = table.lines(console.paint, widths: widths, headings: isFirst)
-            // Later pages keep the columns of the first one.
-            if isFirst { widths = table.widths }
-            for line in lines { try console.print(line) }
-        }
     }
 }

@@ -1,3 +1,4 @@
+import KeyText
 import Model
 
 /// The options that name a state of a cluster in its backups and its change log.
@@ -54,11 +55,6 @@ extension PastPoint {
 }
 
 extension PastSource {
-    /// The state for people, such as "revision 41 (2026-11-21T14:00:00Z), from the backup orders-1".
-    var sentence: String { moment + (backup.isEmpty ? "" : ", from the backup \(backup)") }
-
-    var moment: String { "revision \(revision)" + (time.map { " (\($0.wholeSeconds))" } ?? "") }
-
     /// Says on standard error which state is shown.
     func announce(in session: Session) throws {
         try session.console.note("the state at \(sentence)")

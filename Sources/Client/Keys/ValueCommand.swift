@@ -1,3 +1,4 @@
+import KeyText
 import Model
 
 /// `lodestone value`: shows the value of a key.
@@ -94,7 +95,7 @@ struct ValueCommand: Command {
                 // Only the last line can have less than 16 bytes.
                 rest += part.content
                 let bytes = Array(rest.prefix(part.next == nil ? rest.count : rest.count / 16 * 16))
-                for line in HexDump.lines(of: bytes, from: position) { try session.console.print(line) }
+                try session.console.print(lines: HexDump.lines(of: bytes, from: position))
                 rest.removeFirst(bytes.count)
                 position += bytes.count
             } else {

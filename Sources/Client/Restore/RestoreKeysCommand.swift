@@ -1,4 +1,5 @@
 import KeyRestore
+import KeyText
 import Kubernetes
 import Model
 
@@ -64,8 +65,8 @@ struct RestoreKeysCommand: Command {
 
         The command needs the rights "create" on etcdclusters/restore and "get" on etcdclusters/keys, which only the
         role admin has. -o yaml needs "get" on etcdclusters/keys and etcdclusters/values, and "reveal" for Secrets.
-        One restore takes at most 100,000 keys and 128Mi, and -o yaml 24Mi. The exit code is 3 if a conflict or a
-        problem left out a selected key.
+        One restore takes at most 128Mi, and -o yaml 24Mi, of which each key takes 200 bytes besides its name and value.
+        The exit code is 3 if a conflict or a problem left out a selected key.
         """
     static let operands: [Operand<RestoreKeysCommand>] = [
         Operand("CLUSTER", \.cluster, completing: .records(EtcdCluster.kind), "Name of the EtcdCluster"),
@@ -165,17 +166,17 @@ struct RestoreKeysCommand: Command {
         let read: (keys: FileKeys, notes: [String])? = try await file.keys(for: request, in: session)
         request.file = read?.keys
         let notes: [String] = read?.notes ?? []
-        let text = KeyRestoreText(console: session.console, isComplete: output == .wide, file: file.path)
+        let text = KeyRestoreText(session.console.paint, isComplete: output == .wide, file: file.path)
         if output == .yaml {
             for note in notes { try session.console.note(note) }
             return try await printManifests(request, query, connection, text, in: session)
         }
         var plan = try await connection.client.restore(request, in: query)
         plan.notes += notes
-        let writes = plan.entries.count { $0.action != .leave }
+        let writes = plan.writeCount
         let isFinal = isDryRun || writes == 0 || !plan.obstacle.isEmpty
         if output != .json {
-            for line in text.lines(of: plan) { try session.console.print(line) }
+            try session.console.print(lines: text.lines(of: plan))
         } else if isFinal {
             try session.console.write(KeyRestoreText.json(of: plan))
         } else if !isApproved {
@@ -185,7 +186,7 @@ struct RestoreKeysCommand: Command {
         guard plan.obstacle.isEmpty else { throw CommandFailure("nothing was changed: \(plan.obstacle)") }
         guard !isFinal else {
             try session.console.note(writes == 0 ? "there is nothing to write" : "nothing was changed (dry run)")
-            return Self.code(of: plan.entries)
+            return Self.code(of: plan)
         }
         let question = "Write \(writes.counted("key")) of etcdcluster/\(cluster)?"
         guard try isApproved || session.console.ask(question, to: "restore") else {
@@ -193,31 +194,31 @@ struct RestoreKeysCommand: Command {
             return .failure
         }
         request.confirm = plan.token
-        return try await carryOut(request, query, connection, text, notes: notes)
+        return try await carryOut(request, query, connection, text, notes: notes, in: session)
     }
 
     private func carryOut(
         _ request: KeyRestoreRequest, _ query: RecordQuery, _ connection: Connection, _ text: KeyRestoreText,
-        notes: [String]
+        notes: [String], in session: Session
     ) async throws -> ExitCode {
         var result: KeyRestoreReport
         do {
             result = try await connection.client.restore(request, in: query)
         } catch  where (error as? APIError)?.status == nil {
-            try text.console.note(
+            try session.console.note(
                 "some keys may have been written; run the command again to write the rest, or see "
                     + connection.command("restore keys \(cluster) --undo latest --dry-run"))
             throw error
         }
         result.notes += notes
         if output == .json {
-            try text.console.write(KeyRestoreText.json(of: result))
+            try session.console.write(KeyRestoreText.json(of: result))
         } else {
-            for line in text.unwritten(in: result) { try text.console.print(line) }
-            try text.console.print("etcdcluster/\(cluster): \(result.outcome)")
+            try session.console.print(lines: text.unwritten(in: result))
+            try session.console.print("etcdcluster/\(cluster): \(result.outcome)")
         }
         if !result.undo.isEmpty {
-            try text.console.note(
+            try session.console.note(
                 "to undo it, run \(connection.command("restore keys \(cluster) --undo \(result.undo)"))")
         }
         guard result.failure.isEmpty else {
@@ -225,7 +226,7 @@ struct RestoreKeysCommand: Command {
             let advice = isPartial ? "not all keys were written; run the command again to write the rest: " : ""
             throw CommandFailure(advice + result.failure)
         }
-        return Self.code(of: result.entries)
+        return Self.code(of: result)
     }
 
     private func printManifests(
@@ -233,15 +234,13 @@ struct RestoreKeysCommand: Command {
         in session: Session
     ) async throws -> ExitCode {
         let (objects, rest) = try await connection.client.manifests(request, in: query, isRevealed: reveals)
-        try text.console.write(objects.map(OutputFormat.yaml.text(of:)).joined(separator: "---\n"))
+        try session.console.write(objects.map(OutputFormat.yaml.text(of:)).joined(separator: "---\n"))
         try session.warn(ofState: rest.source?.warnings ?? [])
-        for line in text.omissions(in: rest, printed: objects.count) { try text.console.note(line) }
-        return Self.code(of: rest.entries)
+        for line in text.omissions(in: rest, printed: objects.count) { try session.console.note(line) }
+        return Self.code(of: rest)
     }
 
-    private static func code(of entries: [KeyRestoreEntry]) -> ExitCode {
-        entries.contains { $0.outcome == .conflict || $0.reason?.isProblem ?? false } ? .findings : .success
-    }
+    private static func code(of report: KeyRestoreReport) -> ExitCode { report.hasProblem ? .findings : .success }
 }
 
 extension LeaseChoice: OptionValue {}

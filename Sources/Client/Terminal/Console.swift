@@ -2,6 +2,8 @@ internal import CPlatform
 import Glibc
 import Model
 import Synchronization
+// Nearly every command paints text or prints a table.
+@_exported public import Terminal
 
 /// The outputs of a command: results go to `output`, messages and errors to `errors`.
 ///
@@ -159,6 +161,11 @@ public struct Console: Sendable {
 
     /// Writes a line of the result for people to standard output.
     public func print(_ line: String = "") throws(OutputClosed) { try output(paint.finished(line) + "\n") }
+
+    /// Writes lines of the result for people at once.
+    func print(lines: [String]) throws(OutputClosed) {
+        if !lines.isEmpty { try print(lines.joined(separator: "\n")) }
+    }
 
     /// Writes a document for programs to standard output.
     ///

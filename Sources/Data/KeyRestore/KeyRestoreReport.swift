@@ -32,6 +32,11 @@ package struct KeyRestoreReport: Structure {
         Field("entries", \.entries, "The keys: first those that are written, in the order of writing."),
     ]
 
+    /// The number of planned writes.
+    package var writeCount: Int { entries.count { $0.action != .leave } }
+    /// Whether a conflict or a problem left out a selected key.
+    package var hasProblem: Bool { entries.contains { $0.outcome == .conflict || $0.reason?.isProblem ?? false } }
+
     /// The figures of a report that was carried out, such as "12 created, 1 changed, 3 left".
     package var outcome: String {
         func written(_ action: KeyRestoreEntry.Action) -> Int {

@@ -21,6 +21,11 @@ package struct KeyWritePlan: Sendable {
         var delay: Duration = .zero
         /// Why Kubernetes may delete the object again; nil if that is not watched.
         var threat: RestoreWatch.Threat?
+        /// Successive writes of the same stage may happen in any order; nil if this one keeps its place.
+        package var stage: UInt8?
+
+        /// Whether `RestoreWatch` has to follow the write.
+        package var isWatched: Bool { threat != nil || owned != nil }
 
         /// The condition that the key is still as the plan saw it; the revision of a missing key is 0.
         package var condition: Compare { .isUnchanged(entry.key.bytes, since: present?.modRevision ?? 0) }
@@ -36,10 +41,17 @@ package struct KeyWritePlan: Sendable {
         /// A digest of everything that is written, and of the condition.
         package var digest: [UInt8] {
             var hash = SHA256()
-            let figures = "\(entry.key.bytes.count) \(value?.count ?? -1) \(lease) \(present?.modRevision ?? 0) "
-            hash.update(Array(figures.utf8) + entry.key.bytes)
-            hash.update(value ?? [])
+            add(to: &hash)
             return hash.finalize()
+        }
+
+        fileprivate func add(to hash: inout SHA256) {
+            let figures: [Int64] = [
+                Int64(entry.key.bytes.count), Int64(value?.count ?? -1), lease, present?.modRevision ?? 0,
+            ]
+            figures.map(\.littleEndian).withUnsafeBytes { hash.update($0) }
+            hash.update(entry.key.bytes)
+            hash.update(value ?? [])
         }
     }
 
@@ -49,8 +61,23 @@ package struct KeyWritePlan: Sendable {
     /// What the user should know before confirming.
     package var notes: [String] = []
 
+    /// The keys for a report: first those that are written.
+    package var entries: [KeyRestoreEntry] {
+        var entries: [KeyRestoreEntry] = []
+        entries.reserveCapacity(writes.count + left.count)
+        for write in writes { entries.append(write.entry) }
+        entries += left
+        return entries
+    }
+
     /// A digest of all writes, which shows whether a confirmed plan is the one that was shown.
-    package var digest: String { Hex.encode(SHA256.hash(writes.flatMap(\.digest)).prefix(16)) }
+    package var digest: String {
+        var hash: SHA256 = SHA256()
+        for write in writes { write.add(to: &hash) }
+        return Hex.encode(hash.finalize().prefix(16))
+    }
+
+    package init() {}
 
     /// Adds a note about a number of keys, if there are any.
     mutating func note(_ count: Int, _ subject: String, _ text: String) {

@@ -2,7 +2,9 @@ import Kubernetes
 import Model
 
 /// What a restore must know of a Kubernetes object; of an encrypted one, only the key and the encryption are known.
-struct ObjectTraits: Sendable {
+///
+/// It is a class, because a plan has each object in several lists.
+final class ObjectTraits: Sendable {
     /// An entry of `metadata.ownerReferences`.
     struct Owner: Sendable {
         let uid: String
@@ -28,47 +30,41 @@ struct ObjectTraits: Sendable {
 
     let key: KubernetesKey
     /// The provider and the key; nil for plain text.
-    private(set) var encryption: String?
-    private(set) var uid: String = ""
+    let encryption: String?
+    let uid: String
     /// The `deletionTimestamp`.
-    private(set) var deletion: String?
-    private(set) var owners: [Owner] = []
+    let deletion: String?
+    let owners: [Owner]
     /// The cluster IPs and node ports of a Service.
-    private(set) var addresses: [String] = []
+    let addresses: [String]
     /// The PersistentVolume of a claim.
-    private(set) var volume: KubernetesKey?
-    private(set) var claim: Claim?
-    private(set) var definition: DefinitionTraits?
+    let volume: KubernetesKey?
+    let claim: Claim?
+    let definition: DefinitionTraits?
     /// The version in which the object is stored, without the group.
-    private(set) var version: String = ""
+    let version: String
     /// Whether the object is a Job or a Pod that has ended.
-    private(set) var isFinished: Bool = false
+    let isFinished: Bool
 
     /// Reads a value; nil if it is no Kubernetes object.
     init?(_ bytes: [UInt8], _ value: [UInt8], registry: String?) {
         guard let key = KubernetesKey(bytes, registry: registry) else { return nil }
+        let encryption: KubernetesEncryption? = KubernetesEncryption(value)
+        guard let document: Value = encryption == nil ? StoredObjectValue(value)?.document : [:] else { return nil }
+        let (metadata, spec): (Value, Value) = (document["metadata"] ?? [:], document["spec"] ?? [:])
         self.key = key
-        if let found = KubernetesEncryption(value) {
-            encryption = found.description
-            return
+        self.encryption = encryption?.description
+        uid = metadata["uid"]?.string ?? ""
+        deletion = metadata["deletionTimestamp"]?.string
+        owners = (metadata["ownerReferences"]?.array ?? []).map { Self.owner($0, of: key) }
+        addresses = key.isBuiltIn("services") ? Self.addresses(in: spec) : []
+        volume = (key.isBuiltIn("persistentvolumeclaims") ? spec["volumeName"]?.string : nil).map {
+            KubernetesKey(registry: key.registry, resource: "persistentvolumes", name: $0)
         }
-        guard let document = StoredObjectValue(value)?.document else { return nil }
-        uid = document[path: "metadata", "uid"]?.string ?? ""
-        deletion = document[path: "metadata", "deletionTimestamp"]?.string
-        owners = (document[path: "metadata", "ownerReferences"]?.array ?? []).map { Self.owner($0, of: key) }
-        if key.isBuiltIn("services"), let spec = document["spec"] { addresses = Self.addresses(in: spec) }
-        if key.isBuiltIn("persistentvolumeclaims"), let name = document[path: "spec", "volumeName"]?.string {
-            volume = KubernetesKey(registry: key.registry, resource: "persistentvolumes", name: name)
-        }
-        if key.isBuiltIn("persistentvolumes"), let spec = document["spec"] { claim = Self.claim(in: spec, of: key) }
-        if key.isDefinition { definition = DefinitionTraits(document) }
+        claim = key.isBuiltIn("persistentvolumes") ? Self.claim(in: spec, of: key) : nil
+        definition = key.isDefinition && encryption == nil ? DefinitionTraits(document) : nil
         version = Self.version(in: document)
-        if key.isBuiltIn("jobs") || key.isBuiltIn("pods"), let status = document["status"] {
-            let conditions = (status["conditions"]?.array ?? []).filter { $0["status"] == "True" }.map { $0["type"] }
-            isFinished = (conditions + [status["phase"]]).contains {
-                ["Complete", "Failed", "Succeeded"].contains($0?.string ?? "")
-            }
-        }
+        isFinished = (key.isBuiltIn("jobs") || key.isBuiltIn("pods")) && document["status"].map(Self.hasEnded) ?? false
     }
 
     /// Whether controllers create and delete objects of this resource in their usual work.
@@ -100,6 +96,13 @@ struct ObjectTraits: Sendable {
         }
         return Owner(
             uid: reference["uid"]?.string ?? "", version: version(in: reference), title: "\(kind) \(name)", keys: keys)
+    }
+
+    private static func hasEnded(_ status: Value) -> Bool {
+        let conditions = (status["conditions"]?.array ?? []).filter { $0["status"] == "True" }.map { $0["type"] }
+        return (conditions + [status["phase"]]).contains {
+            ["Complete", "Failed", "Succeeded"].contains($0?.string ?? "")
+        }
     }
 
     private static func version(in document: Value) -> String {

@@ -18,7 +18,7 @@ enum RestoreOrder {
         for (index, object) in objects.enumerated() {
             if let uid = object?.uid, !uid.isEmpty { byUID[uid] = index }
         }
-        let ranks = objects.map { $0.map(rank) ?? 5 }
+        let ranks = objects.map(rank)
         var isSeen = [Bool](repeating: false, count: objects.count)
         var order: [Int] = []
         for first in objects.indices.sorted(by: { (ranks[$0], $0) < (ranks[$1], $1) }) where !isSeen[first] {
@@ -38,7 +38,11 @@ enum RestoreOrder {
         return order
     }
 
-    private static func rank(of object: ObjectTraits) -> Int {
+    /// The stage of a write; nil for an object that may have to follow its owner.
+    static func stage(of object: ObjectTraits?) -> UInt8? { object?.owners.isEmpty ?? true ? rank(of: object) : nil }
+
+    private static func rank(of object: ObjectTraits?) -> UInt8 {
+        guard let object else { return 5 }
         let key = object.key
         if key.isParent { return 0 }
         if object.claim?.isErasing ?? false { return 3 }

@@ -47,7 +47,8 @@ package struct RestorePlanner: Sendable {
             let storage: [KubernetesKey?] = [object.volume, object.claim?.key]
             return object.parents + owners + owners.compactMap(\.definitionKey) + storage.compactMap(\.self)
         }
-        return Array(Set(items.map(\.stored.key)).union(Set(related).map(\.bytes)))
+        let others: Set<[UInt8]> = Set(Set(related).map(\.bytes))
+        return items.map(\.stored.key).filter { others.isEmpty || !others.contains($0) } + others
     }
 
     /// The prefixes below which the plan needs all present values: those of Services, for their addresses.
@@ -108,6 +109,7 @@ package struct RestorePlanner: Sendable {
         plan.writes = RestoreOrder.positions(of: admitted.map(\.object)) { !$0.isClaim }.map { position in
             let item = admitted[position]
             var write = write(item, present, living, warnings)
+            write.stage = RestoreOrder.stage(of: item.object)
             guard let object = item.object else { return write }
             memory.protect(&write, of: object, item.stored)
             if let claim = object.claim, claim.isErasing, claims.contains(claim.key) { write.claim = claim.key.bytes }

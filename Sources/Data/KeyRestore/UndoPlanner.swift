@@ -81,7 +81,7 @@ package struct UndoPlanner: Sendable {
                 "Namespace \(shown) stays incomplete: the undo deletes \(lost.count) of its objects and leaves "
                     + "\(kept.count), such as \(example), which may need them. "
                     + (isCreated
-                        ? "To remove all, run \"kubectl delete namespace \(shown)\" instead."
+                        ? "To remove all, run \"kubectl delete namespace \(shell: name)\" instead."
                         : "To set back all restored objects, add --overwrite."))
         }
         let uids = Set(

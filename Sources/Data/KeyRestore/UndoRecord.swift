@@ -39,6 +39,7 @@ package struct UndoRecord: Sendable, Equatable {
 
     /// Takes a second write of a key, which directly followed the first one.
     package mutating func amend(by writes: [(write: KeyWritePlan.Write, revision: Int64)]) {
+        guard !writes.isEmpty else { return }
         let positions = Dictionary(items.indices.map { (items[$0].key, $0) }) { first, _ in first }
         for (write, revision) in writes {
             guard let index = positions[write.entry.key.bytes], items[index].revision == write.present?.modRevision

@@ -5,16 +5,17 @@ package struct StoredObjectValue: Sendable {
     /// The object as kubectl shows it.
     package let document: Value
     /// The fields of the protobuf that have no name here, such as `spec.#44`.
-    package let unknownFields: [String]
+    package var unknownFields: [String] { isProtobuf ? Self.unknownFields(in: document, at: "") : [] }
+    private let isProtobuf: Bool
 
     /// Decodes a value; nil if it is encrypted, damaged or no object.
     package init?(_ bytes: [UInt8]) {
         if bytes.starts(with: ObjectDecoder.mark) {
             guard let object = try? ObjectDecoder.stored(bytes) else { return nil }
-            (document, unknownFields) = (object.document, Self.unknownFields(in: object.document, at: ""))
+            (document, isProtobuf) = (object.document, true)
         } else {
             guard bytes.first == UInt8(ascii: "{"), let value = try? Value(exactJSON: bytes) else { return nil }
-            (document, unknownFields) = (value, [])
+            (document, isProtobuf) = (value, false)
         }
         guard !kind.isEmpty, !apiVersion.isEmpty, document["metadata"] != nil else { return nil }
     }

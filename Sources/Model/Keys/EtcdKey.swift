@@ -9,33 +9,16 @@ public struct EtcdKey: FieldValue, Hashable, CustomStringConvertible {
 
     /// Decodes the text of a document; nil if it is not base64url.
     public init?(encoded text: String) {
-        guard text.utf8.allSatisfy({ $0 != UInt8(ascii: "+") && $0 != UInt8(ascii: "/") }) else { return nil }
-        let digits = text.utf8.prefix { $0 != UInt8(ascii: "=") }.map { byte in
-            switch byte {
-            case UInt8(ascii: "-"): UInt8(ascii: "+")
-            case UInt8(ascii: "_"): UInt8(ascii: "/")
-            default: byte
-            }
-        }
-        let padding = [UInt8](repeating: UInt8(ascii: "="), count: (4 - digits.count % 4) % 4)
-        guard let bytes = Base64.decode(String(decoding: digits + padding, as: UTF8.self)) else { return nil }
+        guard let bytes = Base64.decodeURL(text) else { return nil }
         self.bytes = bytes
     }
 
     /// The text for documents and addresses.
-    public var text: String {
-        let digits = Base64.encode(bytes).utf8.filter { $0 != UInt8(ascii: "=") }.map { byte in
-            switch byte {
-            case UInt8(ascii: "+"): UInt8(ascii: "-")
-            case UInt8(ascii: "/"): UInt8(ascii: "_")
-            default: byte
-            }
-        }
-        return String(decoding: digits, as: UTF8.self)
-    }
+    public var text: String { Base64.encodeURL(bytes) }
 
     /// The key for people: printable text as it is, otherwise `\xNN` for each byte that is not printable ASCII.
     public var description: String {
+        if bytes.allSatisfy({ $0 >= 0x20 && $0 < 0x7F }) { return String(decoding: bytes, as: UTF8.self) }
         if let text = String(validating: bytes, as: UTF8.self), text.unicodeScalars.allSatisfy(Self.isPrintable) {
             return text
         }

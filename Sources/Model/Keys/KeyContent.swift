@@ -1,4 +1,4 @@
-/// The value of a key, as the API returns it: decoded, masked, and at most 64 KiB at a time.
+/// The value of a key, as the API returns it: decoded, masked, and in parts.
 public struct KeyContent: Structure {
     public var entry = KeyEntry()
     public var revision: Int64 = 0

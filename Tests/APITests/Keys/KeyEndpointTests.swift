@@ -41,7 +41,7 @@ struct KeyEndpointTests {
         #expect(answer.status == 200 && answer.header("Cache-Control") == "no-store")
         #expect(answer.json[path: "keys"]?.array?.first?["key"]?.string == Self.code("/a/<b>"))
         #expect(answer.json["hasMore"] == true && answer.json["revision"] == 7)
-        for (query, status) in [("limit=201", 400), ("limit=0", 400), ("prefix=%%%", 400), ("revision=1", 410)] {
+        for (query, status) in [("limit=10001", 400), ("limit=0", 400), ("prefix=%%%", 400), ("revision=1", 410)] {
             #expect(try await api.call("GET", "\(Self.path)/keys?\(query)").status == status, "\(query)")
         }
         #expect(try await api.call("POST", "\(Self.path)/keys").status == 405)
@@ -115,6 +115,9 @@ struct KeyEndpointTests {
                 next = part["next"]?.integer
             }
             #expect(found == whole)
+            let path = "\(Self.path)/value?key=\(Self.code(key))&format=raw&limit="
+            #expect(try await api.call("GET", path + "\(Int64.max)").json["next"] == nil)
+            #expect(try await api.call("GET", path + "3").status == 400)
         }
     }
 
@@ -132,7 +135,7 @@ struct KeyEndpointTests {
 
     @Test("Parameters in the body of a POST read a long key, with the rights of the GET")
     func longKey() async throws {
-        let key = "/registry/secrets/" + String(repeating: "k", count: 10_000)
+        let key = "/registry/secrets/" + String(repeating: "k", count: 1_000_000)
         let api = try await APIFixture { $0.keys = Self.source([key: Array("hunter2".utf8)]) }
         let reader = try await api.makeToken(
             "rita", user: "rita", rules: [RoleRule([.get], on: ["etcdclusters/keys", "etcdclusters/values"])])

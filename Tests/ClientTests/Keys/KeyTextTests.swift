@@ -1,7 +1,7 @@
+import KeyText
 import Model
+import TestSupport
 import Testing
-
-@testable import Client
 
 /// Keys and bytes as people read and write them.
 struct KeyTextTests {
@@ -14,6 +14,31 @@ struct KeyTextTests {
     func arguments(_ bytes: [UInt8]) {
         #expect(EtcdKey(argument: EtcdKey(bytes).argument).bytes == bytes)
         #expect(EtcdKey(encoded: EtcdKey(bytes).text)?.bytes == bytes)
+    }
+
+    @Test("A key in a hint is the same key after bash has read it, and runs nothing")
+    func hints() async throws {
+        let keys =
+            ["a'$(echo b)'", "a\nb", "`echo b` \"$0\" !*", #"it's \x41\"#, "ключ\u{202E}", "~"].map { Array($0.utf8) }
+            + [[0, 0x27, 0xFF], Array(0...255)]
+        let line = keys.map { "\(shell: EtcdKey($0).argument)" }.joined(separator: " ")
+        let printed = try await ChildProcess.run("/bin/bash", ["-c", "printf '%s\\n' \(line)"]).output
+        #expect(printed.split(separator: "\n").map { EtcdKey(argument: String($0)).bytes } == keys)
+    }
+
+    @Test("Keys in documents are base64url, with or without padding")
+    func documents() {
+        #expect([[0xFB], [0xFB, 0xFF], [0xFB, 0xFF, 0xFE]].map { EtcdKey($0).text } == ["-w", "-_8", "-__-"])
+        #expect(
+            ["-w==", "-w", "+w", "-_/-", "A"].map { EtcdKey(encoded: $0)?.bytes } == [[0xFB], [0xFB], nil, nil, nil])
+    }
+
+    @Test("A page whose list is written element by element is the same page", arguments: [0, 1, 3])
+    func listing(count: Int) throws {
+        var (page, decoding) = (KeyPage(), Decoding())
+        (page.revision, page.hasMore, page.keys) = (7, true, Array(repeating: KeyEntry(), count: count))
+        for index in page.keys.indices { page.keys[index].key = EtcdKey([UInt8(index)]) }
+        #expect(KeyPage.decode(try Value(json: page.json(listing: "keys", \.keys)), &decoding) == page)
     }
 
     @Test("A hex dump has 16 bytes on each line, with their positions and text")

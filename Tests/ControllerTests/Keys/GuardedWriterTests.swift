@@ -16,6 +16,27 @@ struct GuardedWriterTests {
             lease: lease, present: nil)
     }
 
+    @Test("A stage begins when the one before it has ended, and empty ranges hide no key")
+    func stages() async throws {
+        try await withRealEtcd { etcd in
+            let client = EtcdClient(engine: HTTPEngine(), endpoint: try Endpoint(url: etcd.endpoints[0]))
+            var writes = (1000..<3000).map { Self.write("\($0)") }
+            for index in writes.indices { writes[index].stage = UInt8(index / 700) }
+            for key in ["1499", "2100", "2999"] { try await client.put(key, "newer") }
+            var reader = PresentKeyReader(
+                members: EtcdEndpoints(client), revision: try await client.latestRevision(), limit: 1 << 20)
+            reader.knownWalls = { [Array("2100".utf8)] }
+            let present = try await reader.values(of: writes.reversed().map(\.entry.key.bytes))
+            #expect(present.map(\.keyText) == ["1499", "2100", "2999"])
+
+            var writer = GuardedWriter(writes, to: EtcdEndpoints(client))
+            await writer.run()
+            #expect(writes.indices.filter { writer.results[$0].outcome != .written } == [499, 1100, 1999])
+            let stages = writer.written { _ in true }.map { ($0.revision, $0.write.stage ?? 0) }.sorted(by: <).map(\.1)
+            #expect(stages == stages.sorted())
+        }
+    }
+
     @Test("A conflict or a limit concerns only its key, the order holds, and an alarm stops the rest")
     func writes() async throws {
         let limits = ["ETCD_MAX_TXN_OPS": "10", "ETCD_MAX_REQUEST_BYTES": "100000"]

@@ -23,6 +23,45 @@ struct RestoredKeysTests {
         }
     }
 
+    @Test("More keys than one page are listed, compared and restored")
+    func pages() async throws {
+        try await withRealEtcd { etcd in
+            let client = EtcdClient(engine: HTTPEngine(), endpoint: try Endpoint(url: etcd.endpoints[0]))
+            let keys = (100_000..<(Soak.isLong ? 250_000 : 110_100)).map { "/a'\($0)" }
+            let last = try await EtcdEndpoints(client).bulkWrite { writer in
+                for key in keys { try await writer.put(Array(key.utf8), [1]) }
+            }.revision
+            try await ControllerFixture.run { fixture, _ in
+                try await fixture.apply(
+                    """
+                    apiVersion: lodestone.dev/v1alpha1
+                    kind: EtcdCluster
+                    metadata: {name: prod}
+                    spec:
+                      provider: Imported
+                      endpoints: ["\(etcd.endpoints[0])"]
+                      backup: {interval: 24h, log: {interval: 1s}, drill: {enabled: false}}
+                    """)
+                func lists(_ words: String...) async throws -> Bool {
+                    let result = try await fixture.lodestone(all: words + ["--limit", "0", "-o", "name"])
+                    return result.output.split(separator: "\n").map(String.init) == keys
+                }
+                try await eventually("the backup has the keys") {
+                    try await lists("keys", "prod", "--at-revision", "\(last)")
+                }
+                #expect(try await lists("keys", "prod"))
+                let first = try await fixture.lodestone(all: ["keys", "prod", "--limit", "1"])
+                #expect(first.errors.contains(#"--after $'/a\x27100000', or"#), "\(first)")
+                try await client.delete(.prefix("/a"))
+                try await eventually("the log has the deletion") {
+                    try await lists("changes", "prod", "--since-revision", "\(last)")
+                }
+                try await fixture.succeed("restore", "keys", "prod", "/a", "--at-revision", "\(last)", "--yes")
+                #expect(try await lists("keys", "prod"))
+            }
+        }
+    }
+
     private func restore(from disk: RealEtcd, into etcd: RealEtcd) async throws {
         try await ControllerFixture.run { fixture, _ in
             try await fixture.apply(

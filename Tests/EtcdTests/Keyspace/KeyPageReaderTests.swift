@@ -50,6 +50,12 @@ struct KeyPageReaderTests {
             let keys = try await reader.keysWithLeases(of: page)
             #expect(keys.map(\.lease) == (10..<29).map { $0 % 3 == 0 ? lease : 0 })
             #expect(keys.allSatisfy { $0.value.isEmpty })
+
+            // The keys have no leases now, but had them at the revision of the page.
+            for number in stride(from: 12, to: 30, by: 3) { try await client.put("/a/\(number)", "v") }
+            #expect(try await reader.keysWithLeases(of: page) == keys)
+            let later = try await reader.page(of: .prefix("/a/"), limit: 19)
+            #expect(try await reader.keysWithLeases(of: later).map(\.lease) == Array(repeating: 0, count: 19))
         }
     }
 

@@ -108,7 +108,7 @@ public struct KeyRange: Sendable, Hashable, CustomStringConvertible {
 
 extension [UInt8] {
     /// Whether these bytes come before `other` in etcd's order of keys.
-    func precedes(_ other: [UInt8]) -> Bool {
+    package func precedes(_ other: [UInt8]) -> Bool {
         let order = memcmp(self, other, Swift.min(count, other.count))
         return order < 0 || (order == 0 && count < other.count)
     }

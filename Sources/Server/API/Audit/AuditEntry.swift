@@ -7,6 +7,9 @@ import Transport
 /// An entry never contains a body, a secret, or query values other than selectors and what names a read value, because
 /// readers of the log may have no other rights.
 struct AuditEntry: Sendable {
+    /// The bytes of a key that are logged.
+    private static let longestKey: Int = 192 << 10
+
     /// The largest length of a client's text; longer texts are cut, so that a client cannot fill the log.
     private static let limit = 256
 
@@ -42,7 +45,7 @@ struct AuditEntry: Sendable {
         let isList = request.path.last == "changes"
         for name in isList ? ["key", "prefix", "after"] : ["key"] {
             if let key = request.query(name).flatMap(EtcdKey.init(encoded:)) {
-                selectors.append((name, key.description))
+                selectors.append((name, EtcdKey(Array(key.bytes.prefix(Self.longestKey))).description))
             }
         }
         let states =

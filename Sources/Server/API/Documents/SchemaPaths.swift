@@ -185,7 +185,7 @@ struct SchemaPaths {
                 Self.inQuery("after", "The last key of the previous page, in base64url."), Self.revision,
                 Self.inQuery(
                     "limit", "The largest number of keys.",
-                    ["type": "integer", "minimum": 1, "maximum": .integer(Int64(KeyEndpoint.mostKeys))]),
+                    ["type": "integer", "minimum": 1, "maximum": .integer(Int64(KeyQuery.mostKeys))]),
                 Self.inQuery("delimiter", "The byte that ends the name of a directory, in base64url."),
             ] + Self.pastPoint, answer: SchemaWriter.openAPI(KeyPage.schema))
         return ["get": read, "parameters": .array(itemScope)]
@@ -194,13 +194,15 @@ struct SchemaPaths {
     private var value: Value {
         let formats = KeyFormat.allCases.map { Value.string($0.rawValue) }
         let read = operation(
-            "get", "Reads the value of a key in etcd, at most 64 KiB at a time.", of: "value",
+            "get", "Reads the value of a key in etcd, or a part of it.", of: "value",
             parameters: [
                 Self.inQuery("key", "The key, in base64url."), Self.revision,
                 Self.inQuery(
                     "format", "The form of the value; without it, documents are YAML.",
                     ["type": "string", "enum": .array(formats)]),
                 Self.inQuery("offset", "The position of the part.", ["type": "integer", "minimum": 0]),
+                Self.inQuery(
+                    "limit", "The largest part in bytes; 65536 if not given.", ["type": "integer", "minimum": 4]),
                 Self.inQuery("history", "The largest number of earlier versions to list.", ["type": "integer"]),
                 Self.inQuery("deleted", "Whether to return the last value of a deleted key.", ["type": "boolean"]),
                 Self.inQuery(

@@ -6,9 +6,6 @@ import Transport
 ///
 /// The list needs the right to read keys. Diffs show values, so they need the same rights as values and are masked alike.
 struct ChangeEndpoint: Sendable {
-    /// The size of diffs from which a page ends early, in bytes.
-    private static let pageSize: Int = 1 << 20
-
     let access: AccessControl
     let keys: ClusterKeys
 
@@ -31,7 +28,7 @@ struct ChangeEndpoint: Sendable {
         var (page, size) = (stored.page, 0)
         page.changes = []
         for var change in stored.page.changes {
-            guard size < Self.pageSize else {
+            guard size < KeyQuery.pageBytes else {
                 page.hasMore = true
                 break
             }
@@ -47,7 +44,7 @@ struct ChangeEndpoint: Sendable {
             }
             page.changes.append(change)
         }
-        return KeyEndpoint.response(page.encoded)
+        return KeyEndpoint.response(json: page.json(listing: "changes", \.changes))
     }
 
     private static func query(
@@ -60,7 +57,7 @@ struct ChangeEndpoint: Sendable {
         guard key == nil || prefix == nil else { throw APIStatus(.badRequest, "give only one of key and prefix") }
         (query.keys.prefix, query.isSingleKey) = (key ?? prefix ?? [], key != nil)
         query.keys.after = try KeyEndpoint.key("after", in: request)
-        query.keys.limit = Int(try KeyEndpoint.number("limit", in: 1...Int64(KeyEndpoint.mostKeys), request) ?? 100)
+        query.keys.limit = Int(try KeyEndpoint.number("limit", in: 1...Int64(KeyQuery.mostKeys), request) ?? 100)
         query.kubernetesNamespace = PastParameters.text("kubernetesNamespace", in: request)
         query.kind = PastParameters.text("kind", in: request)
         query.since = try PastParameters.point(time: "since", revision: "sinceRevision", in: request)

@@ -6,9 +6,7 @@ import Transport
 /// Keys in parameters and answers are in base64url, because they can be any bytes. Values of Secrets are masked here,
 /// before anything is sent.
 struct KeyEndpoint: Sendable {
-    /// The largest number of keys in a page.
-    static let mostKeys = 200
-    /// The largest part of a value in one answer, in bytes.
+    /// The largest part of a value in one answer unless the request names a limit, in bytes.
     static let partSize = 64 << 10
     /// The largest number of versions in a history.
     private static let mostVersions = 50
@@ -38,8 +36,8 @@ struct KeyEndpoint: Sendable {
             guard delimiter.count == 1 else { throw APIStatus(.badRequest, "delimiter: give one byte in base64url") }
             query.delimiter = delimiter.first
         }
-        query.limit = Int(try Self.number("limit", in: 1...Int64(Self.mostKeys), request) ?? 100)
-        return Self.response(try await Self.answering(query, keys.page).encoded)
+        query.limit = Int(try Self.number("limit", in: 1...Int64(KeyQuery.mostKeys), request) ?? 100)
+        return Self.response(json: try await Self.answering(query, keys.page).json(listing: "keys", \.keys))
     }
 
     /// Responds with the value of a key, or with a part of it.
@@ -73,18 +71,23 @@ struct KeyEndpoint: Sendable {
         content.format = try Self.format(request) ?? (decoded.document == nil ? .raw : .yaml)
         if let bytes = try decoded.content(as: content.format, isRevealed: isRevealed) {
             let start = Int(try Self.number("offset", in: 0...Int64(bytes.count), request) ?? 0)
-            content.take(bytes, from: start)
+            // A part must have room for a character.
+            let limit: Int64? = try Self.number("limit", in: 4...Int64.max, request)
+            content.take(bytes, from: start, limit: limit.map { Int($0) } ?? Self.partSize)
         }
         return Self.response(content.encoded)
     }
 
     /// Values and names must stay in no cache.
-    static func response(_ document: Value) -> HTTPServerResponse {
-        HTTPServerResponse(
+    static func response(_ document: Value) -> HTTPServerResponse { response(json: document.jsonBytes) }
+
+    static func response(json: consuming [UInt8]) -> HTTPServerResponse {
+        json.append(UInt8(ascii: "\n"))
+        return HTTPServerResponse(
             status: 200,
             headers: [
                 HTTPServerField("Content-Type", "application/json"), HTTPServerField("Cache-Control", "no-store"),
-            ], body: .bytes(document.jsonBytes + [UInt8(ascii: "\n")]))
+            ], body: .bytes(json))
     }
 
     // MARK: Parameters
@@ -158,8 +161,8 @@ struct KeyEndpoint: Sendable {
 
 extension KeyContent {
     /// Takes the part of some bytes that begins at a place, as text if it is text.
-    mutating func take(_ bytes: [UInt8], from start: Int) {
-        var end = min(start + KeyEndpoint.partSize, bytes.count)
+    mutating func take(_ bytes: [UInt8], from start: Int, limit: Int) {
+        var end = start + min(limit, bytes.count - start)
         // A character of several bytes stays in one part. Other data has no such sequence of four bytes to respect.
         var back = 0
         while end < bytes.count, back < 3, bytes[end] & 0xC0 == 0x80 {

@@ -47,7 +47,7 @@ struct KeyRestoreEndpoint: Sendable {
             try access.require(writing, of: requester)
         }
         do throws(KeyReadingError) {
-            return KeyEndpoint.response(try await restores.answer(order).encoded)
+            return KeyEndpoint.response(json: try await restores.answer(order).json(listing: "entries", \.entries))
         } catch {
             throw KeyEndpoint.refusal(error, of: cluster)
         }

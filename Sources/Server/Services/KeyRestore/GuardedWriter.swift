@@ -4,10 +4,20 @@ import Model
 
 /// Sends the writes of a plan in their order, each only if its key is still as the plan saw it.
 ///
-/// A transaction that etcd rejects is split, so a conflict or a limit concerns only single keys.
+/// A transaction that etcd rejects is split, so a conflict or a limit concerns only single keys. Transactions of one
+/// stage run at the same time, so that they share the members' waits for their disks.
 struct GuardedWriter {
-    /// Half of etcd's default for `--max-txn-ops`.
-    private static let mostWrites: Int = 64
+    /// What became of some writes.
+    private struct Answer: Sendable {
+        var results: [(places: ArraySlice<Int>, outcome: KeyRestoreEntry.Outcome, revision: Int64)] = []
+        var failure: EtcdError?
+        /// Whether the failure concerns more than one key.
+        var isFinal: Bool = false
+    }
+
+    /// etcd's default for `--max-txn-ops`.
+    private static let mostWrites: Int = 128
+    private static let mostTransactions: Int = 4
     /// A third of etcd's default for `--max-request-bytes`.
     static let mostBytes: Int = 512 << 10
 
@@ -23,17 +33,19 @@ struct GuardedWriter {
         results = writes.map { _ in (.notWritten, 0) }
     }
 
-    /// The writes that happened, each with its revision.
-    var written: [(write: KeyWritePlan.Write, revision: Int64)] {
-        zip(writes, results).filter { $1.outcome == .written }.map { (write: $0, revision: $1.revision) }
+    /// The wanted ones of the writes that happened, each with its revision.
+    func written(where isWanted: (KeyWritePlan.Write) -> Bool) -> [(write: KeyWritePlan.Write, revision: Int64)] {
+        zip(writes, results).filter { $1.outcome == .written && isWanted($0) }.map {
+            (write: $0, revision: $1.revision)
+        }
     }
 
     /// Writes until the end, or until an error that concerns more than one key.
     mutating func run() async {
         // A volume waits for the result of its claim.
         let split: Int = writes.firstIndex { $0.claim != nil } ?? writes.count
-        guard await send(Array(0..<split)) else { return }
-        let done: Set<[UInt8]> = Set(written.map(\.write.entry.key.bytes))
+        guard await send(Array(0..<split)), split < writes.count else { return }
+        let done: Set<[UInt8]> = Set(written { _ in true }.map(\.write.entry.key.bytes))
         for index in split..<writes.count {
             if let claim = writes[index].claim, !done.contains(claim) { results[index].outcome = .conflict }
         }
@@ -44,35 +56,62 @@ struct GuardedWriter {
     /// Sends the writes at some positions; false if an error has ended the writing.
     private mutating func send(_ positions: [Int]) async -> Bool {
         let sizes: [Int] = positions.map { writes[$0].size }
-        var pending: [ArraySlice<Int>] = Self.batches(of: sizes).reversed().map { positions[$0] }
+        var waiting: ArraySlice<ArraySlice<Int>> = Self.batches(of: sizes).map { positions[$0] }[...]
+        let (writes, members): ([KeyWritePlan.Write], EtcdEndpoints) = (writes, members)
+        return await withTaskGroup(of: Answer.self) { group in
+            var (running, stage, isEnded): (Int, UInt8?, Bool) = (0, nil, false)
+            while true {
+                while !isEnded, running < Self.mostTransactions, let batch = waiting.first {
+                    let own: UInt8? = Self.stage(of: batch.map { writes[$0].stage })
+                    guard running == 0 || own != nil && own == stage else { break }
+                    group.addTask { await Self.commit(batch, of: writes, to: members) }
+                    (running, stage, waiting) = (running + 1, own, waiting.dropFirst())
+                }
+                guard let answer = await group.next() else { return !isEnded }
+                for (places, outcome, revision) in answer.results {
+                    for index in places { results[index] = (outcome, revision) }
+                }
+                if !isEnded { failure = answer.failure ?? failure }
+                (running, isEnded) = (running - 1, isEnded || answer.isFinal)
+            }
+        }
+    }
+
+    /// The stage that all writes share; nil if there is none.
+    private static func stage(of stages: [UInt8?]) -> UInt8? { Set(stages).count == 1 ? stages[0] : nil }
+
+    /// Sends one transaction, or its parts in their order.
+    private static func commit(
+        _ whole: ArraySlice<Int>, of writes: [KeyWritePlan.Write], to members: EtcdEndpoints
+    ) async -> Answer {
+        var (answer, pending): (Answer, [ArraySlice<Int>]) = (Answer(), [whole])
         while let batch = pending.popLast() {
             let transaction = Transaction(
                 if: batch.map { writes[$0].condition }, then: batch.map { writes[$0].operation })
             do throws(EtcdError) {
-                let answer = try await members.perform(rounds: 4) { (client) throws(EtcdError) in
+                let response = try await members.perform(rounds: 4) { (client) throws(EtcdError) in
                     try await client.commit(transaction, isIdempotent: false, timeout: .seconds(15))
                 }
-                if answer.succeeded || batch.count == 1 {
-                    for index in batch {
-                        results[index] = answer.succeeded ? (.written, answer.header.revision) : (.conflict, 0)
-                    }
+                if response.succeeded || batch.count == 1 {
+                    answer.results.append(
+                        response.succeeded ? (batch, .written, response.header.revision) : (batch, .conflict, 0))
                     continue
                 }
             } catch {
                 guard [.tooManyOperations, .requestTooLarge, .resourceExhausted, .leaseNotFound].contains(error.code)
                 else {
-                    if !error.hadNoEffect { for index in batch { results[index].outcome = .unknown } }
-                    failure = error
-                    return false
+                    if !error.hadNoEffect { answer.results.append((batch, .unknown, 0)) }
+                    (answer.failure, answer.isFinal) = (error, true)
+                    break
                 }
                 if batch.count == 1 {
-                    failure = error
+                    answer.failure = error
                     continue
                 }
             }
             pending += [batch.dropFirst(batch.count / 2), batch.prefix(batch.count / 2)]
         }
-        return true
+        return answer
     }
 
     /// The positions of the writes of each transaction; a large write has one of its own.

@@ -13,9 +13,7 @@ import System
 /// It keeps no state between the two requests: a confirmed plan is made again and must have the same digest. Every
 /// write is guarded, so any controller may serve it, and a restore that was interrupted can simply be repeated.
 package struct KeyRestorer: Sendable {
-    /// The largest number of selected keys.
-    private static let mostKeys: Int = 100_000
-    /// The largest size of the selected keys with their values, in bytes.
+    /// The largest size of the selected keys in bytes, as `PastContent` counts it.
     private static let mostBytes: Int = 128 << 20
 
     /// What is restored: it answers with a plan for each revision of the cluster.
@@ -69,7 +67,8 @@ package struct KeyRestorer: Sendable {
         // A whole namespace contains the dependents of its objects.
         let isWhole = request.kubernetes.isGiven && request.kubernetes.kinds.isEmpty && request.kubernetes.names.isEmpty
         while !search.ranges.isEmpty, request.cascades || !isWhole {
-            let room = limit - keys.reduce(0) { $0 + $1.value.count }
+            let room =
+                limit - PastContent.size(of: keys.count, bytes: keys.reduce(0) { $0 + $1.key.count + $1.value.count })
             do throws(KeyReadingError) {
                 let pass = search
                 let found = try await browser.past.content(
@@ -83,10 +82,6 @@ package struct KeyRestorer: Sendable {
             }
             guard request.cascades else { break }
             keys = content.keys + search.found
-        }
-        guard keys.count <= Self.mostKeys else {
-            throw KeyReadingError(
-                .invalid, "\(keys.count) keys are selected, but the limit is \(Self.mostKeys); select fewer")
         }
         return (content.source, keys, search)
     }
@@ -152,17 +147,19 @@ package struct KeyRestorer: Sendable {
         }
         guard let token else {
             report.token = PlanToken(revision: revision, digest: plan.digest, point: subject.point).description
-            (report.entries, report.notes) = (plan.writes.map(\.entry) + plan.left, report.notes + plan.notes)
+            (report.entries, report.notes) = (plan.entries, report.notes + plan.notes)
             return report
         }
         guard report.obstacle.isEmpty else { throw KeyReadingError(.conflict, report.obstacle) }
-        let valid = Set(plan.writes.map(\.digest))
+        var valid: Set<[UInt8]>?
         if plan.digest != token.digest {
+            valid = Set(plan.writes.map(\.digest))
+            plan = KeyWritePlan()
             plan = try await shownPlan(token, subject, reader(of: cluster, members, at: token.revision))
         }
         // A client that leaves must not stop the writes half-way.
         let (done, title, registry) = (report, subject.title, subject.registry)
-        return try await Task { [plan] in
+        return try await Task { [plan, valid] in
             // An undo without overwriting replaces only what the backups have too.
             let isRecorded = request.undo == nil || request.overwrites
             var report = done
@@ -256,10 +253,13 @@ package struct KeyRestorer: Sendable {
 
     /// Its limit leaves room for the undo of the largest restore, which reads related objects too.
     private func reader(of cluster: EtcdCluster, _ members: EtcdEndpoints, at revision: Int64) -> PresentKeyReader {
-        PresentKeyReader(members: members, revision: revision, limit: 2 * Self.mostBytes) { [browser] in
+        var reader: PresentKeyReader = PresentKeyReader(members: members, revision: revision, limit: 2 * Self.mostBytes)
+        reader.knownWalls = { [browser] in await browser.landmarks.knownWalls(of: cluster, members) }
+        reader.walls = { [browser] in
             // A person needs these keys back, also from a cluster that sends no snapshot.
             (try? await browser.landmarks.walls(of: cluster, members)) ?? []
         }
+        return reader
     }
 
     private func revision(of cluster: EtcdCluster, _ members: EtcdEndpoints) async throws -> Int64 {
@@ -307,12 +307,13 @@ package struct KeyRestorer: Sendable {
 
     // MARK: Writing
 
-    /// Stores the undo record, then sends those writes of the shown plan that are `valid` now too.
+    /// Stores the undo record, then sends those writes of the shown plan that are `valid` now too; nil means all.
     private func write(
-        _ plan: KeyWritePlan, valid: Set<[UInt8]>, recordedAt stamp: (revision: Int64, registry: String?)?,
+        _ plan: KeyWritePlan, valid: Set<[UInt8]>?, recordedAt stamp: (revision: Int64, registry: String?)?,
         _ cluster: EtcdCluster, _ members: EtcdEndpoints, _ report: inout KeyRestoreReport
     ) async throws {
-        let writes = plan.writes.filter { valid.contains($0.digest) }
+        let places: [Int] = plan.writes.indices.filter { valid?.contains(plan.writes[$0].digest) ?? true }
+        let writes: [KeyWritePlan.Write] = valid == nil ? plan.writes : places.map { plan.writes[$0] }
         let clusterID = cluster.status.clusterID
         var undo: (record: UndoRecord, archive: UndoArchive)?
         if let stamp, !writes.isEmpty {
@@ -329,7 +330,7 @@ package struct KeyRestorer: Sendable {
         }
         var writer = GuardedWriter(writes, to: members)
         await writer.run()
-        let watch: RestoreWatch = RestoreWatch(of: writer.written, registry: stamp?.registry)
+        let watch: RestoreWatch = RestoreWatch(of: writer.written(where: \.isWatched), registry: stamp?.registry)
         var watcher: RestoreWatcher = RestoreWatcher(watch: watch, members: members) { keys in
             try await reader(of: cluster, members, at: try await revision(of: cluster, members)).values(of: keys)
         }
@@ -340,12 +341,10 @@ package struct KeyRestorer: Sendable {
             // Without the revisions, an undo recognizes the writes by their values and versions.
             try? await archive.store(record.bytes, as: report.undo, isFinished: true, clusterID: clusterID)
         }
-        let outcomes = Dictionary(zip(writes.map(\.entry.key), writer.results.map(\.outcome))) { first, _ in first }
-        report.entries = plan.writes.map(\.entry) + plan.left
-        for index in plan.writes.indices {
-            report.entries[index].outcome = outcomes[report.entries[index].key] ?? .conflict
-        }
-        if !outcomes.values.contains(where: { $0 == .written || $0 == .unknown }) { report.undo = "" }
+        report.entries = plan.entries
+        for index in plan.writes.indices { report.entries[index].outcome = .conflict }
+        for (index, result) in zip(places, writer.results) { report.entries[index].outcome = result.outcome }
+        if !writer.results.contains(where: { $0.outcome == .written || $0.outcome == .unknown }) { report.undo = "" }
         report.isApplied = true
         report.failure = ([writer.failure?.description].compactMap(\.self) + watcher.failures).joined(separator: "; ")
         report.notes += plan.notes

@@ -28,7 +28,7 @@ struct NamespaceDeletion {
             else { break }
             first = version
         }
-        let time: String? = first.time.map { "--at-time \(($0 - .milliseconds(1)).text(fractionDigits: 3)) or " }
+        let time: String? = first.time.map { "--at-time \(shell: ($0 - .milliseconds(1)).text(fractionDigits: 3)) or " }
         return "the deletion of the namespace \(namespace.inert) began at revision \(first.modRevision); for the state "
             + "before it, use \(time ?? "")--at-revision \(first.modRevision - 1)"
     }

@@ -7,6 +7,8 @@ import Model
 struct PresentKeyReader: Sendable {
     /// The number of keys in one request; each value can have more than a megabyte.
     private static let step: Int = 32
+    /// The number of neighbouring keys for which one count shows that all are missing.
+    private static let run: Int = 500
 
     let members: EtcdEndpoints
     let revision: Int64
@@ -14,6 +16,8 @@ struct PresentKeyReader: Sendable {
     let limit: Int
     /// The keys that no range passes, in order; asked only if a prefix is read.
     var walls: @Sendable () async -> [[UInt8]] = { [] }
+    /// The same keys if they are known without a snapshot.
+    var knownWalls: @Sendable () async -> [[UInt8]]? = { nil }
 
     /// Reads what the plan of a restore needs.
     func read(for planner: RestorePlanner) async throws -> PresentKeys {
@@ -55,10 +59,14 @@ struct PresentKeyReader: Sendable {
     ///
     /// - Throws: `EtcdError`, or `KeyReadingError` if the values are too large.
     func values(of keys: [[UInt8]], content: RangeRequest.Content = .keyValues) async throws -> [KeyValue] {
-        var (rest, step, found, size) = (keys[...], Self.step, [KeyValue](), 0)
+        var (rest, step, found, size) = (await candidates(among: keys)[...], Self.step, [KeyValue](), 0)
+        // After one answer, the member has reached the revision and need not ask the leader again.
+        var isReached: Bool = false
         while !rest.isEmpty {
             let reads = Transaction(
-                then: rest.prefix(step).map { .range(RangeRequest(.key($0), content: content, revision: revision)) })
+                then: rest.prefix(step).map {
+                    .range(RangeRequest(.key($0), content: content, revision: revision, isSerializable: isReached))
+                })
             do throws(EtcdError) {
                 let answer = try await members.perform(rounds: 2) { (client) throws(EtcdError) in
                     try await client.commit(reads)
@@ -67,8 +75,12 @@ struct PresentKeyReader: Sendable {
                     found += range.keyValues
                     size += range.keyValues.reduce(0) { $0 + $1.value.count }
                 }
-                rest = rest.dropFirst(step)
+                (rest, isReached) = (rest.dropFirst(step), true)
             } catch {
+                if isReached, error.code == .futureRevision {
+                    isReached = false
+                    continue
+                }
                 // The cluster may have a lower --max-txn-ops.
                 guard error.code == .tooManyOperations, step > 1 else { throw error }
                 step /= 2
@@ -79,6 +91,23 @@ struct PresentKeyReader: Sendable {
             }
         }
         return found
+    }
+
+    /// Leaves out the keys of ranges that are empty, as they are after the deletion of a prefix.
+    private func candidates(among keys: [[UInt8]]) async -> [[UInt8]] {
+        guard keys.count > Self.run, let walls = await knownWalls() else { return keys }
+        var (rest, found): (ArraySlice<[UInt8]>, [[UInt8]]) = (keys.sorted { $0.precedes($1) }[...], [])
+        while let first = rest.first {
+            let wall: [UInt8]? = walls.first(where: first.precedes)
+            let part: ArraySlice<[UInt8]> = rest.prefix(Self.run).prefix { wall.map($0.precedes) ?? true }
+            let request: RangeRequest = RangeRequest(
+                .range(first, before: (part.last ?? first) + [0]), content: .countOnly, revision: revision)
+            // A user of etcd may have the right to the keys, but not to the range. Other errors return with the keys.
+            guard let answer = try? await members.preferred.range(request, timeout: .seconds(5)) else { break }
+            if answer.count > 0 { found += part }
+            rest = rest.dropFirst(part.count)
+        }
+        return found + rest
     }
 
     /// Shows the keys below a prefix to `visit`, until it returns false.

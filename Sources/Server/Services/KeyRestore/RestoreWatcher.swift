@@ -38,7 +38,7 @@ struct RestoreWatcher {
         for _ in 0..<Self.attempts where !open.isEmpty {
             var writer = GuardedWriter(open, to: members)
             await writer.run()
-            attached += writer.written
+            attached += writer.written { _ in true }
             open = watch.attachments(try await read(open.map(\.entry.key.bytes)))
         }
         guard let first = open.first else { return }

@@ -14,6 +14,8 @@ import System
 public final class KeyBrowser: Sendable {
     /// The longest time for one answer.
     private static let deadline = Duration.seconds(5)
+    /// The time after which a page ends early, so that other requests get their turn.
+    private static let patience: Duration = .seconds(1)
 
     /// The reader of backups and change logs.
     public let past: PastKeys
@@ -85,19 +87,28 @@ public final class KeyBrowser: Sendable {
                     try await self.fences(of: cluster, members, below: query.prefix, walls: walls)
                 }
             let reader = KeyPageReader(members, fences: fences, walls: walls)
-            let page = try await reader.page(
-                of: .prefix(query.prefix), from: query.after.map { known.position(after: $0) }, limit: query.limit,
-                revision: query.revision)
-            self.places.withLock { places in
-                // Places are only hints, so they can be forgotten at any time.
-                if places.count > 200 { places = [:] }
-                places[name, default: KeyPlaces()].note(page, firstBelow: query.after == nil ? query.prefix : nil)
-            }
-            var answer = KeyPage()
-            answer.revision = page.revision
-            let isWhole = Self.listsLeases(cluster.status.members) || page.keys.contains { $0.lease != 0 }
-            answer.keys = (isWhole ? page.keys : try await reader.keysWithLeases(of: page)).map(KeyEntry.init)
-            answer.hasMore = page.hasMore
+            let step: Int = await self.landmarks.size(of: cluster, members).step
+            let end: ContinuousClock.Instant = .now + Self.patience
+            var (answer, size): (KeyPage, Int) = (KeyPage(), 0)
+            var position: KeyPageReader.Position? = query.after.map { known.position(after: $0) }
+            var revision: Int64? = query.revision
+            repeat {
+                let page: KeyPageReader.Page = try await reader.page(
+                    of: .prefix(query.prefix), from: position, limit: min(step, query.limit - answer.keys.count),
+                    revision: revision)
+                self.places.withLock { places in
+                    // Places are only hints, so they can be forgotten at any time.
+                    if places.count > 200 { places = [:] }
+                    places[name, default: KeyPlaces()].note(page, firstBelow: position == nil ? query.prefix : nil)
+                }
+                let isWhole = Self.listsLeases(cluster.status.members) || page.keys.contains { $0.lease != 0 }
+                let keys = isWhole ? page.keys : try await reader.keysWithLeases(of: page, step: max(step / 16, 8))
+                answer.keys += keys.lazy.map(KeyEntry.init)
+                size += keys.reduce(0) { $0 + $1.key.count }
+                (answer.revision, answer.hasMore, revision, position) = (
+                    page.revision, page.hasMore, page.revision, page.end
+                )
+            } while answer.hasMore && answer.keys.count < query.limit && size < KeyQuery.pageBytes && .now < end
             return answer
         }
     }
@@ -125,19 +136,20 @@ public final class KeyBrowser: Sendable {
 
     private func liveValue(_ query: KeyQuery) async throws(KeyReadingError) -> StoredKey {
         try await reading(query) { _, members in
-            let reader = KeyPageReader(members)
-            var revision = if let revision = query.revision { revision } else { try await reader.latestRevision() }
-            func read(at revision: Int64) async throws(EtcdError) -> KeyValue? {
-                try await members.perform(rounds: 2) { (client) throws(EtcdError) in
-                    try await client.get(query.prefix, revision: revision, isSerializable: true)
+            // Only the latest revision needs the leader's confirmation.
+            func read(at revision: Int64?) async throws(EtcdError) -> RangeResponse {
+                let request = RangeRequest(.key(query.prefix), revision: revision ?? 0, isSerializable: revision != nil)
+                return try await members.perform(rounds: 2) { (client) throws(EtcdError) in
+                    try await client.range(request)
                 }
             }
             var answer = StoredKey()
-            var found = try await read(at: revision)
+            let first: RangeResponse = try await read(at: query.revision)
+            var (found, revision): (KeyValue?, Int64) = (first.keyValues.first, query.revision ?? first.header.revision)
             if found == nil, query.findsDeleted {
                 let deletion = try await Self.deletion(of: query.prefix, before: revision, members)
                 (answer.deleteRevision, revision) = (deletion, deletion - 1)
-                found = try await read(at: revision)
+                found = try await read(at: revision).keyValues.first
             }
             guard let found else {
                 throw KeyReadingError(
@@ -163,7 +175,7 @@ public final class KeyBrowser: Sendable {
         case .deleted(let deletion): return deletion
         case .absent(let since, let isComplete):
             let earlier =
-                isComplete ? "earlier revisions were compacted" : "search earlier ones with --revision \(since)"
+                isComplete ? "earlier revisions were compacted" : "search earlier ones with --revision \(shell: since)"
             throw KeyReadingError(
                 .notFound,
                 "the key \(EtcdKey(key)) does not exist at revisions \(since) to \(revision)"
@@ -210,7 +222,7 @@ public final class KeyBrowser: Sendable {
         let silence: KeyReadingError = KeyReadingError(
             .unavailable,
             "EtcdCluster \"\(query.cluster)\" did not answer within \(deadline.components.seconds) s; "
-                + "see \"lodestone describe ec \(query.cluster)\"")
+                + "see \"lodestone describe ec \(shell: query.cluster)\"")
         do {
             return try await withTimeLimit(deadline, late: { silence }) {
                 let cluster = try await self.cluster(query)

@@ -11,8 +11,8 @@ import Threads
 package final class LandmarkBoard: Sendable {
     private struct Entry {
         var landmarks: KeyLandmarks?
-        /// The number of keys, or a bound for it, and when it was read.
-        var size: (keys: Int64, time: ContinuousClock.Instant)?
+        /// The size, and when it was read.
+        var size: (size: KeyspaceSize, time: ContinuousClock.Instant)?
         var isReading: Bool = false
         /// Why the last snapshot could not be read.
         var failure: String?
@@ -44,15 +44,9 @@ package final class LandmarkBoard: Sendable {
     /// - Throws: `KeyReadingError` if they are unknown and no snapshot gives them in time.
     func walls(of cluster: EtcdCluster, _ members: EtcdEndpoints) async throws -> [[UInt8]] {
         let rule: HoldRule = HoldRule(of: cluster)
-        let keys: Int64 = await size(of: cluster, members, rule)
+        let keys: Int64 = await size(of: cluster, members).mostKeys
         guard let objection = rule.objection(to: .range(keys: keys)) else { return [] }
-        // A limit below one part gets the smallest ranges that there are.
-        if let known = change(cluster, { $0.landmarks }),
-            keys <= known.keyCount + rule.mostKeysInRange / 4
-                || rule.allows(.range(keys: known.mostKeysInPart(of: keys)))
-        {
-            return known.keys
-        }
+        if let known = await knownWalls(of: cluster, members) { return known }
         let subject: String = "EtcdCluster \"\(cluster.metadata.name)\""
         guard rule.allows(.snapshot) else {
             throw KeyReadingError(
@@ -77,20 +71,33 @@ package final class LandmarkBoard: Sendable {
         return known.keys
     }
 
-    /// The number of keys, or a bound that the size of the database gives.
-    private func size(of cluster: EtcdCluster, _ members: EtcdEndpoints, _ rule: HoldRule) async -> Int64 {
+    /// The same keys without reading a snapshot; nil if they are unknown.
+    func knownWalls(of cluster: EtcdCluster, _ members: EtcdEndpoints) async -> [[UInt8]]? {
+        let rule: HoldRule = HoldRule(of: cluster)
+        let keys: Int64 = await size(of: cluster, members).mostKeys
+        if rule.allows(.range(keys: keys)) { return [] }
+        // A limit below one part gets the smallest ranges that there are.
+        guard let known = change(cluster, { $0.landmarks }),
+            keys <= known.keyCount + rule.mostKeysInRange / 4
+                || rule.allows(.range(keys: known.mostKeysInPart(of: keys)))
+        else { return nil }
+        return known.keys
+    }
+
+    /// The size of the keyspace; its keys are counted only if the database is large.
+    func size(of cluster: EtcdCluster, _ members: EtcdEndpoints) async -> KeyspaceSize {
         let entry: Entry = change(cluster) { $0 }
-        if let size = entry.size, ContinuousClock.now - size.time < .seconds(2) { return size.keys }
+        if let known = entry.size, ContinuousClock.now - known.time < .seconds(2) { return known.size }
         let client: EtcdClient = members.clients[0]
         let recorded: Int64 = cluster.status.members.compactMap { $0.dbSizeInUse?.bytes }.max() ?? 0
-        let bytes: Int64 = (try? await client.status(timeout: .seconds(1)).databaseSizeInUse) ?? recorded
-        var keys: Int64 = CostlyCall.mostKeys(inBytes: bytes)
-        if !rule.allows(.range(keys: keys)) {
+        var size: KeyspaceSize = KeyspaceSize(
+            bytes: (try? await client.status(timeout: .seconds(1)).databaseSizeInUse) ?? recorded)
+        if !size.isSmall || !HoldRule(of: cluster).allows(.range(keys: size.mostKeys)) {
             let counted: Int64? = try? await EtcdPages(client).keysTotal(timeout: .seconds(1))
-            keys = min(keys, counted ?? entry.landmarks?.keyCount ?? keys)
+            size.keys = counted ?? entry.landmarks?.keyCount
         }
-        change(cluster) { $0.size = (keys, .now) }
-        return keys
+        change(cluster) { $0.size = (size, .now) }
+        return size
     }
 
     /// Starts to read a snapshot, unless that runs already.

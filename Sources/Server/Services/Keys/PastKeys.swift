@@ -114,7 +114,7 @@ public final class PastKeys: Sendable {
         guard space.available < needed else { return }
         throw KeyReadingError(
             .unavailable,
-            "reading the backup needs \(ByteCount(Int64(needed)).rounded) of free space in \(directory), which has "
+            "reading the past needs \(ByteCount(Int64(needed)).rounded) of free space in \(directory), which has "
                 + "\(ByteCount(Int64(space.available)).rounded); free space there")
     }
 

@@ -95,11 +95,13 @@ public struct KeyPageReader: Sendable {
     }
 
     /// The keys of a page with their leases, which etcd 3.7 and later send only together with the values.
-    public func keysWithLeases(of page: Page) async throws(EtcdError) -> [KeyValue] {
+    ///
+    /// `step` is the number of keys in one request; each value can have more than a megabyte.
+    public func keysWithLeases(of page: Page, step: Int = 8) async throws(EtcdError) -> [KeyValue] {
         var keys = page.keys
-        // Few keys for each request, because each value can have more than a megabyte.
-        for start in stride(from: 0, to: keys.count, by: 8) {
-            let part = start..<min(start + 8, keys.count)
+        if keys.count > 2 * step, await hasNoLeases(page) { return keys }
+        for start in stride(from: 0, to: keys.count, by: step) {
+            let part = start..<min(start + step, keys.count)
             let request = RangeRequest(
                 .range(keys[start].key, before: keys[part.upperBound - 1].key + [0]), revision: page.revision,
                 isSerializable: true)
@@ -109,6 +111,23 @@ public struct KeyPageReader: Sendable {
             for (index, found) in zip(part, answer.keyValues) { keys[index].lease = found.lease }
         }
         return keys
+    }
+
+    /// Whether a member confirms that the keys of a page are unchanged and have no lease.
+    private func hasNoLeases(_ page: Page) async -> Bool {
+        guard let first = page.keys.first, let last = page.keys.last else { return true }
+        let range: KeyRange = .range(first.key, before: last.key + [0])
+        let count: RangeRequest = RangeRequest(range, content: .countOnly, isSerializable: true)
+        let question: Transaction = Transaction(
+            if: [Compare(range, .equal, .lease(0)), Compare(range, .less, .modRevision(page.revision + 1))],
+            then: [.range(count)])
+        let client: EtcdClient = endpoints.preferred
+        // A comparison loads all values of its range, which may have grown since the revision of the page.
+        guard let now = try? await client.range(count, timeout: timeout), now.count == page.keys.count,
+            now.header.revision >= page.revision, let answer = try? await client.commit(question, timeout: timeout),
+            answer.succeeded, case .range(let counted)? = answer.results.first
+        else { return false }
+        return counted.count == page.keys.count
     }
 
     /// The latest revision of the cluster, from a linearizable read of a key that does not exist.

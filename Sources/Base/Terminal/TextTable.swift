@@ -5,13 +5,15 @@ import Model
 /// Each column is as wide as its longest cell.
 public struct TextTable: Sendable {
     public struct Cell: Sendable, ExpressibleByStringLiteral {
-        let text: String
-        let style: Paint.Style?
+        package let text: String
+        package let style: Paint.Style?
+        fileprivate let width: Int
 
         public init(_ text: String, _ style: Paint.Style? = nil) {
             // As in kubectl, a cell shows only the first line of its text.
-            self.text =
-                text.isPrintableASCII() ? text : String(text.prefix { !$0.isNewline }).printable
+            let isPlain: Bool = text.isPrintableASCII()
+            self.text = isPlain ? text : String(text.prefix { !$0.isNewline }).printable
+            width = isPlain ? text.utf8.count : self.text.displayWidth
             self.style = style
         }
 
@@ -24,7 +26,7 @@ public struct TextTable: Sendable {
     private static let narrowestText: Int = 32
 
     private let headings: [String]
-    private let rightAligned: Set<Int>
+    private let isRightAligned: [Bool]
     private var rows: [[Cell]] = []
 
     /// Creates a table.
@@ -32,7 +34,7 @@ public struct TextTable: Sendable {
     /// `rightAligned` has the indices of the columns with numbers.
     public init(_ headings: [String], rightAligned: Set<Int> = []) {
         self.headings = headings
-        self.rightAligned = rightAligned
+        isRightAligned = headings.indices.map(rightAligned.contains)
     }
 
     public mutating func add(_ row: [Cell]) {
@@ -40,10 +42,11 @@ public struct TextTable: Sendable {
     }
 
     public var widths: [Int] {
-        headings.indices.map { column in
-            let cells = rows.lazy.compactMap { $0.indices.contains(column) ? $0[column].text.displayWidth : nil }
-            return max(headings[column].displayWidth, cells.max() ?? 0)
+        var widths: [Int] = headings.map(\.displayWidth)
+        for row in rows {
+            for column in 0..<min(row.count, widths.count) { widths[column] = max(widths[column], row[column].width) }
         }
+        return widths
     }
 
     /// The lines of the table, the headings first.
@@ -59,7 +62,7 @@ public struct TextTable: Sendable {
         func span(of columns: [Int], gap: Int) -> Int { columns.reduce(-gap) { $0 + widths[$1] + gap } }
         let columns: [Int] = Array(headings.indices)
         guard let wrap = paint.blockWrap, let last = columns.last else { return lines(of: columns, gap: 3) }
-        let endsInText: Bool = widths[last] > Self.narrowestText && !rightAligned.contains(last)
+        let endsInText: Bool = widths[last] > Self.narrowestText && !isRightAligned[last]
         if let gap = (endsInText ? [3, 2] : [3, 2, 1]).first(where: { span(of: columns, gap: $0) <= wrap.width }) {
             return lines(of: columns, gap: gap)
         }
@@ -84,14 +87,23 @@ public struct TextTable: Sendable {
     }
 
     private func line(_ cells: [Cell], _ columns: [Int], _ widths: [Int], gap: Int, _ paint: Paint) -> String {
-        var text = ""
+        var line: [UInt8] = []
+        line.reserveCapacity(128)
+        // Spaces are written only when text follows them.
+        var spaces: Int = 0
         for column in columns where column < cells.count {
-            let padding = String(repeating: " ", count: max(0, widths[column] - cells[column].text.displayWidth))
-            let painted: String = cells[column].painted(paint)
-            text += rightAligned.contains(column) ? padding + painted : painted + padding
-            text += String(repeating: " ", count: gap)
+            let padding: Int = max(0, widths[column] - cells[column].width)
+            var painted: String = cells[column].painted(paint)
+            let lead: Int = isRightAligned[column] ? padding : 0
+            spaces += lead
+            if !painted.isEmpty {
+                line.append(contentsOf: repeatElement(UInt8(ascii: " "), count: spaces))
+                painted.withUTF8 { line.append(contentsOf: $0) }
+                spaces = 0
+            }
+            spaces += padding - lead + gap
         }
-        while text.last == " " { text.removeLast() }
-        return text
+        while line.last == UInt8(ascii: " ") { line.removeLast() }
+        return String(decoding: line, as: UTF8.self)
     }
 }

@@ -1,7 +1,7 @@
 /// Bytes as lines of 16, with their position, in hexadecimal and as text.
-enum HexDump {
+package enum HexDump {
     /// The lines for some bytes, of which the first is at a position of a larger value.
-    static func lines(of bytes: [UInt8], from position: Int = 0) -> [String] {
+    package static func lines(of bytes: [UInt8], from position: Int = 0) -> [String] {
         stride(from: 0, to: bytes.count, by: 16).map { start in
             let part = bytes[start..<min(start + 16, bytes.count)]
             let digits = (0..<16).map { index in

@@ -23,7 +23,7 @@ public struct Paint: Sendable {
     /// Texts from records cannot imitate them, because the digits are secret.
     private let seal: String
     /// The number of columns to which text is fitted; nil if lines have any length.
-    private(set) var columns: Int?
+    package private(set) var columns: Int?
 
     /// Creates a paint.
     ///
@@ -41,7 +41,7 @@ public struct Paint: Sendable {
     }
 
     /// One line for each figure that has a value, with its name in a column of `width`.
-    func figures(_ rows: [(String, String?)], width: Int) -> [String] {
+    package func figures(_ rows: [(String, String?)], width: Int) -> [String] {
         rows.compactMap { name, value in
             guard let value, !value.isEmpty else { return nil }
             return self(.dim, name.padded(to: width)) + value
@@ -49,17 +49,17 @@ public struct Paint: Sendable {
     }
 
     /// The same paint for a number of columns; below 40, a line would have too few words to read.
-    func fitted(to columns: Int?) -> Paint {
+    package func fitted(to columns: Int?) -> Paint {
         var paint: Paint = self
         paint.columns = columns.map { max($0, 40) }
         return paint
     }
 
     /// Breaks text for a block that may get an indent of two columns; nil if lines have any length.
-    var blockWrap: LineWrap? { columns.map { LineWrap(width: $0 - 2) } }
+    package var blockWrap: LineWrap? { columns.map { LineWrap(width: $0 - 2) } }
 
     /// Breaks the lines of a page that are still too long.
-    func fitting(_ lines: [String]) -> [String] {
+    package func fitting(_ lines: [String]) -> [String] {
         guard let columns else { return lines }
         return lines.flatMap { $0.split(separator: "\n", omittingEmptySubsequences: false) }
             .flatMap { LineWrap(width: columns).fitting(String($0)) }
@@ -69,7 +69,7 @@ public struct Paint: Sendable {
     ///
     /// The emphasis of this paint, line feeds and tabs stay. A replacement character is shown for every other control
     /// character of C0 and C1.
-    func finished(_ text: String) -> String {
+    package func finished(_ text: String) -> String {
         guard !text.isPrintableASCII(orLayout: true) else { return text }
         var text = text
         let isPlain = text.withUTF8 { bytes in

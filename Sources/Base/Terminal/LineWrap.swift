@@ -1,15 +1,17 @@
 /// Breaks text into lines at spaces, and never inside a command.
 ///
 /// A word or a command that is longer than the width has a line of its own, so that it can be copied.
-struct LineWrap {
+package struct LineWrap {
     /// The number of columns.
-    let width: Int
+    package let width: Int
 
     /// Messages have their commands in plain quotes, like names; the first word shows the difference.
     private static let programs: Set<Substring> = ["lodestone", "etcdctl", "kubectl", "systemctl", "kill"]
 
+    package init(width: Int) { self.width = width }
+
     /// The lines of a text; the first one begins with `lead`, and the others with as many spaces, or with `indent`.
-    func lines(_ text: String, after lead: String = "", indent: Int? = nil) -> [String] {
+    package func lines(_ text: String, after lead: String = "", indent: Int? = nil) -> [String] {
         let margin: Int = indent ?? lead.visibleWidth
         var lines: [String] = []
         var line: String = lead
@@ -28,7 +30,7 @@ struct LineWrap {
     }
 
     /// Breaks a finished line if it is too long; it continues under its text, which may follow a label and a gap.
-    func fitting(_ line: String) -> [String] {
+    package func fitting(_ line: String) -> [String] {
         guard line.visibleWidth > width else { return [line] }
         let gap: Range<String.Index>? = line.ranges(of: #/ {2,}/#).last { gap in
             String(line[..<gap.upperBound]).visibleWidth <= width / 3

@@ -4,24 +4,24 @@ extension String {
     /// The number of terminal columns of the text (Unicode Standard Annex 11).
     ///
     /// East Asian characters and emoji take two columns. Combining marks and invisible characters take none.
-    var displayWidth: Int {
+    package var displayWidth: Int {
         isPrintableASCII() ? utf8.count : reduce(0) { $0 + $1.displayWidth }
     }
 
     /// The number of terminal columns of a text that may have the emphasis of a ``Paint``.
-    var visibleWidth: Int {
+    package var visibleWidth: Int {
         guard utf8.contains(0x1B) else { return displayWidth }
         let pieces: [Substring] = split(separator: "\u{1B}", omittingEmptySubsequences: false)
         return (pieces.prefix(1) + pieces.dropFirst().map { $0.drop { $0 != "m" }.dropFirst() }).joined().displayWidth
     }
 
     /// The text with spaces added at its end, up to `width` columns.
-    func padded(to width: Int) -> String {
+    package func padded(to width: Int) -> String {
         self + String(repeating: " ", count: max(0, width - displayWidth))
     }
 
     /// The text with a replacement character for every control character, so that a terminal only displays it.
-    var printable: String {
+    package var printable: String {
         guard !isPrintableASCII() else { return self }
         var text = String.UnicodeScalarView()
         for scalar in unicodeScalars {
