@@ -81,8 +81,9 @@ struct WaysBackTests {
             let wish = StateWish(point)
             try await reader.list(for: wish)
             var found = try await reader.found(wish)
-            try await BackupArchive(storage: storage).fetch(found.choice.backup.id, to: path)
             while true {
+                unlink(path)
+                try await BackupArchive(storage: storage).fetch(found.choice.backup.id, to: path)
                 var log = ChangeLog(of: id, in: storage)
                 log.kept = found.reader.kept
                 try log.follow(found.choice.route.sizes)

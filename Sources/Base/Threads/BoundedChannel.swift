@@ -116,21 +116,33 @@ public final class BoundedChannel<Element: Sendable>: Sendable {
 
 extension BoundedChannel {
     /// Runs a producer on a thread of its own, and gives its elements to `consume` in the calling task.
+    ///
+    /// Up to 16 elements wait. An element takes one more place for each mebibyte of its `size`, so the producer is at most
+    /// one large element ahead.
     public static func connect(
         _ produce: @escaping @Sendable ((Element) async throws -> Void) async throws -> Void,
+        size: @escaping @Sendable (Element) -> Int = { _ in 0 },
         to consume: (Element) async throws -> Void
     ) async throws {
-        let channel = BoundedChannel(capacity: 16)
+        let places: Int = 16
+        let channel: BoundedChannel<Element?> = BoundedChannel<Element?>(capacity: places)
         try await withThrowingTaskGroup { group in
             group.addTask {
                 do {
-                    try await BlockingTask.run { try await produce { try await channel.send($0) } }
+                    try await BlockingTask.run {
+                        try await produce { element in
+                            try await channel.send(element)
+                            for _ in 0..<min(places, size(element) >> 20) { try await channel.send(nil) }
+                        }
+                    }
                     channel.finish()
                 } catch {
                     channel.fail(error)
                 }
             }
-            while let element = try await channel.next() { try await consume(element) }
+            while let place = try await channel.next() {
+                if let element = place { try await consume(element) }
+            }
         }
     }
 }

@@ -198,7 +198,7 @@ struct RecoverCommand: Command {
             }, until: { $0.status.phase == .running })
         try session.console.state(
             "etcdcluster/\(cluster): \(recovered.status.recovery?.message ?? "recovered")", besides: output)
-        if choice.isBackup { try session.warn(ofState: recovered.status.restore?.warnings ?? []) }
+        try session.warn(ofState: recovered.status.restore?.warnings ?? [])
         let endpoints = recovered.status.members.map(\.endpoint)
         if endpoints != surveyed.status.members.map(\.endpoint) {
             try session.console.note(

@@ -65,7 +65,8 @@ struct RestoreMemberCommand: Command {
         repair members with the least loss, use "lodestone recover" instead.
 
         The command looks first. Without --force, it refuses while a majority serves. Unless you name an earlier state,
-        it also refuses if this disk or another member has newer data than the backups.
+        it also refuses if this disk or another member has newer data than the backups. It refuses if the live data does not
+        fit into the quota in the settings of this node or, without those, in the backup.
 
         The data comes through the controller, which needs the rights "get" and "reveal" on etcdclusters/values. With
         --from, no controller is needed. The members are the voters that the cluster reported at that point. If the record
@@ -101,7 +102,8 @@ struct RestoreMemberCommand: Command {
             "owner", \.owner, "Owner of the new files; that of the former data or of the directory if not given"),
         CommandOption(
             "force", \.isForced,
-            "Restore although a majority serves, a member has newer data, or the last users are unknown"),
+            "Restore although a majority serves, a member has newer data, the last users are unknown, or the quota is too small"
+        ),
         CommandOption("dry-run", \.isDryRun, "Show the backup and the revision, but write nothing"),
     ]
     static let options: [CommandOption<RestoreMemberCommand>] =
@@ -235,9 +237,10 @@ struct RestoreMemberCommand: Command {
         let (members, name) = try await BlockingTask.run {
             try choose(among: backup, listed: listed, record, in: directory.path, for: plan)
         }
+        let quota: MemberQuota = MemberQuota(of: node(at: directory.path), restoring: plan.backup)
         let restore = MemberRestore(
             summary: state.summary, source: ClusterID(text: plan.backup.cluster.id) ?? 0, members: members,
-            name: name,
+            name: name, quota: quota.limit,
             joined: revisionBump == nil ? record : nil)
         let applied: UInt64 = try DatabaseFile(path: "\(directory.draft)/snap/db").storedMembers().index
         var known: StatePlan = plan
@@ -246,6 +249,9 @@ struct RestoreMemberCommand: Command {
             known.highestRevision = former
         }
         let outcome = try await restore.write(into: directory.draft, bump: bump(for: known))
+        for warning in try outcome.warnings + quota.warnings(at: outcome.size, isForced: isForced) {
+            try session.warnOnce(warning)
+        }
         if outcome.bump > 0, let former = directory.revision, former > plan.revision + outcome.bump {
             throw CommandFailure(
                 "\(directory.path) has revision \(former), so clients may have seen more than the raised revision "
@@ -282,6 +288,11 @@ struct RestoreMemberCommand: Command {
         try report.show(directory: directory.path, kept: kept, session)
     }
 
+    /// The settings of the etcd that uses a data directory; nil if the files of this machine name none.
+    private func node(at path: String) -> NodeDescription? {
+        (installed ?? (try? NodeReader(files: NodeFiles()).read())).flatMap { $0.dataDirectory == path ? $0 : nil }
+    }
+
     /// Adds what this machine knows, and returns the voters and the name of its own member; this blocks the thread.
     private func choose(
         among backup: BackupMembers, listed: [EtcdMember], _ record: EtcdCluster?, in path: String, for plan: StatePlan
@@ -289,8 +300,7 @@ struct RestoreMemberCommand: Command {
         var choice: RestoredMembers = RestoredMembers(of: backup, source: ClusterID(text: plan.backup.cluster.id))
         choice.recorded = record.map(MemberChoice.voters(of:)) ?? []
         choice.recordedCluster = record.flatMap { ClusterID(text: $0.status.clusterID) }
-        let node: NodeDescription? = (installed ?? (try? NodeReader(files: NodeFiles()).read()))
-            .flatMap { $0.dataDirectory == path ? $0 : nil }
+        let node: NodeDescription? = node(at: path)
         let disk: MemberDisk = MemberDisk(path, logDirectory: node?.logDirectory)
         if let identity = disk.identity, let stored = disk.stored {
             choice.disk = RestoredMembers.Disk(

@@ -19,6 +19,9 @@ struct DrillExecutor: Sendable {
             facts.backups = try await store.list(EtcdBackup.self, in: namespace, labels: labels)
         case .readCopy(let name): facts.copy = try await store.find(EtcdCluster.self, named: name, in: namespace)
         case .readBackup(let name): facts.backup = try await store.find(EtcdBackup.self, named: name, in: namespace)
+        case .readInspections:
+            let name: String = EtcdCluster.inspectionName(.health, of: cluster.metadata.name)
+            facts.inspections = try await store.find(EtcdInspection.self, named: name, in: namespace).map { [$0] } ?? []
         case .readVersions: facts.installed = await hosts.installedVersions()
         case .readDrills: facts.drills = try await store.list(EtcdCluster.self, labels: [EtcdCluster.drillKey: "true"])
         case .takeTurn: facts.hasTurn = turns.take(uid)

@@ -22,7 +22,28 @@ struct RestoreFetch {
     let report: @Sendable (Double, String) -> Void
 
     /// Stages the data that a recovery has chosen, the file that a client has sent, or the backup.
+    ///
+    /// - Throws: `RestoreFailure` if the members of a new cluster would reject all writes.
     func stage() async throws -> RestoreResult {
+        var result: RestoreResult = try await stageData()
+        let size: Int64 = (result.replayed ?? result.seed ?? result.backup?.figures)?.size ?? 0
+        if let obstacle = cluster.restoredQuota.obstacle(at: size) {
+            let quota: ByteCount = DatabaseQuota.suggested(for: size)
+            let remedy: String =
+                cluster.isDrill
+                ? "raise the quota of the cluster to \(quota), or delete keys"
+                : "restore into a new EtcdCluster with spec.storage.quota: \(quota)"
+            // The former members of a recovery have stopped, and these serve reads and deletions at least.
+            guard cluster.recoveredChoice != nil else {
+                throw RestoreFailure("QuotaExceeded", "\(obstacle); \(remedy)", .over)
+            }
+            result.warnings.append("\(obstacle); set spec.storage.quota to \(quota)")
+        }
+        for warning in result.warnings { sources.events.warning(cluster, "RestoredDataLimited", warning) }
+        return result
+    }
+
+    private func stageData() async throws -> RestoreResult {
         if cluster.recoveredChoice?.isEmpty == true { return try await stageEmpty() }
         if let choice = cluster.recoveredChoice, !choice.isBackup { return try await extract(choice) }
         if let snapshot = cluster.spec.restore?.snapshot { return try await takeSnapshot(snapshot) }
@@ -116,14 +137,19 @@ struct RestoreFetch {
         changes.segments = look.choice.route.sizes
         changes.backup = look.choice.backup
         changes.kept = look.found.reader.kept
+        changes.quota = cluster.restoredQuota.size
         let rights: StateRights.Outcome? = try await rights(of: look, staged)
         if rights?.state != staged.rights { changes.rights = rights?.state }
         try requireLogin(
             changes.rights.map { $0.version.isEnabled ? $0.logins.sorted { $0.name < $1.name } : [] } ?? staged.users,
             of: manifest.id.name)
+        var bump: Int64? = await defaultBump(of: manifest.id.cluster, at: revision, isKubernetes: staged.isKubernetes)
+        changes.revisionBump = bump ?? changes.revisionBump
         var replayed: SnapshotFigures?
-        let isUnchanged: Bool = wish.latest && revision == manifest.content.revision && changes.revisionBump == 0
-        if wish.isRewritten && !isUnchanged || changes.rights != nil {
+        let isUnchanged: Bool = wish.latest && revision == manifest.content.revision
+        if wish.isRewritten && !isUnchanged || changes.revisionBump > 0 || changes.rights != nil
+            || !cluster.restoredQuota.takesWrite(at: manifest.file.size)
+        {
             replayed = try await local.staging.replay(changes, for: cluster) { part in
                 report(share + (1 - share) * part, "replaying the change log")
             }
@@ -131,18 +157,21 @@ struct RestoreFetch {
         var chosen: ClusterRestoreStatus = look.chosen
         if let doubt = replayed?.doubt { chosen.warnings.append(doubt) }
         chosen.warnings += rights?.warnings ?? []
-        // The changes are replayed first: they can bring the first keys of Kubernetes, and a raise would compact the
-        // versions by which changes of another history are recognized.
-        let isKubernetes: Bool? = replayed.map(\.isKubernetes) ?? staged.isKubernetes
-        let bump: Int64? = await defaultBump(of: manifest.id.cluster, at: revision, isKubernetes: isKubernetes)
-        if let bump {
-            report(0.9, "raising the revision by \(bump)")
-            changes.revisionBump = bump
+        let warnings: [String] = replayed?.warnings ?? []
+        // The changes can bring the first keys of Kubernetes.
+        if bump == nil, let first = replayed,
+            let late = await defaultBump(of: manifest.id.cluster, at: revision, isKubernetes: first.isKubernetes)
+        {
+            report(0.9, "raising the revision by \(late)")
+            bump = late
+            changes.revisionBump = late
             changes.segments = [:]
             changes.rights = nil
             replayed = try await local.staging.replay(changes, for: cluster) { _ in }
         }
-        return RestoreResult(backup: chosen, replayed: DataFigures(replayed), revisionBump: bump)
+        var result: RestoreResult = RestoreResult(backup: chosen, replayed: DataFigures(replayed), revisionBump: bump)
+        result.warnings = warnings
+        return result
     }
 
     /// By how much to raise a restored revision if the record does not say it; nil to keep it.
@@ -166,11 +195,10 @@ struct RestoreFetch {
     private func takeSnapshot(_ snapshot: SentSnapshotSpec) async throws -> RestoreResult {
         report(0, "verifying \(snapshot.title)")
         let version = try await local.hosts.version(for: cluster)
-        let staged = try await local.staging.stage(
-            .sent(
-                SnapshotSource.SentFile(
-                    name: snapshot.title, sha256: snapshot.sha256, etcdVersion: version,
-                    revisionBump: revisionBump)), for: cluster)
+        var file: SnapshotSource.SentFile = SnapshotSource.SentFile(
+            name: snapshot.title, sha256: snapshot.sha256, etcdVersion: version, revisionBump: revisionBump)
+        file.quota = cluster.restoredQuota.size
+        let staged = try await local.staging.stage(.sent(file), for: cluster)
         if let old = staged.clusterVersion.flatMap({ EtcdVersion($0) }), let new = EtcdVersion(version),
             (new.major, new.minor) < (old.major, old.minor)
         {
@@ -181,8 +209,7 @@ struct RestoreFetch {
                 .over)
         }
         try requireLogin(staged.users, of: snapshot.title)
-        return RestoreResult(
-            seed: DataFigures(staged.figures, etcdVersion: version), replayed: DataFigures(staged.bumped))
+        return RestoreResult(staged.figures, changedTo: staged.bumped, etcdVersion: version)
     }
 
     /// Stages the start without data of a cluster that has lost its memory.
@@ -191,8 +218,7 @@ struct RestoreFetch {
         let staged = try await local.staging.stageEmpty(
             for: cluster, etcdVersion: version, bumpedBy: revisionBump,
             scratch: sources.archives.scratchDirectory)
-        return RestoreResult(
-            seed: DataFigures(staged.figures, etcdVersion: version), replayed: DataFigures(staged.bumped))
+        return RestoreResult(staged.figures, changedTo: staged.bumped, etcdVersion: version)
     }
 
     /// Makes a snapshot of the approved member's data, from which the new members are created.
@@ -214,7 +240,7 @@ struct RestoreFetch {
                     + "\(choice.revision ?? 0) and HashKV \(choice.hashKV ?? 0) were approved",
                 .over)
         }
-        return RestoreResult(seed: DataFigures(snapshot, etcdVersion: version), replayed: DataFigures(bumped))
+        return RestoreResult(snapshot, changedTo: bumped, etcdVersion: version)
     }
 
     /// Copies a snapshot of the source to the directory from which the members are created.
@@ -291,5 +317,13 @@ struct RestoreFetch {
             "\(backup) requires authentication, but none of its users (\(names)) has a password: they log in with client "
                 + "certificates. Without TLS, no user could log in. Create the cluster again with spec.tls.automatic: true",
             .over)
+    }
+}
+
+extension RestoreResult {
+    /// The result for a snapshot that is no backup.
+    fileprivate init(_ seed: SnapshotFigures?, changedTo changed: SnapshotFigures?, etcdVersion: String) {
+        self.init(seed: DataFigures(seed, etcdVersion: etcdVersion), replayed: DataFigures(changed))
+        warnings = (seed?.warnings ?? []) + (changed?.warnings ?? [])
     }
 }

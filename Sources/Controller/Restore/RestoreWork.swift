@@ -78,8 +78,30 @@ struct RestoreWork: Job {
         }
         try await liftFreezes(health, target)
         let id = try await judge(health, target)
+        if cluster.isDrill { try await tryWrite(health, target) }
         if restore.opensInPlace(cluster), restore.leases ?? 0 > 0 { try await renewLeases(health, target) }
         return RestoreResult(clusterID: id)
+    }
+
+    /// Proves that the member of a trial restore takes a write under the quota of its source.
+    ///
+    /// A trial restore has no user. etcd checks its quota before the user, so a request for one also proves that there is
+    /// room (`quotaKVServer.Put`).
+    private func tryWrite(_ health: HealthObservation, _ target: ClusterTarget) async throws {
+        for member in health.members {
+            let client: EtcdClient = try finder.client(for: member.endpoint, of: target)
+            do {
+                try await client.put("/lodestone/trial-restore", "written")
+            } catch  where error.code == .noSpace {
+                throw RestoreFailure(
+                    "QuotaExceeded",
+                    "the restored member rejects writes with the quota of \(cluster.restoredQuota.size); raise the quota "
+                        + "of the cluster, or delete keys",
+                    .over)
+            } catch  where restore.authEnabled && [.unauthenticated, .permissionDenied].contains(error.code) {
+                continue
+            }
+        }
     }
 
     /// Transfers the leadership, because a new leader gives all leases their full time again.

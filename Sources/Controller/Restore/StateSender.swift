@@ -31,10 +31,9 @@ package struct StateSender: Sendable {
         }
         return { write in
             do {
-                try await BoundedChannel<StatePart>.connect({ try await send(query, of: cluster, isPlanOnly, to: $0) })
-                {
-                    try await write($0.frame)
-                }
+                try await BoundedChannel<StatePart>.connect(
+                    { try await send(query, of: cluster, isPlanOnly, to: $0) }, size: \.byteCount,
+                    to: { try await write($0.frame) })
             } catch {
                 // A client that has left needs no message.
                 try? await write(StatePart.failure(Self.failure(error)).frame)

@@ -81,9 +81,13 @@ public struct SourceSettings: Sendable, Equatable {
     ///
     /// A quota that the source is known to have stays.
     public mutating func makeRoom(for size: Int64) {
+        spec.storage.quota = spec.storage.quota ?? Self.quota(withRoomFor: size)
+    }
+
+    /// The quota for data of this size whose own quota is unknown; nil if etcd's default has room.
+    package static func quota(withRoomFor size: Int64) -> ByteCount? {
         let gibibyte: Int64 = 1 << 30
-        guard spec.storage.quota == nil, size > gibibyte * 16 / 10 else { return }
-        spec.storage.quota = ByteCount((2 * size + gibibyte - 1) / gibibyte * gibibyte)
+        return size > gibibyte * 16 / 10 ? ByteCount((2 * size + gibibyte - 1) / gibibyte * gibibyte) : nil
     }
 
     /// The names of the Secrets to which the settings refer.

@@ -2,9 +2,9 @@ package import Model
 
 /// Judges a trial restore by the cluster that was restored: a pure function of records and time.
 ///
-/// A trial restore has failed if the backup or a segment is damaged or missing, or if the member does not serve or has
-/// other data. It is unknown without a matching etcd, a port, space or the key, if the storage is silent for a minute,
-/// or if retention deleted the backup. An unknown result neither clears a failure nor confirms a success.
+/// A trial restore has failed if the backup or a segment is damaged or missing, or if the member does not serve, has
+/// other data or takes no write. It is unknown without a matching etcd, a port, space or the key, if the storage is silent
+/// for a minute, or if retention deleted the backup. An unknown result neither clears a failure nor confirms a success.
 package enum DrillJudge {
     /// The state of a trial restore.
     package enum State: Equatable {
@@ -20,7 +20,7 @@ package enum DrillJudge {
     /// Reasons of a failed restore that show a fault of the backup or its log; all others prove nothing about the
     /// backup.
     private static let faultsOfBackup: Set<String> = [
-        "BackupDamaged", "BackupMissing", "ProofFailed", "DataLost", "MembersDoNotServe",
+        "BackupDamaged", "BackupMissing", "ProofFailed", "DataLost", "MembersDoNotServe", "QuotaExceeded",
         // The log was recorded as complete up to this revision.
         "LogDamaged", "NotRecoverable",
     ]

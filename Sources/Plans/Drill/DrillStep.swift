@@ -9,6 +9,8 @@ package enum DrillEffect: Equatable, Sendable {
     case readCopy(String)
     /// Reads the backup of the trial restore (`backup`).
     case readBackup(String)
+    /// Reads the health inspection of the cluster, which has the quota of Imported members (`inspections`).
+    case readInspections
     /// Lists the etcd versions that are installed (`installed`).
     case readVersions
     /// Lists the clusters of all namespaces that have the label of a trial restore (`drills`).
@@ -29,6 +31,7 @@ package struct DrillFacts: RoundFacts {
     package var backups: [EtcdBackup] = []
     package var copy: EtcdCluster?
     package var backup: EtcdBackup?
+    package var inspections: [EtcdInspection] = []
     package var installed: [String] = []
     package var drills: [EtcdCluster] = []
     package var hasTurn: Bool = false
@@ -230,7 +233,9 @@ package struct DrillStep {
             return true
         case .preparing:
             try facts.after(.readBackup(run.backup))
-            guard let backup = facts.backup, let copy = Self.copy(for: run, of: backup, cluster) else {
+            try facts.after(.readInspections)
+            let quota: ByteCount? = cluster.quota(seenBy: facts.inspections)
+            guard let backup = facts.backup, let copy = Self.copy(for: run, of: backup, cluster, quota: quota) else {
                 conclude(run, .unknown, "BackupRemoved", "\(run.backup) was removed before it was restored")
                 return true
             }
@@ -282,7 +287,11 @@ package struct DrillStep {
     }
 
     /// The record of a cluster with one member that starts from the backup and serves no clients.
-    static func copy(for run: DrillRun, of backup: EtcdBackup, _ cluster: EtcdCluster) -> EtcdCluster? {
+    ///
+    /// It gets the `quota` of the cluster; if that is unknown, the quota that a restored cluster would get.
+    static func copy(for run: DrillRun, of backup: EtcdBackup, _ cluster: EtcdCluster, quota: ByteCount?)
+        -> EtcdCluster?
+    {
         let other: BackupStorageSpec? = cluster.backupCopies.first { $0.name == run.copy }?.storage
         guard let storage = run.copy.isEmpty ? backup.status.storage : other else { return nil }
         var copy = EtcdCluster()
@@ -292,6 +301,7 @@ package struct DrillStep {
         copy.spec.provider = .local
         copy.spec.version = run.version
         copy.spec.size = 1
+        copy.spec.storage.quota = quota ?? SourceSettings.quota(withRoomFor: backup.status.size?.bytes ?? 0)
         // The record names no user: the member's file is the proof, and a changed password says nothing about the
         // backup.
         copy.spec.tls = ClusterTLS()

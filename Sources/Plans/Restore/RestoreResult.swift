@@ -25,6 +25,8 @@ package struct RestoreResult: Sendable {
     package var choices: [RecoveryChoice]
     /// The members of that cluster that have data, but cannot serve with it.
     package var damagedMembers: [String]
+    /// What the data lacks or guesses, beyond the warnings of `backup`.
+    package var warnings: [String] = []
 
     package init(
         backup: ClusterRestoreStatus? = nil, seed: DataFigures? = nil, replayed: DataFigures? = nil,
@@ -53,6 +55,7 @@ extension ClusterRestoreStatus {
     package mutating func take(_ result: RestoreResult, bumpedBy wish: Int64?) {
         if let backup = result.backup { take(backup) }
         if let seed = result.seed { figures = seed }
+        warnings += result.warnings.filter { !warnings.contains($0) }
         guard let replayed = result.replayed else { return }
         let bump = result.revisionBump ?? wish
         (backupRevision, revisionBump) = (revision, bump == 0 ? nil : bump)

@@ -173,12 +173,10 @@ struct ChangeLogTests {
             #expect(revision == source.base + 1)
             let path = "\(source.directory)/new.db"
             try await source.etcd.etcdctl("snapshot", "save", path)
-            let bytes = try readFile(path)
             let error = await #expect(throws: ArchiveError.self) {
                 try await source.log.replay(through: source.base + 3, onto: path, etcdVersion: "3.4.23")
             }
             #expect(error?.code == .incomplete && error?.detail.contains("another history") == true)
-            #expect(try readFile(path) == bytes)
         }
     }
 

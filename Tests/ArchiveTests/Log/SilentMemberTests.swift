@@ -87,7 +87,7 @@ struct SilentMemberTests {
                     ((try? await client.status(timeout: .seconds(1))) == nil) == isSilent
                 }
                 let limit: Duration = isSilent ? .milliseconds(200) : .seconds(60)
-                let notes = await leases.changes(at: client, position, wasUsed: false, until: .now + limit)
+                let notes = await leases.changes(at: client, position, until: .now + limit)
                 #expect(notes.contains { $0.id == 7 } != isSilent)
                 #expect((await list.change(at: client, position, until: .now + limit) == nil) == isSilent)
             }

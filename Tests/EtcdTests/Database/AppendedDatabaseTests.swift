@@ -8,7 +8,7 @@ struct AppendedDatabaseTests {
     private static func change(_ revision: Int64) -> RevisionChange {
         var pair = KeyValue(key: Array("key-\(revision)".utf8))
         // Each record fills a leaf, so few records make a tree of three levels.
-        pair.value = [UInt8](repeating: 7, count: 2_500)
+        pair.value = [UInt8](repeating: 7, count: 3_900)
         (pair.createRevision, pair.modRevision, pair.version) = (revision, revision, 1)
         return RevisionChange(revision: revision, events: [WatchEvent(kind: .put, keyValue: pair)])
     }
@@ -43,7 +43,8 @@ struct AppendedDatabaseTests {
         let (path, whole) = (directory.file("db"), directory.file("whole"))
         try Self.write(through: base, to: path)
         try Self.write(through: last, to: whole)
-        var replay = try DatabaseReplay(appendingTo: try DatabaseFile(path: path), path: path, through: last)
+        let file = try DatabaseFile(path: path)
+        var replay = try DatabaseReplay(appendingTo: file, file.summary(), through: last)
         for revision in (base + 1)...last { try replay.add(Self.change(revision)) }
         #expect(try replay.finish() == DatabaseFile(path: path).verifyTrailer())
         let (appended, copied) = (try DatabaseFile(path: path), try DatabaseFile(path: whole))

@@ -42,12 +42,12 @@ struct DatabaseReplayTests {
             let source = try await Source.record(from: etcd, seed: 12)
             let revision = (source.base + source.last) / 2
             let path = "\(etcd.scratchDirectory)/rebuilt.db"
-            var replay = try DatabaseReplay(
-                of: try DatabaseFile(path: source.snapshot), at: revision, to: path, bumpedBy: bump)
+            var replay = try DatabaseReplay(of: try DatabaseFile(path: source.snapshot), at: revision, to: path)
             for change in source.changes { try replay.add(change) }
             _ = try replay.finish(leases: source.leases(at: revision))
-            let offline = try DatabaseFile(path: path).summary(
-                tombstones: TombstoneRule(etcdVersion: version.number))
+            let rule = TombstoneRule(etcdVersion: version.number)
+            let offline = try DatabaseFitting(bump: bump, quota: .standard, tombstones: rule)
+                .apply(to: path, DatabaseFile(path: path).summary(tombstones: rule), isSnapshot: true).summary
             #expect(
                 offline.revision == revision + bump && offline.compactRevision == (bump > 0 ? revision + bump : nil))
 

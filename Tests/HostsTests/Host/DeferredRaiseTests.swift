@@ -23,6 +23,9 @@ struct DeferredRaiseTests {
             let client = EtcdClient(engine: engine, endpoint: try Endpoint(url: etcd.endpoints[0]))
             for key in ["a", "b", "c"] { try await client.put(key, "first") }
             if hasHistory {
+                // The history must be a negligible part of the file.
+                let puts = (0..<100).map { Transaction.Operation.put(PutRequest(Array("more-\($0)".utf8), [1])) }
+                try await client.commit(Transaction(then: puts))
                 let lease = try await client.leaseGrant(timeToLive: .seconds(600), id: 7)
                 try await client.put("a", "second", lease: .id(lease.id))
                 _ = try await client.compact(at: 4)

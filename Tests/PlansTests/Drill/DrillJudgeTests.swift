@@ -193,9 +193,12 @@ struct DrillJudgeTests {
         var run = DrillRun()
         run.cluster = "orders-drill-1"
         run.version = "3.4.23"
-        #expect(DrillStep.copy(for: run, of: backup, cluster) == nil)
+        #expect(DrillStep.copy(for: run, of: backup, cluster, quota: nil) == nil)
         backup.status.storage = BackupStorageSpec()
-        let copy = try #require(DrillStep.copy(for: run, of: backup, cluster))
+        backup.status.size = .gibibytes(3)
+        #expect(DrillStep.copy(for: run, of: backup, cluster, quota: nil)?.spec.storage.quota == .gibibytes(6))
+        let copy = try #require(DrillStep.copy(for: run, of: backup, cluster, quota: .gibibytes(4)))
+        #expect(copy.spec.storage.quota == .gibibytes(4))
         #expect(copy.isDrill && !cluster.isDrill && copy.validate().isEmpty)
         #expect(copy.spec.size == 1 && copy.spec.backup == nil && copy.spec.deletionPolicy == .delete)
         #expect(copy.spec.restore?.cluster?.incarnation == "i1")

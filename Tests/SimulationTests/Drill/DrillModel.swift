@@ -21,6 +21,8 @@ extension DrillStage: ModelledStage {
         case .readBackups: facts.backups = store.backups(of: cluster)
         case .readCopy(let name): facts.copy = store.clusters[name]
         case .readBackup(let name): facts.backup = store.backups[name]
+        case .readInspections:
+            facts.inspections = store.inspections.all.filter { $0.spec.clusterRef.name == cluster.metadata.name }
         case .readVersions: facts.installed = World.versions
         case .readDrills: facts.drills = store.clusters.all.filter(\.isDrill)
         case .takeTurn:

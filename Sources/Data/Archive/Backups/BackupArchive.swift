@@ -271,7 +271,7 @@ public struct BackupArchive: Sendable {
                 try await take(.plan(StatePlan(content.manifest, at: content.manifest.content.revision)))
                 try await content.send { try await take(.content($0)) }
                 try await take(.end)
-            }, to: path, true, progress)
+            }, to: path, false, progress)
     }
 
     /// The node files of a backup; other functions ignore them, so that their loss never stops a restore of the data.

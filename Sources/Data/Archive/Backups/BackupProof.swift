@@ -19,7 +19,7 @@ struct BackupProof {
             } else {
                 let (file, size): (OutlineFile, Int) = (try OutlineFile(in: scratch), Int(manifest.file.size))
                 let receiver: ContentReceiver = try ContentReceiver(manifest) { try file.append($0, of: size) }
-                try await BoundedChannel<[UInt8]>.connect(content.send) { try receiver.write($0) }
+                try await BoundedChannel<[UInt8]>.connect(content.send, to: { try receiver.write($0) })
                 try receiver.finish()
                 _ = try comparison.prove(try file.finish(named: manifest.id.description))
             }

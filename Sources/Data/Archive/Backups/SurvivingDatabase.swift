@@ -50,7 +50,7 @@ public struct SurvivingDatabase: Sendable {
             guard revision > 0, summary.revision > revision else { return summary }
             let earlier = "\(path).earlier"
             defer { LinkGuard.unlink(earlier) }
-            try write(to: earlier)
+            _ = try write(to: earlier)
             return try DatabaseFile(path: earlier).summary(tombstones: rule)
         }
     }
@@ -68,16 +68,22 @@ public struct SurvivingDatabase: Sendable {
     /// - Throws: `ArchiveError`.
     public func makeSnapshot(at target: String) async throws -> SnapshotFigures {
         try await read {
-            try write(to: target)
-            return try SnapshotFigures(of: target, etcdVersion: etcdVersion)
+            let warnings: [String] = try write(to: target)
+            var figures: SnapshotFigures = try SnapshotFigures(of: target, etcdVersion: etcdVersion)
+            figures.warnings = warnings
+            return figures
         }
     }
 
-    private func write(to target: String) throws(DatabaseError) {
+    /// Writes a snapshot, and returns what it guesses.
+    private func write(to target: String) throws(DatabaseError) -> [String] {
         LinkGuard.unlink(target)
         let database = try DatabaseFile(path: path)
         let last = revision > 0 ? revision : try database.summary().revision
-        _ = try DatabaseReplay(of: database, at: last, to: target).finish()
+        let copy: DatabaseReplay = try DatabaseReplay(of: database, at: last, to: target)
+        let warnings: [String] = copy.warnings()
+        _ = try copy.finish()
+        return warnings
     }
 
     private func read<Result: Sendable>(_ body: @Sendable @escaping () throws -> Result) async throws -> Result {

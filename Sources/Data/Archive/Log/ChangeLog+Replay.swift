@@ -1,50 +1,51 @@
-public import Etcd
-import Glibc
+package import Etcd
 import Model
-import System
 import Threads
 
 extension ChangeLog {
     /// Replays the change log onto the plain database file of a backup, up to a revision.
     ///
-    /// The file at `path` is replaced when the new file is complete. Until then it stays unchanged.
+    /// The file at `path` is changed in place, and is unusable after an error.
     ///
     /// - Parameters:
     ///   - end: the revision of the wanted state.
     ///   - path: the plain database file of a backup of this incarnation of the cluster.
+    ///   - known: the figures of that file, if the caller has them.
     ///   - etcdVersion: the version of the member that sent the backup. It determines how HashKV is computed.
     ///   - bump: how much higher the revision of the new database is. All earlier revisions are compacted.
+    ///   - quota: the quota of the new members; see `DatabaseFitting`.
     ///   - backup: the manifest of that backup, whose writer the segments must have.
     ///   - rights: the users and roles that replace those of the backup.
     ///   - progress: receives the replayed part of the log, from 0 to 1.
     /// - Returns: the figures of the new file.
     /// - Throws: `ArchiveError`, with the code `incomplete` if the log does not reach the revision or does not continue
     ///   the backup, and `contradiction` if a segment is damaged.
-    public func replay(
-        through end: Int64, onto path: String, etcdVersion: String, bumpedBy bump: Int64 = 0,
-        after backup: BackupManifest? = nil, rights: AuthState? = nil,
-        progress: @escaping @Sendable (Double) -> Void = { _ in }
+    package func replay(
+        through end: Int64, onto path: String, _ known: DatabaseSummary? = nil, etcdVersion: String,
+        bumpedBy bump: Int64 = 0, quota: DatabaseQuota? = nil, after backup: BackupManifest? = nil,
+        rights: AuthState? = nil, progress: @escaping @Sendable (Double) -> Void = { _ in }
     ) async throws -> SnapshotFigures {
         try await BlockingTask.run {
-            let new: String = path + ".replayed"
-            // A killed process may have left a partial file.
-            LinkGuard.unlink(new)
-            defer { LinkGuard.unlink(new) }
             do {
-                let snapshot: DatabaseFile = try DatabaseFile(path: path)
-                let base: DatabaseSummary = try snapshot.summary()
+                let rule: TombstoneRule = TombstoneRule(etcdVersion: etcdVersion)
+                let base: DatabaseSummary = try known ?? DatabaseFile(path: path).summary(tombstones: rule)
                 let route: LogRoute = try await self.route(from: base.revision, to: end)
-                var database: DatabaseReplay = try DatabaseReplay(of: snapshot, at: end, to: new, bumpedBy: bump)
-                if let rights { try database.replaceRights(with: rights) }
-                var replay: StateReplay = StateReplay(database, on: base, of: cluster, backup)
+                var replay: StateReplay?
+                if end > base.revision || rights != nil {
+                    var database: DatabaseReplay = try DatabaseReplay(
+                        appendingTo: try DatabaseFile(path: path), base, through: end)
+                    if let rights { try database.replaceRights(with: rights) }
+                    replay = StateReplay(database, on: base, of: cluster, backup)
+                }
                 try await route.read(from: self) { name, bytes in
-                    try replay.add(name, bytes)
+                    try replay?.add(name, bytes)
                     progress(Double(min(name.through, end) - base.revision) / Double(end - base.revision))
                 }
-                var figures: SnapshotFigures = SnapshotFigures(
-                    try replay.finish(at: new, isSnapshot: true, etcdVersion: etcdVersion))
-                figures.doubt = replay.writers?.doubt
-                try FileTree.perform("renaming the replayed database", path, try File.move(new, to: path))
+                let outcome: DatabaseFitting.Outcome = try DatabaseFitting(bump: bump, quota: quota, tombstones: rule)
+                    .apply(to: path, try replay?.finish(at: path, etcdVersion: etcdVersion) ?? base, isSnapshot: true)
+                var figures: SnapshotFigures = SnapshotFigures(outcome.summary)
+                figures.doubt = replay?.writers?.doubt
+                figures.warnings = (replay?.warnings ?? []) + outcome.warnings
                 return figures
             } catch let error as DatabaseError {
                 throw error.converted(for: "the replay of \(subject)")

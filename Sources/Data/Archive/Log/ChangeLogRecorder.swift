@@ -193,13 +193,16 @@ public struct ChangeLogRecorder: Sendable {
             if let answer, await feed.follow(answer, until: deadline) {
                 try await pending.wait(for: answer.position.revision, until: deadline)
             }
+            leases.noteUse(of: pending.takeUsedLeases())
             // Full segments can follow each other at once.
             if let answer, leasesDue <= began {
                 leasesDue = began + options.interval * 0.9
                 let (member, position): (EtcdClient, RaftPosition) = (answer.member, answer.position)
                 if let note = await memberNotes.change(at: member, position, until: deadline) { pending.add(note) }
-                pending.add(
-                    await leases.changes(at: member, position, wasUsed: pending.takeLeaseUse(), until: deadline))
+                pending.add(await leases.changes(at: member, position, until: deadline))
+            }
+            if let member = answer?.member {
+                pending.add(await leases.times(at: member, until: deadline, takeUsed: pending.takeUsedLeases))
             }
             let ready: PendingSegment.Ready? =
                 pending.byteCount < Self.largeSegment

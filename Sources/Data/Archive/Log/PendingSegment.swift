@@ -24,8 +24,8 @@ final class PendingSegment: Sendable {
         var writer: LogSegmentWriter
         var times: (first: Timestamp?, last: Timestamp)?
         var tail: StoredTail = StoredTail()
-        /// Whether a key with a lease was written since `takeLeaseUse`.
-        var usesLease: Bool = false
+        /// The leases of the keys that were written since `takeUsedLeases`.
+        var usedLeases: Set<Int64> = []
         var endsCaughtUp: Bool = false
         var lacksTimes: Bool = false
         /// The last time at which no later change than the received ones had happened; nil if that is unknown.
@@ -68,14 +68,19 @@ final class PendingSegment: Sendable {
     /// Whether there is space for more changes.
     var hasRoom: Bool { byteCount < limit * 2 }
 
-    /// Whether a key with a lease was written since the last call.
-    func takeLeaseUse() -> Bool { state.withLock { exchange(&$0.usesLease, with: false) } }
+    /// The leases of the keys that were written since the last call.
+    func takeUsedLeases() -> Set<Int64> { state.withLock { exchange(&$0.usedLeases, with: []) } }
+
+    /// Whether the segment is due before the end of its interval.
+    private var isLarge: Bool {
+        state.withLock { $0.writer.byteCount >= limit || $0.usedLeases.count >= LeaseNotes.usedLimit }
+    }
 
     /// Moves the revisions of a batch here.
     func add(_ batch: inout ChangeBatch) throws(ArchiveError) {
         let time: Timestamp = batch.time
         let (caughtUpThrough, eventCount): (Int64, Int) = (batch.caughtUpThrough, batch.eventCount)
-        let isLarge = try state.withLock { (state) throws(ArchiveError) in
+        try state.withLock { (state) throws(ArchiveError) in
             var count = 0
             state.writer.begin(batch)
             let caughtUp = LogSegmentWriter.CatchUp(notBefore: state.knownAt.map { min($0, time) })
@@ -91,7 +96,7 @@ final class PendingSegment: Sendable {
                 let isCaughtUp: Bool = event.keyValue.modRevision <= caughtUpThrough
                 try state.writer.add(event, at: time, caughtUp: isCaughtUp ? caughtUp : nil)
                 state.endsCaughtUp = isCaughtUp
-                if event.keyValue.lease != 0 { state.usesLease = true }
+                if event.keyValue.lease != 0 { state.usedLeases.insert(event.keyValue.lease) }
                 count += 1
                 // No later change of the batch can concern the same key.
                 guard count == eventCount else { return }
@@ -100,7 +105,6 @@ final class PendingSegment: Sendable {
             state.writer.endRevision()
             state.times?.last = time
             if batch.revision >= batch.caughtUpThrough { state.knownAt = time }
-            return state.writer.byteCount >= limit
         }
         if isLarge { grown.wake() }
     }
@@ -132,10 +136,10 @@ final class PendingSegment: Sendable {
 
     /// Returns after an interval, or earlier if the segment becomes large.
     func waitUntilDue(_ interval: Duration) async throws {
-        guard byteCount < limit else { return }
+        guard !isLarge else { return }
         let due: ContinuousClock.Instant = SharedTimers.send(grown, after: interval)
         // The timer of a wait that has ended early sends its signal too.
-        while .now < due, byteCount < limit, !Task.isCancelled { await grown.wait() }
+        while .now < due, !isLarge, !Task.isCancelled { await grown.wait() }
         try Task.checkCancellation()
     }
 
@@ -150,7 +154,7 @@ final class PendingSegment: Sendable {
             guard !state.writer.isEmpty, state.times != nil else { return nil }
             let writer: LogSegmentWriter = LogSegmentWriter(
                 of: cluster, clusterID: clusterID, after: through, stamp: stamp, marks: marks)
-            let next: State = State(writer: writer, usesLease: state.usesLease, knownAt: state.knownAt)
+            let next: State = State(writer: writer, usedLeases: state.usedLeases, knownAt: state.knownAt)
             return exchange(&state, with: next)
         }
         guard var ended = former.take(), let times = ended.times else { return nil }

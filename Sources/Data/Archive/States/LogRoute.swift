@@ -26,7 +26,7 @@ package struct LogRoute: Sendable, Equatable {
         let reader: SegmentReader = SegmentReader(segments, in: index, of: log)
         while let (name, bytes) = try await reader.nextBytes() { try await take(name, bytes) }
         guard let following, let bytes = try? await SegmentReader([following], in: index, of: log).nextBytes()?.bytes,
-            (try? log.verify(bytes, as: following)) != nil
+            (try? log.verify(bytes, as: following, selecting: .times, isProven: false)) != nil
         else { return }
         try await take(following, bytes)
     }

@@ -31,7 +31,7 @@ package struct StateFile: Sendable {
     /// - Parameters:
     ///   - feed: The parts of the state.
     ///   - path: The path, in an existing directory. After an error there is no file.
-    ///   - isSnapshot: Whether the file must end with its SHA-256.
+    ///   - isSnapshot: Whether the file is for other tools: it ends with its SHA-256, and fits the quota of its source.
     ///   - progress: Gets the number of written bytes of the backup, and their total.
     /// - Returns: The plan and the figures.
     /// - Throws: `ArchiveError`; the errors of `feed`.
@@ -54,7 +54,7 @@ package struct StateFile: Sendable {
         try await BlockingTask.run {
             let writer = try Writer(path: path, progress: progress)
             do {
-                try await BoundedChannel<StatePart>.connect(parts) { try await writer.take($0) }
+                try await BoundedChannel<StatePart>.connect(parts, size: \.byteCount, to: { try await writer.take($0) })
                 return try await writer.result(isSnapshot: isSnapshot)
             } catch {
                 writer.discard()
@@ -158,16 +158,32 @@ package struct StateFile: Sendable {
             }
             let base: DatabaseSummary? = replay == nil ? try await verifyBackup() : nil
             if let base { try beginReplay(on: base, hasChanges: false) }
-            let summary: DatabaseSummary? = try replay?.finish(
-                at: path, isSnapshot: isSnapshot, etcdVersion: plan.backup.etcdVersion)
-            guard let found = summary ?? base else { throw StatePart.unknown }
+            let summary: DatabaseSummary? = try replay?.finish(at: path, etcdVersion: plan.backup.etcdVersion)
+            guard var found = summary ?? base else { throw StatePart.unknown }
+            var added: [String] = [replay?.writers?.doubt].compactMap(\.self) + (rights?.warnings ?? [])
+            added += replay?.warnings ?? []
+            if isSnapshot { added += try makeSnapshot(of: &found) }
             var file: StateFile = StateFile(of: plan.backup, found)
             file.plan = plan
             file.reportedMembers = replay?.members ?? file.reportedMembers
-            let added: [String] = [replay?.writers?.doubt].compactMap(\.self) + (rights?.warnings ?? [])
             if !added.isEmpty { file.plan.note = StateWarnings.text(of: [plan.note].compactMap(\.self) + added) }
             file.rightsObstacle = rights?.obstacle
             return file
+        }
+
+        /// Fits the file for a restore by other tools, and returns the warnings.
+        private func makeSnapshot(of summary: inout DatabaseSummary) throws -> [String] {
+            let quota: DatabaseQuota = plan.backup.expectedQuota
+            // A backup itself keeps its bytes if a member can serve them.
+            let isKept: Bool = replay == nil && quota.takesWrite(at: Int64(summary.byteCount))
+            let outcome: DatabaseFitting.Outcome = try DatabaseFitting(
+                quota: isKept ? nil : quota, tombstones: TombstoneRule(etcdVersion: plan.backup.etcdVersion)
+            ).apply(to: path, summary, isSnapshot: true)
+            summary = outcome.summary
+            let size: Int64 = Int64(summary.byteCount)
+            guard let obstacle = quota.obstacle(at: size) else { return outcome.warnings }
+            let flag: String = "--quota-backend-bytes=\(DatabaseQuota.suggested(for: size).bytes)"
+            return outcome.warnings + ["\(obstacle); start the restored members with \(flag)"]
         }
 
         /// Opens the verified backup for changes, unless neither keys nor rights change.
@@ -176,7 +192,7 @@ package struct StateFile: Sendable {
             let stored: AuthState? = plan.rights == nil ? nil : try AuthState(of: file)
             rights = stored.flatMap { plan.rights?.outcome(for: $0) }
             guard hasChanges || rights?.state != stored else { return }
-            var database: DatabaseReplay = try DatabaseReplay(appendingTo: file, path: path, through: plan.revision)
+            var database: DatabaseReplay = try DatabaseReplay(appendingTo: file, base, through: plan.revision)
             if let state = rights?.state, state != stored { try database.replaceRights(with: state) }
             replay = StateReplay(database, on: base, of: plan.backup.id.cluster, plan.backup)
         }

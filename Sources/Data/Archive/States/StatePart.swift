@@ -103,6 +103,14 @@ package enum StatePart: Sendable, Equatable {
         }
     }
 
+    /// The size of the data in the part, in bytes.
+    package var byteCount: Int {
+        switch self {
+        case .content(let bytes), .segment(_, let bytes): bytes.count
+        case .plan, .nodeFiles, .rights, .failure, .end: 0
+        }
+    }
+
     /// The error for parts in an unknown form or order.
     static var unknown: ArchiveError {
         ArchiveError(

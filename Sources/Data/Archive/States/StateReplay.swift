@@ -41,12 +41,15 @@ struct StateReplay {
         members = notes.last { $0.revision <= database.revision }?.members ?? members
     }
 
+    /// What the file guesses, after the last segment.
+    var warnings: [String] { database.warnings(leases: leases.leases) }
+
     /// Completes the file at a path, and returns its figures.
     ///
     /// If the data of a cluster was replaced by an older state, revisions are used twice, and the log still has the former
-    /// changes. These are recognised by the versions of their keys, unless a raise has compacted all versions.
-    func finish(at path: String, isSnapshot: Bool, etcdVersion: String) throws -> DatabaseSummary {
-        _ = try database.finish(leases: leases.leases, isSnapshot: isSnapshot)
+    /// changes. These are recognised by the versions of their keys.
+    func finish(at path: String, etcdVersion: String) throws -> DatabaseSummary {
+        _ = try database.finish(leases: leases.leases, isSnapshot: false)
         let summary = try DatabaseFile(path: path).summary(tombstones: TombstoneRule(etcdVersion: etcdVersion))
         guard summary.versionGaps > base.versionGaps else { return summary }
         throw ArchiveError(

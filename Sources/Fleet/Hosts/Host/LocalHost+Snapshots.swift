@@ -53,7 +53,7 @@ extension LocalHost {
         case .sent(let file):
             let figures = try await sentSnapshot(of: cluster, named: file.name).prepare(
                 at: path, sha256: file.sha256, etcdVersion: file.etcdVersion, bumpedBy: file.revisionBump,
-                defersRaise: file.defersRaise ?? false)
+                quota: file.quota, defersRaise: file.defersRaise ?? false)
             (staged.figures, staged.bumped) = (figures.original, figures.bumped)
             staged.clusterVersion = figures.clusterVersion
         }
@@ -73,10 +73,12 @@ extension LocalHost {
         var log: ChangeLog = ChangeLog(of: changes.cluster, in: storage, keys: changes.keys)
         log.kept = changes.kept
         if let segments = changes.segments { try log.follow(segments) }
+        let path: String = snapshot(of: cluster)
         let figures: SnapshotFigures = try await log.replay(
-            through: changes.revision, onto: snapshot(of: cluster), etcdVersion: changes.etcdVersion,
-            bumpedBy: changes.revisionBump, after: changes.backup, rights: changes.rights, progress: progress)
-        verified.note(snapshot(of: cluster), isBackup: true)
+            through: changes.revision, onto: path, verified.summary(of: path), etcdVersion: changes.etcdVersion,
+            bumpedBy: changes.revisionBump, quota: changes.quota.map(DatabaseQuota.init), after: changes.backup,
+            rights: changes.rights, progress: progress)
+        verified.note(path, isBackup: true)
         return figures
     }
 

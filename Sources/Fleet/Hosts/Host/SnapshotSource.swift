@@ -1,5 +1,6 @@
 public import Archive
 public import Etcd
+public import Model
 public import Transport
 
 /// Where a host gets the snapshot from which it creates the data of new members.
@@ -19,6 +20,8 @@ public enum SnapshotSource: Sendable {
         public var etcdVersion: String
         /// How much higher the revision of the new members is.
         public var revisionBump: Int64
+        /// The quota of the new members; nil sets no limit.
+        public var quota: ByteCount?
         /// See `SnapshotChanges.defersRaise`.
         public var defersRaise: Bool?
 
@@ -38,7 +41,7 @@ public struct StagedSnapshot: Sendable {
     public var manifest: BackupManifest?
     /// The figures; nil for a backup, whose manifest has them.
     public var figures: SnapshotFigures?
-    /// The figures after the revision was increased, if it was.
+    /// The figures after the revision was increased or the file was made smaller, if that was done.
     public var bumped: SnapshotFigures?
     /// The version of the source cluster, such as `3.5.0`, if a sent snapshot contains it.
     public var clusterVersion: String?
@@ -72,6 +75,8 @@ public struct SnapshotChanges: Sendable {
     public var etcdVersion: String
     /// How much higher the revision of the new members is.
     public var revisionBump: Int64
+    /// The quota of the new members; nil sets no limit.
+    public var quota: ByteCount?
     /// Whether the staged file may keep its revision, which `MemberHost.createData` then raises.
     ///
     /// That saves a copy of the file and its SHA-256. An agent of an earlier release ignores this and makes the copy.

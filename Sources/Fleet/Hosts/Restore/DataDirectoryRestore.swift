@@ -103,6 +103,7 @@ struct DataDirectoryRestore: Sendable {
             return EtcdMember(id: member.id, name: name ?? member.name, peerURLs: member.peerURLs)
         }
         content.replaceMembers(with: named)
+        content.endSpaceAlarms()
         try content.write(into: "\(directory)/db")
     }
 

@@ -27,16 +27,21 @@ final class VerifiedSnapshots: Sendable {
         files.withLock { $0[path] }.flatMap { $0.stamp == FileStamp(path) ? ($0.isBackup, $0.summary) : nil }
     }
 
+    /// The figures of a file; nil if they were not noted, or if it has changed since.
+    func summary(of path: String) -> DatabaseSummary? { noted(path)?.summary }
+
     /// The figures that members will have if the changes only raise the revision; nil if the file must be rewritten.
     func deferredRaise(_ changes: SnapshotChanges, of path: String) async throws -> SnapshotFigures? {
         guard changes.defersRaise == true, changes.revisionBump > 0, changes.rights == nil else { return nil }
-        let known: DatabaseSummary? = noted(path)?.summary
+        let known: DatabaseSummary? = summary(of: path)
+        let fitting: DatabaseFitting = DatabaseFitting(
+            bump: changes.revisionBump, quota: changes.quota.map(DatabaseQuota.init))
         return try await BlockingTask.run {
             do throws(DatabaseError) {
                 let file: DatabaseFile = try DatabaseFile(path: path)
                 guard try BucketList(of: file).latestRevision() == changes.revision else { return nil }
                 let summary: DatabaseSummary = if let known { known } else { try file.summary() }
-                return try summary.raised(by: changes.revisionBump, in: file).map(SnapshotFigures.init)
+                return try fitting.marked(summary, in: file).map(SnapshotFigures.init)
             } catch {
                 // The replay reads the same file, and reports what is wrong with it.
                 return nil

@@ -1,4 +1,5 @@
 package import Archive
+import Etcd
 package import Model
 import Hosts
 package import Plans
@@ -59,15 +60,15 @@ package struct RemainsFinder: Sendable {
 
     /// Makes a snapshot of a member's data on its host, from which the new members are created.
     ///
-    /// - Returns: The figures of the snapshot, those after its revision was increased by `bump`, and the etcd version of
-    ///   the data.
+    /// - Returns: The figures of the snapshot, those after its revision was increased by `bump` or it was fitted into
+    ///   the quota, and the etcd version of the data.
     package func extract(
         _ member: MemberStatus, of cluster: EtcdCluster, bumpedBy bump: Int64
     ) async throws -> (snapshot: SnapshotFigures, bumped: SnapshotFigures?, etcdVersion: String) {
         let data = try await data(of: member, in: cluster)
         let version = try await data.host.installedVersion(for: data.version)
         let snapshot = try await data.host.extract(data.identity, in: data.entry, version: version)
-        guard bump > 0 else { return (snapshot, nil, version) }
+        guard bump > 0 || !cluster.restoredQuota.takesWrite(at: snapshot.size) else { return (snapshot, nil, version) }
         return (
             snapshot, try await staging.raiseStaged(of: cluster, by: bump, etcdVersion: version, on: data.host), version
         )

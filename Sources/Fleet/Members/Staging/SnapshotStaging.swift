@@ -1,6 +1,6 @@
 package import Archive
 import Crypto
-import Etcd
+package import Etcd
 package import Model
 package import Hosts
 import Plans
@@ -144,7 +144,7 @@ package struct SnapshotStaging: Sendable {
         }
     }
 
-    /// Raises the revision of the snapshot of a member, which only one host has.
+    /// Raises the revision of the snapshot of a member, which only one host has, and fits it into the quota.
     package func raiseStaged(
         of cluster: EtcdCluster, by bump: Int64, etcdVersion: String, on holder: (any MemberHost)? = nil
     )
@@ -153,9 +153,10 @@ package struct SnapshotStaging: Sendable {
         let uid = cluster.metadata.uid
         for host in try holder.map({ [$0] }) ?? hosts.placed(cluster).map(\.host) + [hosts.own] {
             guard let size = try await stagedSize(of: uid, on: host), size > 0 else { continue }
-            let file = SnapshotSource.SentFile(
+            var file = SnapshotSource.SentFile(
                 name: "the snapshot", sha256: try await send(stagedOf: uid, size: size, from: host, to: host),
                 etcdVersion: etcdVersion, revisionBump: bump)
+            file.quota = cluster.restoredQuota.size
             if let figures = try await host.stage(.sent(file), for: uid, progress: { _, _ in }).bumped {
                 return figures
             }
@@ -254,6 +255,11 @@ package struct SnapshotStaging: Sendable {
     ) async throws {
         try await hosts.host(of: member).verifyData(of: cluster.identity(of: member), matching: figures)
     }
+}
+
+extension EtcdCluster {
+    /// The quota with which the members of a restored cluster start.
+    package var restoredQuota: DatabaseQuota { appliedSpec.storage.quota.map(DatabaseQuota.init) ?? .standard }
 }
 
 /// How many members of a cluster have their data, on all its hosts.

@@ -52,22 +52,24 @@ public struct DatabaseSummary: Sendable, Equatable {
     ///
     /// HashKV then covers only the live records, which are read again if there are others or if some have leases.
     ///
-    /// - Returns: nil if the file needs `DatabaseReplay`: it has no keys, or a key names a lease that is missing.
+    /// - Returns: nil if the file needs a copy: more than a sixteenth of it is history, it has no keys, or a key names a
+    ///   lease that is missing. The next compaction removes less history than that.
     /// - Throws: `DatabaseError`.
-    package func raised(by bump: Int64, in file: DatabaseFile) throws(DatabaseError) -> DatabaseSummary? {
-        guard liveKeys > 0 else { return nil }
+    func raised(by bump: Int64, in file: DatabaseFile) throws(DatabaseError) -> DatabaseSummary? {
+        guard liveKeys > 0, records - liveRecords.count <= records / 16 else { return nil }
         var checksum: UInt32 = hash.hash
         if liveRecords.count < records || leasedRecords > 0 {
             let leases: [Int64: Int64] = try file.leases()
             var hasher: KeyspaceHasher = KeyspaceHasher()
             var (ordinal, lacksLease): (Int, Bool) = (0, false)
+            var history: Int = 0
             try file.forEachRawRecord { (name, value, record) throws(DatabaseError) in
                 defer { ordinal += 1 }
-                guard liveRecords.contains(ordinal) else { return }
+                guard liveRecords.contains(ordinal) else { return history += name.count + value.count }
                 hasher.add(name, value)
                 if record.content.lease != 0, leases[record.content.lease] == nil { lacksLease = true }
             }
-            guard !lacksLease else { return nil }
+            guard !lacksLease, history <= bytesInUse / 16 else { return nil }
             checksum = hasher.value
         }
         var raised: DatabaseSummary = self

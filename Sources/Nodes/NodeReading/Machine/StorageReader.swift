@@ -11,9 +11,6 @@ struct StorageReader {
     let node: NodeDescription
     let files: NodeFiles
 
-    /// etcd's quota without `--quota-backend-bytes`.
-    private static let usualQuota: ByteCount = .gibibytes(2)
-
     private var data: String { node.dataDirectory ?? "" }
     private var disk: MemberDisk { MemberDisk(data, logDirectory: node.logDirectory) }
 
@@ -93,9 +90,8 @@ struct StorageReader {
 
     /// This reads the whole file, so it does so only close to the quota; a write of etcd meanwhile gives nil.
     var databaseUse: MachineFacts.DatabaseUse? {
-        let given: Int64 = node.flags["quota-backend-bytes"].flatMap { Int64($0) } ?? 0
-        let quota: ByteCount = given == 0 ? Self.usualQuota : ByteCount(given)
-        guard given >= 0, let size = File.size(disk.database), size >= quota.bytes / 10 * 9,
+        guard let quota = DatabaseQuota(flags: node.flags)?.size, let size = File.size(disk.database),
+            size >= quota.bytes / 10 * 9,
             let (summary, profile) = try? DatabaseFile(path: disk.database, isLockIgnored: true)
                 .profile(ProfileRequest(grouping: .kubernetes, keyCount: 1)),
             let largest = profile.prefixes.max(by: { $0.bytes < $1.bytes }), profile.total.bytes > 0

@@ -14,10 +14,14 @@ package struct MemberRestore: Sendable {
     package let name: String
     /// The record of the cluster, if other members may have been restored with a smaller raise.
     package var joined: EtcdCluster?
+    /// The quota of the member; nil sets no limit.
+    private let quota: DatabaseQuota?
 
     package init(
-        summary: DatabaseSummary, source: ClusterID, members: [EtcdMember], name: String, joined: EtcdCluster? = nil
+        summary: DatabaseSummary, source: ClusterID, members: [EtcdMember], name: String, quota: DatabaseQuota?,
+        joined: EtcdCluster? = nil
     ) {
+        self.quota = quota
         self.summary = summary
         self.source = source
         self.members = members
@@ -29,32 +33,34 @@ package struct MemberRestore: Sendable {
         package let cluster: RestoredCluster
         /// By how much the revision was raised.
         package let bump: Int64
+        /// The size of the database in bytes.
+        package let size: Int64
+        /// What the database lacks or guesses.
+        package let warnings: [String]
     }
 
-    /// Raises the revision, verifies the database again, and writes the identity of the member.
+    /// Raises the revision, fits the database into the quota as far as possible, and writes the identity of the member.
     ///
-    /// - Throws: `DatabaseError`; `NodeFailure` if the file has other figures than before.
+    /// - Throws: `DatabaseError`.
     package func write(into draft: String, bump planned: Int64) async throws -> Outcome {
         try await BlockingTask.run {
             let path = "\(draft)/snap/db"
-            var content = try SystemContent(of: try DatabaseFile(path: path))
-            if planned > 0 { content.raise(from: summary.revision, to: summary.revision + planned) }
-            try content.write(into: path)
-            // After the raise, HashKV covers only the live keys, whichever backup they came from.
+            let fitted: DatabaseFitting.Outcome = try DatabaseFitting(bump: planned, quota: quota)
+                .apply(to: path, summary, isSnapshot: false)
             let file = try DatabaseFile(path: path)
-            let found = try file.summary()
-            guard found.revision == summary.revision + planned, found.records == summary.records,
-                found.liveKeys == summary.liveKeys, found.leases == summary.leases
-            else { throw NodeFailure("\(path) does not contain what was written to it; check the disk") }
-            let data = try RestoredCluster.digest(of: file, hashKV: found.hash.hash)
+            var content = try SystemContent(of: file)
+            // After the raise, HashKV covers only the live keys, whichever backup they came from.
+            let data = try RestoredCluster.digest(of: file, hashKV: fitted.summary.hash.hash)
             func cluster(_ bump: Int64) -> RestoredCluster {
                 RestoredCluster(members: members, source: source, revision: summary.revision + bump, data: data)
             }
             let shared = joined.flatMap {
                 MemberChoice.bump(joining: $0, as: name, from: summary.revision, upTo: planned) { cluster($0).id }
             }
-            let outcome = Outcome(cluster: cluster(shared ?? planned), bump: shared ?? planned)
-            if let shared { content.raise(from: summary.revision, to: summary.revision + shared) }
+            let bump: Int64 = shared ?? planned
+            let outcome = Outcome(
+                cluster: cluster(bump), bump: bump, size: Int64(fitted.summary.byteCount), warnings: fitted.warnings)
+            if planned > 0 { content.raise(from: summary.revision, to: summary.revision + bump) }
             let own = outcome.cluster.members.first { $0.name == name }?.id ?? 0
             let state = FirstRaftState(of: own, in: outcome.cluster)
             state.apply(to: &content)

@@ -15,12 +15,16 @@ struct ClusterFounding {
         /// The revision of the data, and the one at which the cluster starts.
         let revisions: (source: Int64, raised: Int64)
         let origin: String
+        /// What the data lacks or guesses.
+        let warnings: [String]
     }
 
     let facts: NodeFacts
     let trial: EtcdTrial
     let storage: (any RepairStorage)?
     let revisionBump: Int?
+    /// The settings with which the member starts.
+    let node: NodeDescription
 
     private var draft: String { trial.data.directory.draft }
     private var database: String { "\(draft)/snap/db" }
@@ -35,11 +39,18 @@ struct ClusterFounding {
         let seen: [Int64?] = facts.sightings.map(\.revision) + [facts.disk.reach, storage?.plan.highestRevision, noted]
         let bump: Int64 = MemberChoice.bump(
             from: summary.revision, highest: seen.compactMap(\.self).max() ?? 0, wish: revisionBump)
+        let quota: DatabaseQuota? = DatabaseQuota(flags: node.flags)
         let outcome: MemberRestore.Outcome = try await MemberRestore(
-            summary: summary, source: source ?? 0, members: [facts.own], name: facts.own.name
+            summary: summary, source: source ?? 0, members: [facts.own], name: facts.own.name, quota: quota
         ).write(into: draft, bump: bump)
+        if let obstacle = quota?.obstacle(at: outcome.size) {
+            throw NodeFailure(
+                "\(obstacle); set --quota-backend-bytes=\(DatabaseQuota.suggested(for: outcome.size).bytes) in the settings of etcd"
+            )
+        }
         return Result(
-            cluster: outcome.cluster.id, revisions: (summary.revision, summary.revision + bump), origin: origin)
+            cluster: outcome.cluster.id, revisions: (summary.revision, summary.revision + bump), origin: origin,
+            warnings: outcome.warnings)
     }
 
     /// Gives the draft the stored users and roles if they are newer; they can change while the revision stays.

@@ -99,9 +99,10 @@ package struct RepairRun {
         case .addLearner: progress.learner = try await rejoin().addLearner()
         case .build(let fromDisk):
             founded = try await ClusterFounding(
-                facts: facts, trial: trial(), storage: storage, revisionBump: revisionBump
+                facts: facts, trial: trial(), storage: storage, revisionBump: revisionBump, node: starter.node
             )
             .build(fromDisk: fromDisk)
+            for warning in founded?.warnings ?? [] { try starter.note(warning) }
         case .claim: try await claim()
         case .setAside: try await setAside()
         case .start: try await start()

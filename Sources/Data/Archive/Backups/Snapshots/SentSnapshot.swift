@@ -1,7 +1,7 @@
 import Crypto
 import Etcd
 import Glibc
-import Model
+public import Model
 import System
 import Threads
 
@@ -42,7 +42,7 @@ public struct SentSnapshot: Sendable {
     public struct Figures: Sendable {
         /// The figures of the file as it was sent.
         public var original: SnapshotFigures
-        /// The figures after the revision was increased, if it was.
+        /// The figures after the revision was increased or the file was made smaller, if that was done.
         public var bumped: SnapshotFigures?
         /// The version of the source cluster, such as `3.5.0`; nil if the file does not contain it.
         public var clusterVersion: String?
@@ -57,12 +57,14 @@ public struct SentSnapshot: Sendable {
     ///   - sha256: the expected SHA-256 of the file in hexadecimal.
     ///   - etcdVersion: the version that determines how HashKV is computed.
     ///   - bump: how much higher the revision of the snapshot is. All earlier revisions are compacted.
+    ///   - quota: the quota of the new members; see `DatabaseFitting`.
     ///   - defersRaise: whether the snapshot may keep its revision, because the caller raises that of the members.
     /// - Returns: the figures of the file.
     /// - Throws: `ArchiveError` with the code `contradiction` if the bytes differ from the expected ones, `damaged` if
     ///   they are not a valid snapshot.
     public func prepare(
-        at target: String, sha256: String, etcdVersion: String, bumpedBy bump: Int64, defersRaise: Bool = false
+        at target: String, sha256: String, etcdVersion: String, bumpedBy bump: Int64, quota: ByteCount? = nil,
+        defersRaise: Bool = false
     ) async throws -> Figures {
         try await BlockingTask.run {
             do {
@@ -80,12 +82,14 @@ public struct SentSnapshot: Sendable {
                     original: SnapshotFigures(summary), bumped: nil,
                     clusterVersion: summary.clusterVersion)
                 LinkGuard.unlink(target)
-                if bump > 0, defersRaise {
-                    figures.bumped = try summary.raised(by: bump, in: database).map(SnapshotFigures.init)
-                }
-                if bump > 0, figures.bumped == nil {
-                    _ = try DatabaseReplay(of: database, at: summary.revision, to: target, bumpedBy: bump).finish()
-                    figures.bumped = try SnapshotFigures(of: target, etcdVersion: etcdVersion)
+                let limit: DatabaseQuota? = quota.map(DatabaseQuota.init)
+                let fitting: DatabaseFitting = DatabaseFitting(bump: bump, quota: limit, tombstones: rule)
+                if defersRaise { figures.bumped = try fitting.marked(summary, in: database).map(SnapshotFigures.init) }
+                if figures.bumped == nil, bump > 0 || limit?.takesWrite(at: figures.original.size) == false {
+                    let copy: DatabaseFitting.Outcome = try fitting.copy(
+                        database, summary, to: target, isSnapshot: true)
+                    figures.bumped = SnapshotFigures(copy.summary)
+                    figures.bumped?.warnings = copy.warnings
                 } else if LinkGuard.link(path, target) != 0 {
                     throw ArchiveError.system("linking the snapshot", target, errno: errno)
                 }

@@ -12,6 +12,8 @@ public struct SnapshotFigures: Sendable {
     public var isKubernetes: Bool?
     /// Why replayed changes may be those of another cluster; nil if they are not.
     public var doubt: String?
+    /// What the file lacks or guesses, compared with its source.
+    public var warnings: [String]?
 
     package init(content: BackupManifest.Content, size: Int64, largestRecord: Int) {
         self.content = content

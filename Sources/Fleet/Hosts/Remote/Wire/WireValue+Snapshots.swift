@@ -33,6 +33,12 @@ private struct WirePoint: WireValue {
     var written: Value { WireParts.write("revision", revision) }
 }
 
+extension ByteCount: WireValue {
+    static func read(_ value: Value?) throws(WireError) -> ByteCount { ByteCount(try Int64.read(value)) }
+
+    var written: Value { bytes.written }
+}
+
 extension SnapshotChanges: WireRecord {
     static let blank = SnapshotChanges(
         of: ClusterIncarnation(namespace: "", name: "", incarnation: ""), in: .directory(""), keys: nil, through: 0,
@@ -41,7 +47,7 @@ extension SnapshotChanges: WireRecord {
         .init("cluster", \.cluster), .init("place", \.place), .init("keys", \.keys), .init("point", \.sentPoint),
         .init("etcdVersion", \.etcdVersion), .init("revisionBump", \.revisionBump),
         .init("defersRaise", \.defersRaise), .init("segments", \.segments), .init("backup", \.backup),
-        .init("rights", \.rights),
+        .init("rights", \.rights), .init("quota", \.quota),
     ]
 
     private var sentPoint: WirePoint {
@@ -54,7 +60,7 @@ extension SnapshotSource.SentFile: WireRecord {
     static let blank = SnapshotSource.SentFile(name: "", sha256: "", etcdVersion: "", revisionBump: 0)
     static let fields: [WireField<Self>] = [
         .init("name", \.name), .init("sha256", \.sha256), .init("etcdVersion", \.etcdVersion),
-        .init("revisionBump", \.revisionBump), .init("defersRaise", \.defersRaise),
+        .init("revisionBump", \.revisionBump), .init("defersRaise", \.defersRaise), .init("quota", \.quota),
     ]
 }
 
@@ -85,7 +91,7 @@ extension SnapshotFigures: WireRecord {
     static let blank = SnapshotFigures(content: BackupManifest.Content(), size: 0, largestRecord: 0)
     static let fields: [WireField<Self>] = [
         .init("content", \.content), .init("size", \.size), .init("largestRecord", \.largestRecord),
-        .init("isKubernetes", \.isKubernetes), .init("doubt", \.doubt),
+        .init("isKubernetes", \.isKubernetes), .init("doubt", \.doubt), .init("warnings", \.warnings),
     ]
 }
 

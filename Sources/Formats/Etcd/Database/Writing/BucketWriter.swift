@@ -7,7 +7,8 @@ struct BucketWriter {
     private let output: PageOutput
     private var leaf = PageNode(isLeaf: true)
     private var branches: [PageNode] = []
-    private var last: [UInt8]?
+    /// The last key; bbolt has no empty keys.
+    private var last: [UInt8] = []
 
     init(_ output: PageOutput) {
         self.output = output
@@ -36,13 +37,13 @@ struct BucketWriter {
     mutating func add(
         _ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer, isBucket: Bool = false
     ) throws(DatabaseError) {
-        let follows = last.map { last in last.withUnsafeBytes { $0.precedes(key) } } ?? true
-        guard follows else {
+        guard last.isEmpty || last.withUnsafeBytes({ $0.precedes(key) }) else {
             throw DatabaseError(.damaged, path: output.path, "the entries to write are not in key order")
         }
         if !leaf.hasRoom(for: key.count + value.count, pageSize: output.pageSize) { try flushLeaf() }
         leaf.add(key, value, isBucket: isBucket)
-        last = Array(key)
+        last.removeAll(keepingCapacity: true)
+        last.append(contentsOf: key)
     }
 
     mutating func add(_ key: [UInt8], _ value: [UInt8], isBucket: Bool = false) throws(DatabaseError) {

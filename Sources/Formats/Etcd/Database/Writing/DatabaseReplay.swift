@@ -18,63 +18,62 @@ public struct RevisionChange: Sendable, Hashable {
 ///
 /// No etcd process is needed. The result is a snapshot with a SHA-256 trailer. Its revision, keys, versions and HashKV
 /// are exactly those of the source at that revision, if nothing was compacted since the snapshot. Users, roles, alarms
-/// and members are not in the log, so they stay as in the snapshot unless they are replaced. The memory use is a few pages plus the keys with a
-/// lease.
+/// and members are not in the log, so they stay as in the snapshot unless they are replaced. The memory use is a few
+/// pages, and about 100 bytes for each lease and each key with a lease.
 ///
 /// The functions must be called in this order: `init`, `add` for each change, `finish`. All of them block their thread.
 /// If one throws, or if the replay is released before its end, the file is deleted.
 public struct DatabaseReplay {
     public let revision: Int64
     /// The last revision that was added.
-    public private(set) var reached: Int64
+    public private(set) var reached: Int64 = 0
 
-    private let bump: Int64
     private let base: DatabaseFile
     private let output: PageOutput
     private var keys: BucketWriter
     private var roots: [String: BucketRoot] = [:]
     private var leases = LeaseBook()
-    private var tombstone = ProtobufWriter()
 
     /// Creates a file at `path`, which must not exist, with the content of a snapshot up to the revision.
     ///
-    /// With a `bump` the revision of the database is higher by that number, and all earlier history is compacted.
-    /// Clients that saw revisions which the new cluster will use again then get an error and read again. This is equal
-    /// to `etcdutl snapshot restore --bump-revision --mark-compacted`. etcd starts at its compact revision if no record
-    /// has a higher one.
-    ///
     /// - Throws: `DatabaseError`, with `revisionCompacted` if the history of the snapshot starts later.
-    public init(
-        of base: DatabaseFile, at revision: Int64, to path: String, bumpedBy bump: Int64 = 0
+    public init(of base: DatabaseFile, at revision: Int64, to path: String) throws(DatabaseError) {
+        try self.init(of: base, at: revision, to: path) { _, _ in true }
+    }
+
+    /// The same with only some records, which `keeps` gets with their position in the bucket.
+    init(
+        of base: DatabaseFile, at revision: Int64, to path: String, keeping keeps: (Int, DatabaseRecord) -> Bool
     ) throws(DatabaseError) {
         self.base = base
         self.revision = revision
-        self.bump = bump
         output = try PageOutput(path: path, pageSize: base.pageSize)
         keys = BucketWriter(output)
-        reached = 0
         try copySystemBuckets()
-        try copyRecords()
+        try copyRecords(keeping: keeps)
     }
 
-    /// Continues the file of `base` itself, which is at `path`, up to a revision that is not below its own.
+    /// Continues the file of `base` itself, which has these figures, up to a revision that is not below its own.
     ///
     /// This saves the copy of all records. If the replay fails, the file is deleted.
     ///
     /// - Throws: `DatabaseError`.
-    package init(appendingTo base: DatabaseFile, path: String, through revision: Int64) throws(DatabaseError) {
+    package init(
+        appendingTo base: DatabaseFile, _ summary: DatabaseSummary, through revision: Int64
+    ) throws(DatabaseError) {
         self.base = base
         self.revision = revision
-        bump = 0
-        output = try PageOutput(appendingTo: base, at: path)
+        output = try PageOutput(appendingTo: base, at: base.path)
         keys = BucketWriter(output)
-        reached = 0
         try copySystemBuckets()
         guard case .tree(let root) = try BucketList(of: base).roots["key"] else {
-            try copyRecords()
+            try copyRecords { _, _ in true }
             return
         }
-        try copyRecords(isWritten: true)
+        if summary.leasedRecords > 0 {
+            try copyRecords(isWritten: true) { index, _ in summary.liveRecords.contains(index) }
+        }
+        reached = summary.revision
         keys = try BucketWriter(output, continuing: root, of: base.makeReader())
     }
 
@@ -101,9 +100,14 @@ public struct DatabaseReplay {
             var name = RecordRevision(main: change.revision, sub: Int64(sub)).bytes
             if isDeletion { name.append(UInt8(ascii: "t")) }
             try keys.add(name, event.storedMessage)
-            leases.note(event.keyValue.key, lease: isDeletion ? 0 : event.keyValue.lease)
+            event.keyValue.key.withUnsafeBytes { leases.note($0, lease: isDeletion ? 0 : event.keyValue.lease) }
         }
         reached = change.revision
+    }
+
+    /// What `finish` would guess with these leases.
+    package func warnings(leases known: ReplayedLeases = ReplayedLeases()) -> [String] {
+        leases.warning(by: known).map { [$0] } ?? []
     }
 
     /// Writes the remaining data and checks that the revision was reached.
@@ -155,11 +159,7 @@ public struct DatabaseReplay {
                 }
             } else {
                 var bucket = BucketWriter(output)
-                if name == "meta", bump > 0 {
-                    for (key, value) in try bumped(walk) { try bucket.add(key, value) }
-                } else {
-                    try walk { (entry) throws(DatabaseError) in try bucket.add(entry.key, entry.value) }
-                }
+                try walk { (entry) throws(DatabaseError) in try bucket.add(entry.key, entry.value) }
                 copied[name] = .tree(try bucket.finish())
             }
         }
@@ -174,28 +174,19 @@ public struct DatabaseReplay {
         reached = max(1, min(compacted, revision))
     }
 
-    /// The entries of the bucket `meta`, with the compact revision from which the database continues.
-    private func bumped(
-        _ walk: (_ body: (Page.Entry) throws(DatabaseError) -> Void) throws(DatabaseError) -> Void
-    ) throws(DatabaseError) -> [(key: [UInt8], value: [UInt8])] {
-        let compacted = RecordRevision(main: revision + bump, sub: 0).bytes
-        let names = SystemContent.compactionKeys
-        var entries = names.map { (key: $0, value: compacted) }
-        try walk { (entry) throws(DatabaseError) in
-            let key = Array(entry.key)
-            if !names.contains(key) { entries.append((key, Array(entry.value))) }
-        }
-        return entries.sorted { $0.key.lexicographicallyPrecedes($1.key) }
-    }
-
-    /// Reads the leases of all records, and writes the records unless they are in the file already.
-    private mutating func copyRecords(isWritten: Bool = false) throws(DatabaseError) {
+    /// Reads the leases of the kept records, and writes these records unless they are in the file already.
+    private mutating func copyRecords(
+        isWritten: Bool = false, keeping keeps: (Int, DatabaseRecord) -> Bool
+    ) throws(DatabaseError) {
         var (bucket, book, last) = (keys, leases, reached)
         let limit = revision
+        var ordinal: Int = 0
         try base.forEachRawRecord { (name, value, record) throws(DatabaseError) in
+            defer { ordinal += 1 }
             guard record.revision.main <= limit else { return }
-            if !isWritten { try bucket.add(name, value) }
             last = max(last, record.revision.main)
+            guard keeps(ordinal, record) else { return }
+            if !isWritten { try bucket.add(name, value) }
             book.note(record.content.key, lease: record.isTombstone ? 0 : record.content.lease)
         }
         (keys, leases, reached) = (bucket, book, last)

@@ -1,3 +1,5 @@
+import Model
+
 /// The state of leases at the revision of a rebuilt database, as far as a log shows it.
 public struct ReplayedLeases: Sendable, Hashable {
     /// The times to live of all leases that were ever seen, in seconds, by ID.
@@ -23,7 +25,10 @@ struct LeaseBook {
     static let unknownTimeToLive: Int64 = 3600
 
     private var stored: [Int64: Int64] = [:]
-    private var leaseOfKey: [[UInt8]: Int64] = [:]
+    private let hasher: KeyHasher = KeyHasher()
+    private var leaseOfKey: KeyTable = KeyTable()
+    /// The number of keys of each lease that has any.
+    private var held: [Int64: Int] = [:]
 
     /// Adds a lease of the snapshot.
     mutating func grant(_ lease: StoredLease) {
@@ -31,23 +36,32 @@ struct LeaseBook {
     }
 
     /// Records the lease of a key's newest version; 0 for no lease.
-    mutating func note(_ key: [UInt8], lease: Int64) {
-        guard lease != 0 || !leaseOfKey.isEmpty else { return }
-        leaseOfKey[key] = lease == 0 ? nil : lease
+    mutating func note(_ key: UnsafeRawBufferPointer, lease: Int64) {
+        guard lease != 0 || !held.isEmpty else { return }
+        let print: KeyFingerprint = hasher.fingerprint(of: key)
+        if let former = leaseOfKey.removeDigest(print).map(Int64.init(bitPattern:)) {
+            held[former] = held[former].flatMap { $0 > 1 ? $0 - 1 : nil }
+        }
+        guard lease != 0 else { return }
+        leaseOfKey.put(print, digest: UInt64(bitPattern: lease))
+        held[lease, default: 0] += 1
     }
 
-    /// Records the lease of a key's newest version; 0 for no lease.
-    mutating func note(_ key: UnsafeRawBufferPointer, lease: Int64) {
-        // Most databases have few or no leases, so keys are copied only if necessary.
-        guard lease != 0 || !leaseOfKey.isEmpty else { return }
-        note(Array(key), lease: lease)
+    /// Names the leases that get `unknownTimeToLive`; nil if all times are known.
+    func warning(by known: ReplayedLeases) -> String? {
+        let guessed: [Int64: Int] = held.filter { known.timesToLive[$0.key] == nil && stored[$0.key] == nil }
+        guard !guessed.isEmpty else { return nil }
+        let ids: [String] = guessed.keys.sorted().prefix(3).map { String($0, radix: 16) }
+        return "the time to live of \(guessed.count.counted("lease")) with "
+            + "\(guessed.values.reduce(0, +).counted("key")) was not recorded, so the restore sets one hour "
+            + "(\(ids.joined(separator: ", "))\(guessed.count > ids.count ? ", ..." : "")); let their clients write "
+            + "these keys again with new leases"
     }
 
     /// The leases that must exist, with their times to live in seconds, in the order of the database.
     func alive(by known: ReplayedLeases) -> [(id: Int64, seconds: Int64)] {
-        let held = Set(leaseOfKey.values)
         let others = known.isComplete ? known.granted : Set(stored.keys).union(known.granted)
-        let all = held.union(others.subtracting(known.ended))
+        let all = others.subtracting(known.ended).union(held.keys)
         // The keys are big-endian bytes, so negative IDs come last.
         return all.sorted { UInt64(bitPattern: $0) < UInt64(bitPattern: $1) }.map { id in
             (id, known.timesToLive[id] ?? stored[id] ?? Self.unknownTimeToLive)

@@ -105,10 +105,12 @@ final class PageOutput {
             metas += page + [UInt8](repeating: 0, count: pageSize - page.count)
         }
         try write(metas, at: 0)
-        guard isSnapshot else {
-            isFinished = true
-            return []
-        }
+        isFinished = !isSnapshot
+        return isSnapshot ? try appendChecksum() : []
+    }
+
+    /// Makes a snapshot of a file whose pages are complete, and returns the SHA-256 of the whole file.
+    func appendChecksum() throws(DatabaseError) -> [UInt8] {
         var digest = SHA256()
         let part = UnsafeMutableRawBufferPointer.allocate(byteCount: Self.flushSize, alignment: 16)
         defer { part.deallocate() }
@@ -176,9 +178,13 @@ struct PageNode {
 
     /// Whether another entry fits.
     ///
-    /// The first entry always fits, with overflow pages if necessary.
+    /// The first entry always fits, with overflow pages if necessary. A leaf also grows while more than a sixteenth of it
+    /// would stay empty; otherwise values of a few kilobytes would need more of the quota than they do in etcd's own file.
     func hasRoom(for size: Int, pageSize: Int) -> Bool {
-        elements.isEmpty || byteCount + PageElement.size + size <= pageSize && elements.count < 0xFFFE
+        guard !elements.isEmpty else { return true }
+        let span: Int = isLeaf ? (byteCount + pageSize - 1) / pageSize * pageSize : pageSize
+        let free: Int = span - byteCount
+        return elements.count < 0xFFFE && (PageElement.size + size <= free || isLeaf && free > span / 16)
     }
 
     mutating func add(_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer, isBucket: Bool = false) {

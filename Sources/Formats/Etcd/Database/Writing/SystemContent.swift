@@ -44,6 +44,13 @@ package struct SystemContent: Sendable, Equatable {
         compact(at: raised)
     }
 
+    /// Ends the alarms NOSPACE, with which new members would reject all writes, however small their file is.
+    package mutating func endSpaceAlarms() {
+        buckets["alarm"] = buckets["alarm"]?.filter { entry in
+            entry.key.withUnsafeBytes { (try? EtcdAlarm(decoding: $0))?.kind != .noSpace }
+        }
+    }
+
     /// Makes these voters the only members that the database remembers.
     package mutating func replaceMembers(with voters: [EtcdMember]) {
         buckets["members"] = Dictionary(voters.map { (Array($0.id.text.utf8), $0.voterJSON) }) { $1 }

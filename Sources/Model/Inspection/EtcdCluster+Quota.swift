@@ -1,5 +1,3 @@
-package import Model
-
 extension EtcdCluster {
     /// The database size at which the cluster rejects writes; nil if it is unknown or switched off.
     ///
