@@ -28,12 +28,16 @@ extension ExactReplay {
     /// - Throws: `ReplicationError` with `unrepeatable` if no request is small enough, or with `diverged`; `EtcdError`.
     func applyAlone(_ changes: RevisionChanges) async throws -> Bool {
         lastSent = max(lastSent, changes.revision)
+        timeout.begin(revision: changes.revision, changes: changes.events.count)
         let answer: Answer
         do {
             answer = try await sendShortEnough(changes)
         } catch let error as EtcdError where error.code == .leaseNotFound {
             leases.forget(changes)
             return false
+        } catch let error as EtcdError where error.code == .timeout {
+            timeout.noteTimeout()
+            throw error
         }
         switch answer {
         case .applied(changes.revision): return true
@@ -109,12 +113,12 @@ extension ExactReplay {
         // The leader lists the keys of a lease, and may apply a revision later than the member that has answered.
         for member in destination.clients { _ = try? await member.latestRevision(timeout: options.silence) }
         var keys: [[UInt8]] = try await destination.perform { (client) throws(EtcdError) in
-            try await client.leaseTimeToLive(lease, includesKeys: true, timeout: options.silence).keys
+            try await client.leaseTimeToLive(lease, includesKeys: true, timeout: timeout.limit).keys
         }
         guard keys.count == changes.events.count else { return nil }
         keys.sort { left, right in left.withUnsafeBytes { left in right.withUnsafeBytes { left.compare($0) < 0 } } }
         guard keys.elementsEqual(changes.events.lazy.map(\.keyValue.key)) else { return nil }
-        try await destination.preferred.leaseRevoke(lease, timeout: options.silence)
+        try await destination.preferred.leaseRevoke(lease, timeout: timeout.limit)
         leases.forget(revoked: lease)
         return try await latestRevision()
     }
@@ -136,22 +140,22 @@ extension ExactReplay {
     private func commit(_ transaction: Transaction) async throws(EtcdError) -> Int64 {
         let member: EtcdClient = destination.preferred
         switch transaction.success.count == 1 ? transaction.success.first : nil {
-        case .put(let put): return try await member.put(put, timeout: options.silence).header.revision
+        case .put(let put): return try await member.put(put, timeout: timeout.limit).header.revision
         case .deleteRange(let request):
-            return try await member.deleteRange(request, timeout: options.silence).header.revision
-        default: return try await member.commit(transaction, timeout: options.silence).header.revision
+            return try await member.deleteRange(request, timeout: timeout.limit).header.revision
+        default: return try await member.commit(transaction, timeout: timeout.limit).header.revision
         }
     }
 
     private func count(_ range: KeyRange) async throws(EtcdError) -> Int64 {
         try await destination.perform { (client) throws(EtcdError) in
-            try await client.count(range, timeout: options.silence)
+            try await client.count(range, timeout: timeout.limit)
         }
     }
 
     private func present(_ key: [UInt8]) async throws(EtcdError) -> KeyValue? {
         try await destination.perform { (client) throws(EtcdError) in
-            try await client.get(key, timeout: options.silence)
+            try await client.get(key, timeout: timeout.limit)
         }
     }
 }

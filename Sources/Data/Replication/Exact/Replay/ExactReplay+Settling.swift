@@ -99,7 +99,8 @@ extension ExactReplay {
         while let changes = try reader.read(), revisions.contains(changes.revision) {
             for event in changes.events { recorded.add(event.keyValue.key, at: changes.revision) }
         }
-        let found = try await RevisionTrail.read(revisions, of: destination, timeout: options.silence)
+        let limit: Duration = timeout.limit(forChanges: recorded.keys.values.reduce(0) { $0 + $1.count })
+        let found = try await RevisionTrail.read(revisions, of: destination, timeout: limit)
         if let revision = recorded.firstDifference(from: found) {
             throw diverged("its revision \(revision) changed other keys than that of the source")
         }

@@ -25,6 +25,7 @@ final class ExactReplay {
     var lastSent: Int64 = 0
     /// The `--max-txn-ops` of the destination, or etcd's default if that is lower.
     private(set) var operationLimit: Int = RevisionTransaction.width
+    var timeout: RevisionTimeout
     private let bell: GRPCPipeline.Bell
     private var mustRenewToken = false
     /// The start and the end of the last connection, until the destination has shown what was applied after it.
@@ -41,6 +42,7 @@ final class ExactReplay {
         self.options = options
         self.leases = leases
         self.board = board
+        timeout = RevisionTimeout(usual: options.silence)
         do {
             bell = try GRPCPipeline.Bell()
         } catch {
