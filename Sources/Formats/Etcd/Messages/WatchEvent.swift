@@ -21,13 +21,7 @@ public struct WatchEvent: Sendable, Hashable {
     /// The message of the record that etcd stores for this event.
     var storedMessage: [UInt8] {
         var message: ProtobufWriter = ProtobufWriter(capacity: keyValue.key.count + keyValue.value.count + 48)
-        message.bytes(1, keyValue.key)
-        guard kind == .put else { return message.bytes }
-        message.int64(2, keyValue.createRevision)
-        message.int64(3, keyValue.modRevision)
-        message.int64(4, keyValue.version)
-        message.bytes(5, keyValue.value)
-        message.int64(6, keyValue.lease)
+        keyValue.withView { WatchEventView(kind: kind, keyValue: $0).writeStored(to: &message) }
         return message.bytes
     }
 
@@ -54,6 +48,11 @@ public struct WatchEventView {
         self.kind = kind
         self.keyValue = keyValue
         previous = nil
+    }
+
+    /// Writes the message of the record that etcd stores for this event; a deletion has only its key.
+    package func writeStored(to message: inout ProtobufWriter) {
+        if kind == .put { keyValue.write(to: &message) } else { message.bytes(1, keyValue.key) }
     }
 
     init(decoding bytes: UnsafeRawBufferPointer) throws(ProtobufError) {

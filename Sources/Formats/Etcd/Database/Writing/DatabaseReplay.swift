@@ -33,6 +33,8 @@ public struct DatabaseReplay {
     private var keys: BucketWriter
     private var roots: [String: BucketRoot] = [:]
     private var leases = LeaseBook()
+    /// The memory for the record that is being added.
+    private var message: ProtobufWriter = ProtobufWriter()
 
     /// Creates a file at `path`, which must not exist, with the content of a snapshot up to the revision.
     ///
@@ -95,14 +97,22 @@ public struct DatabaseReplay {
                 .revisionInFuture, path: base.path,
                 "revision \(change.revision) follows \(reached) in the log: the revisions between are missing")
         }
-        for (sub, event) in change.events.enumerated() {
-            let isDeletion = event.kind == .delete
-            var name = RecordRevision(main: change.revision, sub: Int64(sub)).bytes
-            if isDeletion { name.append(UInt8(ascii: "t")) }
-            try keys.add(name, event.storedMessage)
-            event.keyValue.key.withUnsafeBytes { leases.note($0, lease: isDeletion ? 0 : event.keyValue.lease) }
+        var sub: Int64 = 0
+        try change.events.forEachView { (event) throws(DatabaseError) in
+            try add(event, at: RecordRevision(main: change.revision, sub: sub))
+            sub += 1
         }
         reached = change.revision
+    }
+
+    private mutating func add(_ event: WatchEventView, at position: RecordRevision) throws(DatabaseError) {
+        let isDeletion: Bool = event.kind == .delete
+        var name: [UInt8] = position.bytes
+        if isDeletion { name.append(UInt8(ascii: "t")) }
+        message.removeAll()
+        event.writeStored(to: &message)
+        try keys.add(name, message.bytes)
+        leases.note(event.keyValue.key, lease: isDeletion ? 0 : event.keyValue.lease)
     }
 
     /// What `finish` would guess with these leases.
