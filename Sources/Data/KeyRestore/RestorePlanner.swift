@@ -51,6 +51,11 @@ package struct RestorePlanner: Sendable {
         return items.map(\.stored.key).filter { others.isEmpty || !others.contains($0) } + others
     }
 
+    /// The past values by their keys.
+    package var pastValues: [[UInt8]: [UInt8]] {
+        Dictionary(items.lazy.map { ($0.stored.key, $0.stored.value) }) { first, _ in first }
+    }
+
     /// The prefixes below which the plan needs all present values: those of Services, for their addresses.
     package var neededPrefixes: Set<[UInt8]> {
         Set(items.compactMap(\.object).filter { !$0.addresses.isEmpty }.map(\.key.resourcePrefix))

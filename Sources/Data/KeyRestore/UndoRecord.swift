@@ -60,7 +60,9 @@ package struct UndoRecord: Sendable, Equatable {
 
     /// The stored bytes.
     package var bytes: [UInt8] {
-        var writer = ProtobufWriter()
+        // A buffer that grows is copied, and former values can be large.
+        let size: Int = items.reduce(registry.utf8.count + 128) { $0 + $1.key.count + ($1.former?.count ?? 0) + 96 }
+        var writer: ProtobufWriter = ProtobufWriter(capacity: size)
         writer.int64(1, revision)
         writer.string(2, clusterID)
         writer.string(3, registry)
@@ -74,13 +76,16 @@ package struct UndoRecord: Sendable, Equatable {
                 writer.int64(6, item.revision)
             }
         }
-        return writer.bytes + SHA256.hash(writer.bytes)
+        SHA256.hash(writer.bytes).withUnsafeBytes { writer.append(raw: $0) }
+        return writer.bytes
     }
 
     /// Reads stored bytes; nil if they are damaged.
     package init?(bytes: [UInt8]) {
-        let content = Array(bytes.dropLast(SHA256.byteCount))
-        guard SHA256.hash(content).elementsEqual(bytes.suffix(SHA256.byteCount)),
+        let content: ArraySlice<UInt8> = bytes.dropLast(SHA256.byteCount)
+        var hash: SHA256 = SHA256()
+        content.withUnsafeBytes { hash.update($0) }
+        guard hash.finalize().elementsEqual(bytes.suffix(SHA256.byteCount)),
             (try? content.withUnsafeBytes { try read($0) }) != nil
         else { return nil }
     }

@@ -21,7 +21,12 @@ struct PresentKeyReader: Sendable {
 
     /// Reads what the plan of a restore needs.
     func read(for planner: RestorePlanner) async throws -> PresentKeys {
-        var present = try await read(planner.neededKeys, leases: planner.neededLeases)
+        var past: [[UInt8]: [UInt8]]?
+        var present = try await read(planner.neededKeys, leases: planner.neededLeases) { found in
+            if past == nil { past = planner.pastValues }
+            // Equal values share their memory.
+            if let value = past?[found.key], value == found.value { found.value = value }
+        }
         for prefix in planner.neededPrefixes {
             try await scan(prefix, first: 500) { found in
                 present.keys[found.key] = found
@@ -42,7 +47,7 @@ struct PresentKeyReader: Sendable {
 
     /// Reads what the plan of an undo needs.
     func read(for planner: UndoPlanner) async throws -> PresentKeys {
-        var present = try await read(planner.neededKeys, leases: planner.neededLeases)
+        var present = try await read(planner.neededKeys, leases: planner.neededLeases) { _ in }
         for prefix in planner.inhabitedPrefixes {
             let reader = KeyPageReader(members, fences: KeyPlaces.kubernetes, walls: await walls())
             var position: KeyPageReader.Position?
@@ -55,10 +60,12 @@ struct PresentKeyReader: Sendable {
         return present
     }
 
-    /// The keys that exist, with their values.
+    /// The keys that exist, with their values, each as `edit` leaves it.
     ///
     /// - Throws: `EtcdError`, or `KeyReadingError` if the values are too large.
-    func values(of keys: [[UInt8]], content: RangeRequest.Content = .keyValues) async throws -> [KeyValue] {
+    func values(
+        of keys: [[UInt8]], content: RangeRequest.Content = .keyValues, edit: (inout KeyValue) -> Void = { _ in }
+    ) async throws -> [KeyValue] {
         var (rest, step, found, size) = (await candidates(among: keys)[...], Self.step, [KeyValue](), 0)
         // After one answer, the member has reached the revision and need not ask the leader again.
         var isReached: Bool = false
@@ -72,8 +79,11 @@ struct PresentKeyReader: Sendable {
                     try await client.commit(reads)
                 }
                 for case .range(let range) in answer.results {
-                    found += range.keyValues
-                    size += range.keyValues.reduce(0) { $0 + $1.value.count }
+                    for var pair in range.keyValues {
+                        edit(&pair)
+                        found.append(pair)
+                        size += pair.value.count
+                    }
                 }
                 (rest, isReached) = (rest.dropFirst(step), true)
             } catch {
@@ -129,15 +139,32 @@ struct PresentKeyReader: Sendable {
         }
     }
 
-    private func read(_ keys: [[UInt8]], leases: Set<Int64>) async throws -> PresentKeys {
+    private func read(_ keys: [[UInt8]], leases: Set<Int64>, edit: (inout KeyValue) -> Void) async throws -> PresentKeys
+    {
         var present = PresentKeys()
-        for found in try await values(of: keys) { present.keys[found.key] = found }
-        for lease in leases {
-            let status = try await members.perform(rounds: 2) { (client) throws(EtcdError) in
-                try await client.leaseTimeToLive(lease)
-            }
-            if status.exists { present.leases.insert(lease) }
+        for found in try await values(of: keys, edit: edit) { present.keys[found.key] = found }
+        var waiting: ArraySlice<Int64> = Array(leases)[...]
+        while !waiting.isEmpty {
+            present.leases.formUnion(try await existing(among: waiting.prefix(Self.step)))
+            waiting = waiting.dropFirst(Self.step)
         }
         return present
+    }
+
+    /// Asks for some leases at the same time.
+    private func existing(among leases: ArraySlice<Int64>) async throws -> [Int64] {
+        try await withThrowingTaskGroup(of: Int64?.self) { [members] group in
+            for lease in leases {
+                group.addTask {
+                    let status = try await members.perform(rounds: 2) { (client) throws(EtcdError) in
+                        try await client.leaseTimeToLive(lease)
+                    }
+                    return status.exists ? lease : nil
+                }
+            }
+            var found: [Int64] = []
+            for try await case let lease? in group { found.append(lease) }
+            return found
+        }
     }
 }
