@@ -18,8 +18,8 @@ struct KeySorterTests {
         }
     }
 
-    private static func rows(of table: KeyTable, from start: [UInt8] = []) throws -> [(KeyValue, Int)] {
-        var (cursor, rows) = (try KeyTable.Cursor(table, from: start), [(KeyValue, Int)]())
+    private static func rows(of table: PastTable, from start: [UInt8] = []) throws -> [(KeyValue, Int)] {
+        var (cursor, rows) = (try PastTable.Cursor(table, from: start), [(KeyValue, Int)]())
         while let row = cursor.withRow({ ($0.stored, $0.trace.writes) }) {
             rows.append(row)
             try cursor.advance()

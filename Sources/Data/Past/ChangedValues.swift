@@ -13,20 +13,20 @@ struct ChangedValues: Sendable {
     private let start: [UInt8]
     private let end: [UInt8]?
     private let count: Int
-    private let before: KeyTable
-    private let after: KeyTable
+    private let before: PastTable
+    private let after: PastTable
 
     /// The number of keys for the pass that follows this one.
     var nextCount: Int { count * Self.growth }
 
     /// Reads the values of up to `most` changes from a key on.
     init(
-        of changes: KeyTable, from start: [UInt8], most: Int, in span: PastChanges.Span, _ session: PastSession
+        of changes: PastTable, from start: [UInt8], most: Int, in span: PastChanges.Span, _ session: PastSession
     ) async throws {
         var former: KeyFilter = KeyFilter(capacity: min(most, changes.count))
         var present: KeyFilter = former
         var (count, hasFormer, holders): (Int, Bool, Set<Int>) = (0, false, [])
-        var cursor: KeyTable.Cursor = try KeyTable.Cursor(changes, from: start)
+        var cursor: PastTable.Cursor = try PastTable.Cursor(changes, from: start)
         while count < most, !cursor.isAtEnd {
             cursor.withRow { row in
                 if row.trace.existed {
@@ -65,8 +65,8 @@ struct ChangedValues: Sendable {
     /// Adds the values to a page, and ends the page early at a key that is not covered, or after `budget` bytes.
     func add(to answer: inout StoredChanges, budget: Int) throws {
         let first: [UInt8] = answer.page.changes.first?.key.bytes ?? start
-        var (old, new): (KeyTable.Cursor, KeyTable.Cursor) = (
-            try KeyTable.Cursor(before, from: first), try KeyTable.Cursor(after, from: first)
+        var (old, new): (PastTable.Cursor, PastTable.Cursor) = (
+            try PastTable.Cursor(before, from: first), try PastTable.Cursor(after, from: first)
         )
         var (count, size): (Int, Int) = (0, 0)
         for change in answer.page.changes {
@@ -93,7 +93,7 @@ struct ChangedValues: Sendable {
     }
 }
 
-extension KeyTable.Cursor {
+extension PastTable.Cursor {
     /// Advances to a key and returns its value; nil if the table does not have the key.
     fileprivate mutating func value(of key: [UInt8]) throws(ArchiveError) -> [UInt8]? {
         try skip { $0.isBefore(key) }

@@ -24,7 +24,7 @@ struct KeySorter {
     private var rows: [UInt8] = []
     private var offsets: [Int] = []
     /// The sorted earlier events, oldest first.
-    private var parts: [KeyTable] = []
+    private var parts: [PastTable] = []
     private var failure: (any Error)?
 
     init(for purpose: Purpose, budget: Int, scratch: PastReader.Scratch) {
@@ -35,7 +35,7 @@ struct KeySorter {
     mutating func add(_ event: PastEvent, keepsValue: Bool) {
         guard failure == nil else { return }
         let value: UnsafeRawBufferPointer = keepsValue ? event.value : UnsafeRawBufferPointer(start: nil, count: 0)
-        let row: KeyRow = KeyRow(key: event.key, value: value, trace: KeyTrace(event))
+        let row: PastRow = PastRow(key: event.key, value: value, trace: KeyTrace(event))
         if rows.count + row.byteCount > budget, !rows.isEmpty {
             do {
                 try endPart()
@@ -52,26 +52,26 @@ struct KeySorter {
     /// The table of all events.
     ///
     /// - Throws: `ArchiveError`, `CancellationError`, and the error of a disk without room.
-    mutating func finish() throws -> KeyTable {
+    mutating func finish() throws -> PastTable {
         if let failure { throw failure }
         try endPart()
         (rows, offsets) = ([], [])
         if parts.count > 1 { try merge(from: 0) }
-        return parts.popLast() ?? KeyTable()
+        return parts.popLast() ?? PastTable()
     }
 
     private mutating func endPart() throws {
-        var writer: KeyTable.Writer = writer(after: parts.count)
+        var writer: PastTable.Writer = writer(after: parts.count)
         let keepsDeleted: Bool = keepsDeleted(after: parts.count)
         var order: [Int] = offsets
         try rows.withUnsafeBytes { rows in
             // The sort is stable, so the events of a key stay in their order.
-            order.sort { KeyRow(in: rows, at: $0).key.compare(KeyRow(in: rows, at: $1).key) < 0 }
+            order.sort { PastRow(in: rows, at: $0).key.compare(PastRow(in: rows, at: $1).key) < 0 }
             var earlier: KeyTrace?
             for index in order.indices {
-                var row: KeyRow = KeyRow(in: rows, at: order[index])
+                var row: PastRow = PastRow(in: rows, at: order[index])
                 row.trace = row.trace.following(earlier.take())
-                if index + 1 < order.count, KeyRow(in: rows, at: order[index + 1]).key.compare(row.key) == 0 {
+                if index + 1 < order.count, PastRow(in: rows, at: order[index + 1]).key.compare(row.key) == 0 {
                     earlier = row.trace
                 } else if row.trace.exists || keepsDeleted {
                     try writer.add(row)
@@ -91,8 +91,8 @@ struct KeySorter {
 
     /// Replaces the last parts by one.
     private mutating func merge(from first: Int) throws {
-        var cursors: [KeyTable.Cursor] = try parts[first...].map { try KeyTable.Cursor($0) }
-        var writer: KeyTable.Writer = writer(after: first)
+        var cursors: [PastTable.Cursor] = try parts[first...].map { try PastTable.Cursor($0) }
+        var writer: PastTable.Writer = writer(after: first)
         var least: [Int] = []
         while true {
             try Task.checkCancellation()
@@ -107,7 +107,7 @@ struct KeySorter {
             var earlier: KeyTrace?
             for index in least.dropLast() { earlier = cursors[index].withRow { $0.trace }?.following(earlier) }
             try cursors[newest].withRow { row in
-                var row: KeyRow = row
+                var row: PastRow = row
                 row.trace = row.trace.following(earlier)
                 if row.trace.exists || keepsDeleted(after: first) { try writer.add(row) }
             }
@@ -117,16 +117,16 @@ struct KeySorter {
     }
 
     /// A writer of the part that follows a number of others.
-    private func writer(after count: Int) -> KeyTable.Writer {
+    private func writer(after count: Int) -> PastTable.Writer {
         let free: Int = budget - parts.prefix(count).reduce(0) { $0 + $1.heldBytes }
-        return KeyTable.Writer(memory: free, blockSize: budget / 128, scratch: scratch)
+        return PastTable.Writer(memory: free, blockSize: budget / 128, scratch: scratch)
     }
 
     /// A deletion must hide the key in earlier parts.
     private func keepsDeleted(after count: Int) -> Bool { purpose == .changes || count > 0 }
 }
 
-extension KeyTable.Cursor {
+extension PastTable.Cursor {
     /// Compares the present keys of two cursors like `memcmp`; nil if one is at its end.
     fileprivate func order(to other: Self) -> Int? {
         withRow { own in other.withRow { own.key.compare($0.key) } } ?? nil

@@ -49,7 +49,7 @@ struct KeyTrace: BitwiseCopyable, Sendable {
 }
 
 /// A key with its trace and its last value; the bytes are valid only during the call that receives the row.
-struct KeyRow {
+struct PastRow {
     private struct Head: BitwiseCopyable {
         let keyCount: UInt32
         let valueCount: UInt32
@@ -79,7 +79,7 @@ struct KeyRow {
     }
 }
 
-extension KeyRow {
+extension PastRow {
     /// Reads the row that begins at an offset of a block.
     init(in block: UnsafeRawBufferPointer, at offset: Int) {
         let head: Head = block.loadUnaligned(fromByteOffset: offset, as: Head.self)

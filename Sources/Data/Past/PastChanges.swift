@@ -25,7 +25,7 @@ struct PastChanges {
     struct Index: Sendable {
         /// What the pass selected; an index serves only equal requests.
         let subject: [String]
-        let table: KeyTable
+        let table: PastTable
         var values: ChangedValues?
     }
 
@@ -41,11 +41,11 @@ struct PastChanges {
         let subject =
             since.subject + until.subject
             + [EtcdKey(prefix).text, "\(query.isSingleKey)", query.kubernetesNamespace ?? "", query.kind ?? ""]
-        let table: KeyTable = try await table(of: subject, in: span, below: prefix) { event in
+        let table: PastTable = try await table(of: subject, in: span, below: prefix) { event in
             (!query.isSingleKey || event.isOf(prefix)) && isWanted?(Array(event.key)) ?? true
         }
         var answer = StoredChanges()
-        var cursor: KeyTable.Cursor = try KeyTable.Cursor(table, from: query.keys.firstKey ?? [])
+        var cursor: PastTable.Cursor = try PastTable.Cursor(table, from: query.keys.firstKey ?? [])
         var size: Int = 0
         while answer.page.changes.count < query.keys.limit, size < KeyQuery.pageBytes,
             let change = cursor.withRow(ChangedKey.init(_:))
@@ -68,14 +68,14 @@ struct PastChanges {
 
     private func table(
         of subject: [String], in span: Span, below prefix: [UInt8], where isWanted: (PastEvent) -> Bool
-    ) async throws -> KeyTable {
+    ) async throws -> PastTable {
         if let index = session.memory.changes, index.subject == subject { return index.table }
         session.memory.changes = nil
         var sorter: KeySorter = session.sorter(for: .changes)
         try await session.replay(
             span.segments, .keys(with: prefix), of: span.since, after: span.since.revision, through: span.until
         ) { if isWanted($0) { sorter.add($0, keepsValue: false) } }
-        let table: KeyTable = try sorter.finish()
+        let table: PastTable = try sorter.finish()
         session.memory.changes = Index(subject: subject, table: table)
         return table
     }
@@ -108,7 +108,7 @@ struct PastChanges {
 }
 
 extension ChangedKey {
-    fileprivate init(_ row: KeyRow) {
+    fileprivate init(_ row: PastRow) {
         self.init()
         (key, change, writes) = (EtcdKey(Array(row.key)), row.trace.change, row.trace.writes)
         (revision, time) = (row.trace.revision, row.trace.time)

@@ -8,7 +8,7 @@ struct PastListing {
     struct Index: Sendable {
         let subject: [String]
         let prefix: [UInt8]
-        let table: KeyTable
+        let table: PastTable
     }
 
     let session: PastSession
@@ -21,7 +21,7 @@ struct PastListing {
         var page = KeyPage()
         (page.revision, page.source) = (state.revision, state.source)
         guard let start = query.firstKey else { return page }
-        var cursor: KeyTable.Cursor = try KeyTable.Cursor(
+        var cursor: PastTable.Cursor = try PastTable.Cursor(
             try await table(below: query.prefix, of: state), from: start.isBefore(query.prefix) ? query.prefix : start)
         var (last, size): ([UInt8]?, Int) = (nil, 0)
         while let found = cursor.withRow({ $0.stored }), found.key.starts(with: query.prefix) {
@@ -47,7 +47,7 @@ struct PastListing {
     }
 
     /// A table with at least the keys below a prefix.
-    private func table(below prefix: [UInt8], of state: PastState) async throws -> KeyTable {
+    private func table(below prefix: [UInt8], of state: PastState) async throws -> PastTable {
         if let index = session.memory.keys, index.subject == state.subject, prefix.starts(with: index.prefix) {
             return index.table
         }
@@ -56,7 +56,7 @@ struct PastListing {
         try await session.replay(state, .keys(with: prefix)) { event in
             if event.key.begins(with: prefix) { sorter.add(event, keepsValue: false) }
         }
-        let table: KeyTable = try sorter.finish()
+        let table: PastTable = try sorter.finish()
         session.memory.keys = Index(subject: state.subject, prefix: prefix, table: table)
         return table
     }
@@ -77,10 +77,10 @@ struct PastListing {
             guard let kept = event.write.flatMap(keeping) else { return sorter.add(event.deleting, keepsValue: false) }
             kept.value.withUnsafeBytes { sorter.add(event.writing($0), keepsValue: true) }
         }
-        let table: KeyTable = try sorter.finish()
+        let table: PastTable = try sorter.finish()
         let size: Int = PastContent.size(of: table.count, bytes: table.contentBytes)
         guard size <= limit else { throw PastContent.refusal(of: size, limit: limit) }
-        var (cursor, keys): (KeyTable.Cursor, [KeyValue]) = (try KeyTable.Cursor(table), [])
+        var (cursor, keys): (PastTable.Cursor, [KeyValue]) = (try PastTable.Cursor(table), [])
         keys.reserveCapacity(table.count)
         while let found = cursor.withRow({ $0.stored }) {
             keys.append(found)

@@ -65,6 +65,19 @@ extension Structure {
         }
         return .object(Value.Members(keys: keys, values: values))
     }
+
+    /// The JSON of a structure whose field `name` is a long list, which is written last.
+    ///
+    /// A document needs several times the memory of its text, so only that of one element exists at a time.
+    package func json<Element: Structure>(listing name: String, _ list: WritableKeyPath<Self, [Element]>) -> [UInt8] {
+        var rest: Self = self
+        rest[keyPath: list] = []
+        let (others, elements): (Value.Members, [Element]) = (rest.encoded.members ?? [:], self[keyPath: list])
+        guard !elements.isEmpty else { return Value.object(others).jsonBytes }
+        var writer: JSONWriter = JSONWriter(pretty: false)
+        writer.write(others, then: name, count: elements.count) { elements[$0].encoded }
+        return writer.bytes
+    }
 }
 
 /// A rule for the value of a field, which can also add limits to the schema.

@@ -26,7 +26,7 @@ struct JSONWriter {
     }
 
     /// Writes an object whose last member is a list, with elements that are made one by one.
-    fileprivate mutating func write(_ members: Value.Members, then name: String, count: Int, element: (Int) -> Value) {
+    mutating func write(_ members: Value.Members, then name: String, count: Int, element: (Int) -> Value) {
         list(members.count + 1, open: "{", close: "}") { writer, index in
             writer.write(name: index < members.count ? members.keys[index] : name)
             guard index == members.count else { return writer.write(members.values[index]) }
@@ -121,20 +121,5 @@ extension Value {
         var writer = JSONWriter(pretty: true)
         writer.write(self)
         return String(decoding: writer.bytes, as: UTF8.self)
-    }
-}
-
-extension Structure {
-    /// The JSON of a structure whose field `name` is a long list, which is written last.
-    ///
-    /// A document needs several times the memory of its text, so only that of one element exists at a time.
-    package func json<Element: Structure>(listing name: String, _ list: WritableKeyPath<Self, [Element]>) -> [UInt8] {
-        var rest: Self = self
-        rest[keyPath: list] = []
-        let (others, elements): (Value.Members, [Element]) = (rest.encoded.members ?? [:], self[keyPath: list])
-        guard !elements.isEmpty else { return Value.object(others).jsonBytes }
-        var writer: JSONWriter = JSONWriter(pretty: false)
-        writer.write(others, then: name, count: elements.count) { elements[$0].encoded }
-        return writer.bytes
     }
 }

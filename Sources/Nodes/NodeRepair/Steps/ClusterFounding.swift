@@ -45,7 +45,7 @@ struct ClusterFounding {
         ).write(into: draft, bump: bump)
         if let obstacle = quota?.obstacle(at: outcome.size) {
             throw NodeFailure(
-                "\(obstacle); set --quota-backend-bytes=\(DatabaseQuota.suggested(for: outcome.size).bytes) in the settings of etcd"
+                "\(obstacle); set --quota-backend-bytes=\(shell: DatabaseQuota.suggested(for: outcome.size).bytes) in the settings of etcd"
             )
         }
         return Result(

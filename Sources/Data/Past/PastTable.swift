@@ -1,7 +1,7 @@
 import Archive
 
 /// Rows in the order of their keys, one for each key; those that exceed its memory are in a scratch file.
-struct KeyTable: Sendable {
+struct PastTable: Sendable {
     /// Some whole rows.
     private enum Block: Sendable {
         case held([UInt8])
@@ -23,7 +23,7 @@ struct KeyTable: Sendable {
         private let memory: Int
         private let scratch: PastReader.Scratch
         private let blockSize: Int
-        private var table: KeyTable = KeyTable()
+        private var table: PastTable = PastTable()
         private var block: [UInt8] = []
         private var file: ScratchFile?
         private var room: Int = 0
@@ -33,7 +33,7 @@ struct KeyTable: Sendable {
             (self.memory, self.blockSize, self.scratch) = (memory, blockSize, scratch)
         }
 
-        mutating func add(_ row: KeyRow) throws {
+        mutating func add(_ row: PastRow) throws {
             if block.count + row.byteCount > blockSize { try endBlock() }
             if block.isEmpty { block.reserveCapacity(max(blockSize, row.byteCount)) }
             row.append(to: &block)
@@ -41,7 +41,7 @@ struct KeyTable: Sendable {
             table.contentBytes += row.key.count + row.value.count
         }
 
-        mutating func finish() throws -> KeyTable {
+        mutating func finish() throws -> PastTable {
             try endBlock()
             return table
         }
@@ -75,12 +75,12 @@ struct KeyTable: Sendable {
         private var offset: Int = 0
 
         /// Starts at the first row whose key is not before `start`.
-        init(_ table: KeyTable, from start: [UInt8] = []) throws(ArchiveError) {
+        init(_ table: PastTable, from start: [UInt8] = []) throws(ArchiveError) {
             var (low, high): (Int, Int) = (0, start.isEmpty ? 0 : table.blocks.count)
             while high - low > 1 {
                 let middle: Int = (low + high) / 2
                 let bytes: [UInt8] = try table.blocks[middle].bytes()
-                let isEarlier: Bool = bytes.withUnsafeBytes { KeyRow(in: $0, at: 0).key.isBefore(start) }
+                let isEarlier: Bool = bytes.withUnsafeBytes { PastRow(in: $0, at: 0).key.isBefore(start) }
                 if isEarlier { low = middle } else { high = middle }
             }
             rest = table.blocks[low...]
@@ -91,8 +91,8 @@ struct KeyTable: Sendable {
         var isAtEnd: Bool { offset == block.count }
 
         /// Calls `body` with the present row; nil at the end.
-        func withRow<Answer>(_ body: (KeyRow) throws -> Answer) rethrows -> Answer? {
-            isAtEnd ? nil : try block.withUnsafeBytes { try body(KeyRow(in: $0, at: offset)) }
+        func withRow<Answer>(_ body: (PastRow) throws -> Answer) rethrows -> Answer? {
+            isAtEnd ? nil : try block.withUnsafeBytes { try body(PastRow(in: $0, at: offset)) }
         }
 
         mutating func advance() throws(ArchiveError) {
