@@ -32,15 +32,15 @@ struct LargePastTests {
             let first = try await cluster.backUp(as: "first")
             let values = (0..<9).map { String(repeating: "\($0)", count: 600_000) }
             for (number, value) in values.enumerated() { try await cluster.put("/\(number)", value) }
-            try await cluster.record(after: first, through: first + 8)
+            try await cluster.record(after: first, through: first + 9)
             let segment = try #require(directoryEntries("\(cluster.stored)/log").first)
-            try await cluster.record(after: first + 8, through: first + 9)
             var query = ChangeQuery()
             (query.since.revision, query.until.revision, query.readsValues) = (first, first + 9, true)
             let reader = cluster.reader()
             var pages = [try await reader.changes(query, in: cluster.place)]
             try flipBit(inTheMiddleOf: "\(cluster.stored)/log/\(segment)")
             while let page = pages.last?.page, page.hasMore {
+                (query.since, query.until) = (page.since.point, page.until.point)
                 query.keys.after = page.changes.last?.key.bytes
                 pages.append(try await reader.changes(query, in: cluster.place))
             }

@@ -15,6 +15,8 @@ struct PastMemory: Sendable {
     var changes: PastChanges.Index?
     /// Why the changes of a state may be those of another cluster, because an index answers without reading them again.
     var doubt: (subject: [String], sentence: String)?
+    /// When the last two states were reached, so that no further page reads a segment for that.
+    var times: [(subject: [String], time: Timestamp?)] = []
     /// The last key that was read, because a long value is sent in parts.
     var value: (subject: [String], write: KeyValue)?
 }
@@ -27,7 +29,9 @@ struct PastState: Sendable {
     var backup: BackupManifest { choice.backup }
     var revision: Int64 { source.revision }
     /// What distinguishes this state from others of the incarnation.
-    var subject: [String] { [backup.stored.sha256, "\(revision)"] }
+    var subject: [String] { Self.subject(of: choice) }
+
+    static func subject(of choice: StateChoice) -> [String] { [choice.backup.stored.sha256, "\(choice.revision)"] }
 }
 
 /// The access of one request to the storage; it blocks its thread.

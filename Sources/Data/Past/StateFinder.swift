@@ -36,11 +36,19 @@ struct StateFinder {
         source.time = point.time
         source.warnings = choice.warnings + doubts(about: choice, at: point)
         if point.time == nil {
-            // A change that was caught up happened at an unknown earlier time.
-            let changed: Timestamp? = try await session.memory.reader.lastChange(of: choice)?.knownTime
+            let changed: Timestamp? = try await lastChange(of: choice, isFollowUp: point.incarnation != nil)
             source.time = [changed, choice.idleTime].compactMap(\.self).max()
         }
         return PastState(choice: choice, source: source)
+    }
+
+    /// The time of the last change of a state; nil if it was caught up, and so happened at an unknown earlier time.
+    private func lastChange(of choice: StateChoice, isFollowUp: Bool) async throws -> Timestamp? {
+        let subject: [String] = PastState.subject(of: choice)
+        if isFollowUp, let known = session.memory.times.last(where: { $0.subject == subject }) { return known.time }
+        let time: Timestamp? = try await session.memory.reader.lastChange(of: choice)?.knownTime
+        session.memory.times = session.memory.times.suffix(1) + [(subject, time)]
+        return time
     }
 
     /// Checks that the listed incarnation may be read, and has a backup unless it `mayBeEmpty`.
