@@ -55,9 +55,9 @@ struct GuardedWriter {
 
     /// Sends the writes at some positions; false if an error has ended the writing.
     private mutating func send(_ positions: [Int]) async -> Bool {
+        let (writes, members): ([KeyWritePlan.Write], EtcdEndpoints) = (writes, members)
         let sizes: [Int] = positions.map { writes[$0].size }
         var waiting: ArraySlice<ArraySlice<Int>> = Self.batches(of: sizes).map { positions[$0] }[...]
-        let (writes, members): ([KeyWritePlan.Write], EtcdEndpoints) = (writes, members)
         return await withTaskGroup(of: Answer.self) { group in
             var (running, stage, isEnded): (Int, UInt8?, Bool) = (0, nil, false)
             while true {
