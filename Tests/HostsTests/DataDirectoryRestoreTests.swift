@@ -55,10 +55,10 @@ struct DataDirectoryRestoreTests {
         try await Self.withSnapshot { directory, snapshot in
             let restore = try await Self.restore(in: directory, of: snapshot)
             let home = restore.spec.directory
-            await #expect(throws: Refused.self) { try await restore.run { _ in throw Refused() } }
+            await #expect(throws: Refused.self) { try await restore.run { _, _ in throw Refused() } }
             #expect(!home.holdsData && !LocalFiles.isDirectory(home.dataPath))
             #expect(directoryEntries(home.path).allSatisfy { !$0.hasPrefix("restoring-") })
-            try await restore.run { path in #expect(LocalFiles.size(path) ?? 0 > 0) }
+            try await restore.run { path, _ in #expect(LocalFiles.size(path) ?? 0 > 0) }
             #expect(home.holdsData && home.hasHeldData)
             // The tool of etcd 3.4 alone would leave the member of the snapshot in the database.
             let stored = try DatabaseFile(path: home.databasePath).storedMembers()
@@ -66,7 +66,7 @@ struct DataDirectoryRestoreTests {
             let before = LocalFiles.size(home.databasePath)
             unlink(snapshot)
             // The finished directory is only verified again. This does not need the snapshot.
-            try await restore.run { _ in }
+            try await restore.run { _, _ in }
             #expect(LocalFiles.size(home.databasePath) == before)
         }
     }
@@ -82,7 +82,7 @@ struct DataDirectoryRestoreTests {
             #expect(verified.use(of: snapshot, isNeededElsewhere: true) == .copy)
             var restore = try await Self.restore(in: directory, of: snapshot)
             restore.shortcut = verified.use(of: snapshot, isNeededElsewhere: false)
-            try await restore.run { _ in }
+            try await restore.run { _, _ in }
             #expect(restore.spec.directory.holdsData && LocalFiles.size(snapshot) == nil)
             try writeTextFile(snapshot, "another file")
             #expect(verified.use(of: snapshot, isNeededElsewhere: false) == nil)
@@ -94,10 +94,10 @@ struct DataDirectoryRestoreTests {
         try await Self.withSnapshot { directory, snapshot in
             let restore = try await Self.restore(in: directory, of: snapshot)
             let database = restore.spec.directory.databasePath
-            try await restore.run { _ in }
+            try await restore.run { _, _ in }
             let size = LocalFiles.size(database)
             try writeTextFile(database, "damaged")
-            try await restore.run { path in
+            try await restore.run { path, _ in
                 guard LocalFiles.size(path) == size else { throw Refused() }
             }
             #expect(LocalFiles.size(database) == size)
@@ -113,7 +113,7 @@ struct DataDirectoryRestoreTests {
             #expect(pwrite(descriptor, &byte, 1, 9000) == 1)
             close(descriptor)
             let restore = try await Self.restore(in: directory, of: snapshot)
-            let error = await #expect(throws: NodeError.self) { try await restore.run { _ in } }
+            let error = await #expect(throws: NodeError.self) { try await restore.run { _, _ in } }
             guard case .restoreFailed(_, _, _, let words) = error else {
                 Issue.record("\(String(describing: error))")
                 return
@@ -136,7 +136,7 @@ struct DataDirectoryRestoreTests {
             try writeTextFile(script, "while :; do sleep 1; done")
             let tool = try await ChildProcess.start(
                 "/bin/sh", [script, "--data-dir=\(draft)"], output: directory.file("out"))
-            try await restore.run { _ in }
+            try await restore.run { _, _ in }
             try await eventually("the tool has ended") { !tool.isRunning }
             try await tool.end()
             #expect(home.holdsData && directoryEntries(home.path).allSatisfy { !$0.hasPrefix("restoring-") })

@@ -1,4 +1,4 @@
-import Etcd
+package import Etcd
 package import Model
 import Threads
 
@@ -21,8 +21,11 @@ package struct RestoredDatabase: Sendable {
     /// Verifies a database that no member has used since the restore: every figure must be equal.
     ///
     /// The number of old versions is not compared, because a restore finishes a pending compaction.
-    package func proveFresh() async throws {
-        let summary: DatabaseSummary = try await read { try $0.summary(tombstones: rule) }
+    ///
+    /// `known` spares the reading, if these records were just read and have not changed since.
+    package func proveFresh(known: DatabaseSummary? = nil) async throws {
+        let summary: DatabaseSummary =
+            if let known { known } else { try await read { try $0.summary(tombstones: rule) } }
         try require("revision", expected.revision, summary.revision)
         try require("live keys", expected.keys, Int64(summary.liveKeys))
         try require("leases", expected.leases, Int64(summary.leases))

@@ -37,12 +37,16 @@ extension ChangeLog {
                     if let rights { try database.replaceRights(with: rights) }
                     replay = StateReplay(database, on: base, of: cluster, backup)
                 }
-                try await route.read(from: self) { name, bytes in
-                    try replay?.add(name, bytes)
-                    progress(Double(min(name.through, end) - base.revision) / Double(end - base.revision))
-                }
-                let outcome: DatabaseFitting.Outcome = try DatabaseFitting(bump: bump, quota: quota, tombstones: rule)
-                    .apply(to: path, try replay?.finish(at: path, etcdVersion: etcdVersion) ?? base, isSnapshot: true)
+                try await BoundedChannel<(name: LogSegmentName, bytes: [UInt8])>.connect(
+                    { take in try await route.read(from: self) { try await take(($0, $1)) } }, size: \.bytes.count,
+                    to: { name, bytes in
+                        try replay?.add(name, bytes)
+                        progress(Double(min(name.through, end) - base.revision) / Double(end - base.revision))
+                    })
+                let fitting: DatabaseFitting = DatabaseFitting(bump: bump, quota: quota, tombstones: rule)
+                let whole: DatabaseSummary? = try await replay?.finish(
+                    at: path, etcdVersion: etcdVersion, snapshot: fitting)
+                let outcome: DatabaseFitting.Outcome = try fitting.apply(to: path, whole ?? base, isSnapshot: true)
                 var figures: SnapshotFigures = SnapshotFigures(outcome.summary)
                 figures.doubt = replay?.writers?.doubt
                 figures.warnings = (replay?.warnings ?? []) + outcome.warnings

@@ -158,7 +158,9 @@ package struct StateFile: Sendable {
             }
             let base: DatabaseSummary? = replay == nil ? try await verifyBackup() : nil
             if let base { try beginReplay(on: base, hasChanges: false) }
-            let summary: DatabaseSummary? = try replay?.finish(at: path, etcdVersion: plan.backup.etcdVersion)
+            let summary: DatabaseSummary? = try await replay?.finish(
+                at: path, etcdVersion: plan.backup.etcdVersion,
+                snapshot: isSnapshot ? DatabaseFitting(quota: plan.backup.expectedQuota) : nil)
             guard var found = summary ?? base else { throw StatePart.unknown }
             var added: [String] = [replay?.writers?.doubt].compactMap(\.self) + (rights?.warnings ?? [])
             added += replay?.warnings ?? []

@@ -1,5 +1,6 @@
 import Etcd
 import Model
+import Threads
 
 /// Adds the segments of a plan to the database of its backup, and proves that they continue it; it blocks its thread.
 struct StateReplay {
@@ -44,13 +45,16 @@ struct StateReplay {
     /// What the file guesses, after the last segment.
     var warnings: [String] { database.warnings(leases: leases.leases) }
 
-    /// Completes the file at a path, and returns its figures.
+    /// Completes the file at a path, and returns its figures; `snapshot` is the fitting that will make a snapshot of it.
     ///
     /// If the data of a cluster was replaced by an older state, revisions are used twice, and the log still has the former
     /// changes. These are recognised by the versions of their keys.
-    func finish(at path: String, etcdVersion: String) throws -> DatabaseSummary {
+    func finish(at path: String, etcdVersion: String, snapshot: DatabaseFitting?) async throws -> DatabaseSummary {
         _ = try database.finish(leases: leases.leases, isSnapshot: false)
-        let summary = try DatabaseFile(path: path).summary(tombstones: TombstoneRule(etcdVersion: etcdVersion))
+        let file: DatabaseFile = try DatabaseFile(path: path)
+        async let checksum: Void? = BlockingTask.run { try snapshot?.appendChecksum(ifKept: file) }
+        let summary = try file.summary(tombstones: TombstoneRule(etcdVersion: etcdVersion))
+        try await checksum
         guard summary.versionGaps > base.versionGaps else { return summary }
         throw ArchiveError(
             .incomplete, "the change log of \(cluster)",

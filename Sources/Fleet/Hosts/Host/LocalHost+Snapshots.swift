@@ -78,7 +78,7 @@ extension LocalHost {
             through: changes.revision, onto: path, verified.summary(of: path), etcdVersion: changes.etcdVersion,
             bumpedBy: changes.revisionBump, quota: changes.quota.map(DatabaseQuota.init), after: changes.backup,
             rights: changes.rights, progress: progress)
-        verified.note(path, isBackup: true)
+        verified.note(path, isBackup: true, summary: figures.summary)
         return figures
     }
 
@@ -118,8 +118,10 @@ extension LocalHost {
             spec: try await place(member), snapshot: snapshot(of: member.identity.clusterUID),
             tool: try await restoreTool(for: member.version), twin: twin, shortcut: use,
             raisedRevision: figures.raisedRevision)
-        try await restore.run { path in
-            try await RestoredDatabase(member: member.identity.member, path: path, expected: figures).proveFresh()
+        let known: DatabaseSummary? = verified.summary(of: restore.snapshot)
+        try await restore.run { path, isMoved in
+            try await RestoredDatabase(member: member.identity.member, path: path, expected: figures)
+                .proveFresh(known: isMoved && known?.revision == figures.revision ? known : nil)
         }
     }
 

@@ -36,11 +36,11 @@ struct DataDirectoryRestore: Sendable {
     ///
     /// The work runs on a separate thread.
     ///
-    /// - Parameter prove: Gets the path of the database file, and throws if the database is wrong. A new directory is
-    ///   removed then.
+    /// - Parameter prove: Gets the path of the database file, and whether that is the file of the snapshot itself. It throws
+    ///   if the database is wrong; a new directory is removed then.
     /// - Throws: `NodeError` (`restoreFailed`, `inUse`, `locked`, `foreignData`), `CancellationError`, and every error
     ///   of `prove`.
-    func run(prove: @Sendable @escaping (String) async throws -> Void) async throws {
+    func run(prove: @Sendable @escaping (String, _ isMoved: Bool) async throws -> Void) async throws {
         try await BlockingTask.run {
             let directory = spec.directory
             try directory.claim(for: spec.identity)
@@ -53,7 +53,7 @@ struct DataDirectoryRestore: Sendable {
             if LocalFiles.isDirectory(directory.dataPath) {
                 // An earlier run has finished this directory: the rename is its last step.
                 do {
-                    try await prove(directory.databasePath)
+                    try await prove(directory.databasePath, false)
                 } catch  where !Task.isCancelled {
                     // No member has used it, so everything in it comes from the snapshot.
                     try LocalFiles.rename(directory.dataPath, to: draftPath)
@@ -67,7 +67,7 @@ struct DataDirectoryRestore: Sendable {
         }
     }
 
-    private func make(_ prove: (String) async throws -> Void) async throws {
+    private func make(_ prove: (String, Bool) async throws -> Void) async throws {
         let draft = draftPath
         let database: String = "\(draft)/member/snap/db"
         do {
@@ -77,10 +77,11 @@ struct DataDirectoryRestore: Sendable {
                 try LocalFiles.copyFile(twin, to: database)
                 try Task.checkCancellation()
             } else {
-                if try shortcut.map({ try graft(into: draft, $0) }) != true { try runTool(on: snapshot, into: draft) }
+                let used: VerifiedSnapshots.Use? = try shortcut.flatMap { try graft(into: draft, $0) }
+                if used == nil { try runTool(on: snapshot, into: draft) }
                 try forgetFormerMembers(in: "\(draft)/member/snap")
                 try raise(database)
-                try await prove(database)
+                try await prove(database, used == .move)
             }
             try LocalFiles.syncTree(draft)
             try LocalFiles.rename(draft, to: spec.directory.dataPath)
@@ -120,10 +121,10 @@ struct DataDirectoryRestore: Sendable {
     ///
     /// The tool changes only the small buckets, but it would copy all bytes and compute their SHA-256 once more.
     ///
-    /// - Returns: whether the tool of this version can do this.
-    private func graft(into draft: String, _ use: VerifiedSnapshots.Use) throws -> Bool {
+    /// - Returns: how the snapshot was used; nil if the tool of this version cannot do this.
+    private func graft(into draft: String, _ use: VerifiedSnapshots.Use) throws -> VerifiedSnapshots.Use? {
         let original = try SystemContent(of: try DatabaseFile(path: snapshot))
-        guard try toolAccepts(original, into: draft) else { return false }
+        guard try toolAccepts(original, into: draft) else { return nil }
         let database = "\(draft)/member/snap/db"
         var restored = try SystemContent(of: try DatabaseFile(path: database))
         // The tool of etcd 3.4 finishes a pending compaction, whose records it has not seen here.
@@ -133,7 +134,7 @@ struct DataDirectoryRestore: Sendable {
         let isMoved = use == .move && (try? LocalFiles.move(snapshot, to: database)) != nil
         if !isMoved { try LocalFiles.copyFile(snapshot, to: database) }
         try restored.write(into: database)
-        return true
+        return isMoved ? .move : .copy
     }
 
     /// Runs the tool on a snapshot without keys; nothing is left if the tool refuses it.

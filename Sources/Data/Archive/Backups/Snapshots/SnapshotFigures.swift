@@ -14,6 +14,8 @@ public struct SnapshotFigures: Sendable {
     public var doubt: String?
     /// What the file lacks or guesses, compared with its source.
     public var warnings: [String]?
+    /// All that was read from the file; nil if another host has read it.
+    package private(set) var summary: DatabaseSummary?
 
     package init(content: BackupManifest.Content, size: Int64, largestRecord: Int) {
         self.content = content
@@ -34,5 +36,6 @@ public struct SnapshotFigures: Sendable {
         size = Int64(summary.byteCount)
         largestRecord = summary.largestRecord
         isKubernetes = summary.isKubernetes
+        self.summary = summary
     }
 }

@@ -41,6 +41,14 @@ package struct DatabaseFitting: Sendable {
         bump > 0 && hasRoom(for: file.pagesSize) ? try summary.raised(by: bump, in: file) : nil
     }
 
+    /// Appends the SHA-256 of a snapshot if `apply` will keep the file; another thread can read its figures meanwhile.
+    ///
+    /// - Throws: `DatabaseError`.
+    package func appendChecksum(ifKept file: DatabaseFile) throws(DatabaseError) {
+        guard bump == 0, hasRoom(for: file.pagesSize), file.trailer == nil else { return }
+        _ = try PageOutput(appendingTo: file, at: file.path).appendChecksum()
+    }
+
     /// Changes the file at a path, which no process uses and which has these figures; after an error it is unusable.
     ///
     /// With `isSnapshot`, the result ends with its SHA-256.
