@@ -14,16 +14,9 @@ struct CopyBatch: Sendable {
     }
 
     /// A write that may leave no space for conditions in its request.
-    enum Single: Sendable {
-        case put(PutRequest)
-        case delete([UInt8])
-
-        var key: [UInt8] {
-            switch self {
-            case .put(let request): request.key
-            case .delete(let key): key
-            }
-        }
+    struct Single: Sendable {
+        let key: [UInt8]
+        let operation: Transaction.Operation
     }
 
     /// The maximum number of bytes that one operation needs in addition to key and value, including the conditions of
@@ -76,7 +69,8 @@ struct CopyBatch: Sendable {
             }
         }
         if lease != 0 { leases.insert(lease) }
-        single = isSingle ? .put(PutRequest(key, [UInt8](value), lease: lease == 0 ? .none : .id(lease))) : nil
+        let attached: PutRequest.Lease = lease == 0 ? .none : .id(lease)
+        single = isSingle ? Single(key: key, operation: .put(PutRequest(key, [UInt8](value), lease: attached))) : nil
     }
 
     mutating func put(_ key: [UInt8], _ value: [UInt8], lease: Int64) {
@@ -89,7 +83,7 @@ struct CopyBatch: Sendable {
         add(key) { operation in
             operation.message(3) { $0.bytes(1, key) }
         }
-        single = isSingle ? .delete(key) : nil
+        single = isSingle ? Single(key: key, operation: .deleteRange(DeleteRangeRequest(.key(key)))) : nil
     }
 
     private var isSingle: Bool { operations == 1 && byteCount > 1 << 20 }

@@ -91,12 +91,7 @@ struct CopyDestination: GuardedDestination {
         }
         do {
             try await endpoints.perform(rounds: rounds) { (client) throws(EtcdError) in
-                switch write {
-                case .put(let request): _ = try await client.put(request, isIdempotent: true, timeout: timeout)
-                case .delete(let key):
-                    _ = try await client.deleteRange(
-                        DeleteRangeRequest(.key(key)), isIdempotent: true, timeout: timeout)
-                }
+                _ = try await client.writeAlone(write.operation, if: nil, isIdempotent: true, timeout: timeout)
             }
         } catch {
             if error.code == .leaseNotFound { return .leaseMissing }

@@ -18,6 +18,7 @@ struct GuardedWriter {
     /// etcd's default for `--max-txn-ops`.
     private static let mostWrites: Int = 128
     private static let mostTransactions: Int = 4
+    private static let timeout: Duration = .seconds(15)
     /// A third of etcd's default for `--max-request-bytes`.
     static let mostBytes: Int = 512 << 10
 
@@ -86,15 +87,10 @@ struct GuardedWriter {
     ) async -> Answer {
         var (answer, pending): (Answer, [ArraySlice<Int>]) = (Answer(), [whole])
         while let batch = pending.popLast() {
-            let transaction = Transaction(
-                if: batch.map { writes[$0].condition }, then: batch.map { writes[$0].operation })
             do throws(EtcdError) {
-                let response = try await members.perform(rounds: 4) { (client) throws(EtcdError) in
-                    try await client.commit(transaction, isIdempotent: false, timeout: .seconds(15))
-                }
-                if response.succeeded || batch.count == 1 {
-                    answer.results.append(
-                        response.succeeded ? (batch, .written, response.header.revision) : (batch, .conflict, 0))
+                let revision: Int64? = try await apply(batch.map { writes[$0] }, to: members)
+                if revision != nil || batch.count == 1 {
+                    answer.results.append((batch, revision == nil ? .conflict : .written, revision ?? 0))
                     continue
                 }
             } catch {
@@ -112,6 +108,50 @@ struct GuardedWriter {
             pending += [batch.dropFirst(batch.count / 2), batch.prefix(batch.count / 2)]
         }
         return answer
+    }
+
+    /// Applies writes as one revision, and returns it; nil if a key has changed.
+    private static func apply(
+        _ writes: [KeyWritePlan.Write], to members: EtcdEndpoints
+    ) async throws(EtcdError) -> Int64? {
+        let transaction: Transaction = Transaction(if: writes.map(\.condition), then: writes.map(\.operation))
+        do {
+            let response: TransactionResponse = try await members.perform(rounds: 4) { (client) throws(EtcdError) in
+                try await client.commit(transaction, isIdempotent: false, timeout: timeout)
+            }
+            return response.succeeded ? response.header.revision : nil
+        } catch {
+            guard error.code == .requestTooLarge, writes.count == 1 else { throw error }
+            return try await applyAlone(writes[0], to: members)
+        }
+    }
+
+    /// Applies a write that fills a request, and takes it back if a client has changed the key just before it.
+    private static func applyAlone(
+        _ write: KeyWritePlan.Write, to members: EtcdEndpoints
+    ) async throws(EtcdError) -> Int64? {
+        func send(_ operation: Transaction.Operation, if condition: Compare) async throws(EtcdError) -> Int64? {
+            try await members.perform(rounds: 4) { (client) throws(EtcdError) in
+                try await client.writeAlone(operation, if: condition, isIdempotent: false, timeout: timeout)
+            }
+        }
+        let key: [UInt8] = write.entry.key.bytes
+        guard let revision = try await send(write.operation, if: write.condition) else { return nil }
+        do throws(EtcdError) {
+            let replaced: KeyValue? = try await members.perform(rounds: 4) { (client) throws(EtcdError) in
+                try await client.get(key, revision: revision - 1, timeout: timeout)
+            }
+            // A deletion that finds no key makes no revision, and the key is then gone as planned.
+            if replaced?.modRevision == write.present?.modRevision { return revision }
+            var reversal: KeyWritePlan.Write = write
+            reversal.value = replaced?.value
+            reversal.lease = replaced?.lease ?? 0
+            _ = try await send(reversal.operation, if: .isUnchanged(key, since: write.value == nil ? 0 : revision))
+            return nil
+        } catch {
+            // The write has happened, so the error must not count as one without an effect.
+            throw EtcdError(.unknown, error.message, endpoint: error.endpoint)
+        }
     }
 
     /// The positions of the writes of each transaction; a large write has one of its own.

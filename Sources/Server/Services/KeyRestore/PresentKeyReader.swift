@@ -91,8 +91,8 @@ struct PresentKeyReader: Sendable {
                     isReached = false
                     continue
                 }
-                // The cluster may have a lower --max-txn-ops.
-                guard error.code == .tooManyOperations, step > 1 else { throw error }
+                // The cluster may have a lower --max-txn-ops, and a single key can fill a request.
+                guard [.tooManyOperations, .requestTooLarge].contains(error.code), step > 1 else { throw error }
                 step /= 2
             }
             guard size <= limit else {
