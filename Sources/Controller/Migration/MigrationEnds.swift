@@ -22,17 +22,11 @@ struct MigrationEnd: Sendable {
     var silent: [String] {
         health.members.filter { !$0.isLearner && $0.linearizableRead.answer == nil }.map(\.name).sorted()
     }
-    /// The endpoints with clients for requests above etcd's default size limit.
-    ///
-    /// A replayed revision contains conditions in addition to the changes, and the members accept larger requests while
-    /// the migration fills them.
-    func largeRequestEndpoints(
-        _ engine: HTTPEngine, byteCount: Int = MemberLaunch.fencedRequestSize
-    ) -> EtcdEndpoints {
+    /// The endpoints with connections of their own, so that large requests delay no probe.
+    func largeRequestEndpoints(_ engine: HTTPEngine) -> EtcdEndpoints {
         let clients = members.map { member in
             var client: EtcdClient = EtcdClient(
-                engine: engine, endpoint: member.client.endpoint, credentials: target.credentials,
-                maximumRequestByteCount: byteCount)
+                engine: engine, endpoint: member.client.endpoint, credentials: target.credentials)
             client.snapshots = member.client.snapshots
             return client
         }

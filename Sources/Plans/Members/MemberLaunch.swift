@@ -3,7 +3,7 @@ package import Model
 /// How a member is started, as far as its record decides it.
 package struct MemberLaunch: Sendable {
     /// The maximum size of a request to a member while a migration fills it, in bytes.
-    package static let fencedRequestSize: Int = 64 << 20
+    private static let fencedRequestSize: Int = 64 << 20
 
     package let member: MemberStatus
     package let settings: MemberSettings

@@ -16,12 +16,4 @@ package enum MigrationLimits {
             "the destination rejects large requests that the source accepts: its \(lower.joined(separator: ", its ")); "
             + remedy
     }
-
-    /// The size up to which members with these flags accept requests, including those of this controller.
-    ///
-    /// A member ends the connection at a larger request without a reason, so the client must know the limit.
-    package static func requestSize(_ flags: [String: String]) -> Int {
-        let overhead = 512 << 10  // etcd's `grpcOverheadBytes`
-        return min(max(flags["max-request-bytes"].flatMap { Int($0) } ?? 0, 3 << 19), 1 << 30) + overhead
-    }
 }

@@ -30,7 +30,7 @@ struct ForeignSourceTests {
             // A copy needs a destination that accepts its largest value.
             let engine = HTTPEngine(name: "writer")
             let writer = EtcdClient(
-                engine: engine, endpoint: try Endpoint(url: url), maximumRequestByteCount: 8 << 20)
+                engine: engine, endpoint: try Endpoint(url: url))
             try await writer.put("large", String(repeating: "x", count: 3 << 20))
             try await fixture.apply(ControllerFixture.manifest("small", size: 1))
             try await fixture.waitForCluster("small")

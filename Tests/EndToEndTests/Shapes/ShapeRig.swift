@@ -53,7 +53,7 @@ struct ShapeRig: Sendable {
 
     func client(at url: String) throws -> EtcdClient {
         EtcdClient(
-            engine: engine, endpoint: try Endpoint(url: url), timeout: .seconds(60), maximumRequestByteCount: 16 << 20)
+            engine: engine, endpoint: try Endpoint(url: url), timeout: .seconds(60))
     }
 
     /// Writes a part of each shape, waits for the followers, and returns what the cluster then has.

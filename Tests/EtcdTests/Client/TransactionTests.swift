@@ -1,6 +1,7 @@
 import Etcd
 import TestSupport
 import Testing
+import Transport
 
 @Suite(.timeLimit(.minutes(5)))
 struct TransactionTests {
@@ -89,7 +90,7 @@ struct TransactionTests {
             let unchanged = PutRequest(key: bytes("none"), value: .unchanged)
             #expect(await code { try await client.put(unchanged) } == .keyNotFound)
             #expect(await code { try await client.put("k", "v", lease: .id(77)) } == .leaseNotFound)
-            // The smaller value is refused by etcd, the larger one by the client before it is sent.
+            // The smaller value is refused by etcd, the larger one by its gRPC server.
             for size in [1_700_000, 2_300_000] {
                 let value = [UInt8](repeating: 0, count: size)
                 #expect(await code { try await client.put(bytes("big"), value) } == .requestTooLarge)
@@ -100,6 +101,22 @@ struct TransactionTests {
             try await client.compact(at: revision, isPhysical: true)
             #expect(await code { _ = try await client.get("k0", revision: 2) } == .compacted)
             #expect(await code { try await client.compact(at: revision) } == .compacted)
+        }
+    }
+
+    @Test("Only the member limits the size of a request", arguments: RealEtcd.availableReleases, [false, true])
+    func requestSize(version: RealEtcd.Version, usesTLS: Bool) async throws {
+        let tls = usesTLS ? try TLSFixture() : nil
+        let flags = ["--max-request-bytes", "3000000"]
+        try await withRealEtcd(version: version, tls: tls?.server, extraArguments: flags) { etcd in
+            let endpoint = try Endpoint(url: etcd.endpoints[0], tls: tls?.client)
+            let client = EtcdClient(engine: sharedEngine, endpoint: endpoint, timeout: .seconds(60))
+            for size in [3_100_000, 3_600_000, 20_000_000] {
+                let value = [UInt8](repeating: 0, count: size)
+                let error = await #expect(throws: EtcdError.self) { try await client.put([1], value) }
+                #expect(error?.code == .requestTooLarge && error?.hadNoEffect == true, "\(size)")
+            }
+            #expect(try await client.put([1], [UInt8](repeating: 0, count: 2_900_000)).header.revision == 2)
         }
     }
 }

@@ -99,14 +99,13 @@ struct KeyspaceReaderTests {
     func largeValues() async throws {
         try await withRealEtcd(extraArguments: ["--max-request-bytes=\(10 << 20)"]) { etcd in
             let client = try etcd.client()
-            let roomy = EtcdClient(engine: sharedEngine, endpoint: client.endpoint, maximumRequestByteCount: 10 << 20)
             let small = (0..<1000).map { bytes("a/\(1000 + $0)") }
             try await EtcdEndpoints(client).bulkWrite { writer in
                 for key in small { try await writer.put(key, [1]) }
             }
             let large = [bytes("b/1"), bytes("b/2") + [UInt8](repeating: 255, count: 3 << 20), bytes("b/3")]
             for (key, size) in zip(large, [9 << 20, 1, 6 << 20]) {
-                try await roomy.put(key, [UInt8](repeating: 7, count: size))
+                try await client.put(key, [UInt8](repeating: 7, count: size))
             }
             var found: [[UInt8]] = []
             try await KeyspaceReader(EtcdEndpoints(client), .all).forEachPage { page in

@@ -20,14 +20,4 @@ struct MigrationLimitsTests {
                 == "the destination rejects large requests that the source accepts: its max-request-bytes is 1000000 "
                 + "instead of 1572864, its max-txn-ops is 128 instead of 2000; raise them")
     }
-
-    @Test("Requests of a copy are as large as the destination accepts")
-    func size() {
-        #expect(MigrationLimits.requestSize([:]) == 2 << 20)
-        for (flag, size) in [
-            ("1000", 2 << 20), ("x", 2 << 20), ("3000000", 3_524_288), ("99999999999999", 1_074_266_112),
-        ] {
-            #expect(MigrationLimits.requestSize(["max-request-bytes": flag]) == size, "\(flag)")
-        }
-    }
 }

@@ -88,7 +88,7 @@ struct EqualLimitsTests {
         defer { engine.shutdown() }
         func client(_ etcd: RealEtcd) throws -> EtcdClient {
             EtcdClient(
-                engine: engine, endpoint: try Endpoint(url: etcd.endpoints[0]), maximumRequestByteCount: 64 << 20)
+                engine: engine, endpoint: try Endpoint(url: etcd.endpoints[0]))
         }
         try await withRealEtcd(version: version, extraArguments: source) { from in
             try await withRealEtcd(version: version, extraArguments: destination) { to in

@@ -114,8 +114,7 @@ func withExactPair(
     let endpoints = { (etcd: RealEtcd, credentials: EtcdCredentials?) throws -> EtcdEndpoints in
         let clients = try etcd.endpoints.map { url in
             EtcdClient(
-                engine: engine, endpoint: try Endpoint(url: url, tls: secrets?.client), credentials: credentials,
-                maximumRequestByteCount: 32 << 20)
+                engine: engine, endpoint: try Endpoint(url: url, tls: secrets?.client), credentials: credentials)
         }
         return EtcdEndpoints(clients[0], Array(clients.dropFirst()))
     }

@@ -57,8 +57,7 @@ struct FollowingJob: MigrationJob {
         if migration.spec.method == .v2ToV3 {
             try await work.v2Replication(source, destination).run { work.report(MigrationProgress($0)) }
         } else {
-            let size = MigrationLimits.requestSize(await destination.flags().args)
-            let roomy = destination.largeRequestEndpoints(work.ends.engine, byteCount: size)
+            let roomy = destination.largeRequestEndpoints(work.ends.engine)
             defer { roomy.close() }
             try await copy(source, to: roomy).run { work.report(MigrationProgress($0)) }
         }

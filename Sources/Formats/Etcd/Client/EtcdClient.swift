@@ -16,13 +16,6 @@ public struct EtcdClient: Sendable {
     /// does not receive the reason.
     public let timeout: Duration
 
-    /// The request size in bytes above which the client rejects a request.
-    ///
-    /// The member also rejects such requests, at 512 KiB above its flag `--max-request-bytes` (default 1.5 MiB). It
-    /// does this before it has read them, so the client would only see a broken connection. Increase this value
-    /// together with that flag.
-    public let maximumRequestByteCount: Int
-
     /// The member whose answers count; nil for any member that answers at the endpoint.
     ///
     /// The answer of another member is the error `otherMember`. For calls that change a member, use `MemberConnection`.
@@ -55,17 +48,14 @@ public struct EtcdClient: Sendable {
     ///   - credentials: the user; nil for requests without one.
     ///   - others: other members of the cluster. A learner accepts their tokens, but it issues none.
     ///   - timeout: the default time limit of a call.
-    ///   - maximumRequestByteCount: the size above which the client rejects a request.
     ///   - sharesConnection: whether all small idempotent calls use one connection, which suits frequent questions to
     ///     many members.
     public init(
         engine: HTTPEngine, endpoint: Endpoint, credentials: EtcdCredentials? = nil, others: [Endpoint] = [],
-        timeout: Duration = .seconds(8), maximumRequestByteCount: Int = 2 << 20,
-        sharesConnection: Bool = false
+        timeout: Duration = .seconds(8), sharesConnection: Bool = false
     ) {
         self.endpoint = endpoint
         self.timeout = timeout
-        self.maximumRequestByteCount = maximumRequestByteCount
         self.sharesConnection = sharesConnection
         let channel = GRPCChannel(engine: engine, endpoint: endpoint)
         self.channel = channel
@@ -136,13 +126,7 @@ public struct EtcdClient: Sendable {
     func unary(
         _ method: EtcdMethod, _ request: [UInt8], _ options: CallOptions
     ) async throws(EtcdError) -> GRPCMessage {
-        // A range begins at a key of the member, however long that is.
-        guard request.count <= maximumRequestByteCount || method == .range else {
-            throw EtcdError(
-                .requestTooLarge, "it has \(request.count) bytes, but the limit is \(maximumRequestByteCount)",
-                endpoint: endpoint.url, wasSent: .no, isIdempotent: options.isIdempotent)
-        }
-        return try await authorized(within: options.timeout) { (token) throws(EtcdError) in
+        try await authorized(within: options.timeout) { (token) throws(EtcdError) in
             var options = options
             options.metadata = token?.metadata ?? []
             options.answerLimit = answerLimit
