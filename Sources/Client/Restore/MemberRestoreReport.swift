@@ -99,7 +99,7 @@ struct MemberRestoreReport {
             "--member \(member) --data-dir \(directory) \(owner) --initial-cluster \(MemberChoice.list(restore.members))"
         let state = plan.arguments(bump: outcome.bump) + (files?.restore.arguments ?? [])
         if let record, command.isControllerOpen {
-            return record.metadata.command("restore member \(record.metadata.name) \(own) \(state)" as ShellCommand)
+            return record.metadata.command("restore member \(record.metadata.name) \(own) \(state)")
         }
         var direct: StateOptions = command.source
         if let record {

@@ -70,6 +70,11 @@ public struct Remedy: Equatable, Sendable, ExpressibleByStringInterpolation, Cus
             if open == nil { done.append(text: command.line) } else { open?.appendInterpolation(command) }
         }
 
+        /// Adds one argument for each element.
+        public mutating func appendInterpolation(shell more: [String]) {
+            appendInterpolation(shell: ShellCommand(arguments: more))
+        }
+
         /// Adds the steps of another remedy.
         public mutating func appendInterpolation(_ remedy: Remedy) { done += remedy }
     }

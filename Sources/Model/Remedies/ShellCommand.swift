@@ -41,6 +41,9 @@ public struct ShellCommand: Hashable, Sendable, ExpressibleByStringInterpolation
         /// Adds the arguments of another command, in a literal whose type a reader cannot see.
         public mutating func appendInterpolation(shell command: ShellCommand) { appendInterpolation(command) }
 
+        /// Adds one argument for each element, in a literal whose type a reader cannot see.
+        public mutating func appendInterpolation(shell more: [String]) { appendInterpolation(more) }
+
         private mutating func append(_ text: String) {
             if arguments.isEmpty { arguments.reserveCapacity(4) }
             if isInArgument { arguments[arguments.count - 1] += text } else { arguments.append(text) }
@@ -117,6 +120,11 @@ extension DefaultStringInterpolation {
     /// Adds a value that is quoted for a shell, as one argument or as a part of one.
     public mutating func appendInterpolation(shell value: some CustomStringConvertible) {
         appendInterpolation(shell: ShellCommand(arguments: [value.description]))
+    }
+
+    /// Adds one argument for each element.
+    public mutating func appendInterpolation(shell more: [String]) {
+        appendInterpolation(shell: ShellCommand(arguments: more))
     }
 
     /// Adds the line of a command, or of some arguments.

@@ -21,7 +21,7 @@ struct KeyTextTests {
         let keys =
             ["a'$(echo b)'", "a\nb", "`echo b` \"$0\" !*", #"it's \x41\"#, "ключ\u{202E}", "~"].map { Array($0.utf8) }
             + [[0, 0x27, 0xFF], Array(0...255)]
-        let line = keys.map { "\(shell: EtcdKey($0).argument)" }.joined(separator: " ")
+        let line = "\(shell: keys.map { EtcdKey($0).argument })"
         let printed = try await ChildProcess.run("/bin/bash", ["-c", "printf '%s\\n' \(line)"]).output
         #expect(printed.split(separator: "\n").map { EtcdKey(argument: String($0)).bytes } == keys)
     }
