@@ -59,7 +59,7 @@ extension InventoryItem {
         case .role(let name): "role \"\(name.inert)\""
         case .grant(let user, let role): "role \"\(role.inert)\" of user \"\(user.inert)\""
         case .permission(let role, _): "a permission of role \"\(role.inert)\""
-        case .lease(let id): "lease \(String(UInt64(bitPattern: id), radix: 16))"
+        case .lease(let id): "lease \(LeaseID(signed: id).text)"
         }
     }
 }

@@ -26,7 +26,7 @@ public struct GatewayReport: Structure {
     /// When each prefix was last read; only after the order `reads`.
     public var reads: TrafficReads?
     /// Only after the order `leases`.
-    public var renewedLeases: [Int64] = []
+    public var renewedLeases: [String] = []
     public var hold: GatewayPause?
     public var drain: GatewayPause?
 
@@ -57,7 +57,7 @@ public struct GatewayReport: Structure {
         Field("limits", \.limits, "What each rule of the traffic policies has done."),
         Field("traffic", \.traffic, "Who does what."),
         Field("reads", \.reads, "When each prefix was last read."),
-        Field("renewedLeases", \.renewedLeases, "The leases that clients have renewed lately."),
+        Field("renewedLeases", \.renewedLeases, "The IDs, in hexadecimal, of the leases that were renewed lately."),
         Field("hold", \.hold, "The last hold."),
         Field("drain", \.drain, "The last drain."),
     ]

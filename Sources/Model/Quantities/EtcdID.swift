@@ -49,3 +49,15 @@ public struct ClusterID: EtcdID {
     /// Creates the ID with a number.
     public init(_ rawValue: UInt64) { self.rawValue = rawValue }
 }
+
+/// The ID of a lease. It uses all 64 bits, so it does not fit into a numeric field.
+package struct LeaseID: EtcdID {
+    package let rawValue: UInt64
+
+    package init(_ rawValue: UInt64) { self.rawValue = rawValue }
+
+    /// Creates the ID from the signed number of etcd's API.
+    package init(signed: Int64) { self.init(UInt64(bitPattern: signed)) }
+
+    package var signed: Int64 { Int64(bitPattern: rawValue) }
+}

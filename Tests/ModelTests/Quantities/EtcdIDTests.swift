@@ -28,6 +28,15 @@ struct EtcdIDTests {
         #expect(ClusterID(text: text)?.rawValue == number)
     }
 
+    @Test("The report of a gateway carries any lease ID", arguments: [1, 0x5972_a2e9_a97b_1611, Int64.max, -1])
+    func lease(id: Int64) throws {
+        var report = GatewayReport()
+        report.renewedLeases = [LeaseID(signed: id).text]
+        var decoding = Decoding()
+        let read = try #require(GatewayReport.decode(try Value(json: report.encoded.jsonBytes), &decoding))
+        #expect(read.renewedLeases.map { LeaseID(text: $0)?.signed } == [id])
+    }
+
     @Test("IDs are ordered by their numbers, not by their text")
     func order() {
         let members: [MemberID] = [0x10, 0xa, .noMember]

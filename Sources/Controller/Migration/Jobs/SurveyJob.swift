@@ -66,7 +66,7 @@ struct SurveyJob: MigrationJob {
     private func renewedThroughGateways() async throws -> [Int64] {
         let gateways: [EtcdGateway] = try await work.gateways.moving(with: migration)
         return await work.gateways.instances.send(GatewayOrder(.leases), to: gateways)
-            .flatMap { $0.report?.renewedLeases ?? [] }
+            .flatMap { $0.report?.renewedLeases ?? [] }.compactMap { LeaseID(text: $0)?.signed }
     }
 
     private func pause() async throws { try await clock.sleep(for: .milliseconds(250)) }

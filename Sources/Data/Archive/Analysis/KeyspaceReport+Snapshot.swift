@@ -49,7 +49,7 @@ extension KeyspaceReport {
         leases.keys = Int64(profile.leasedKeys)
         leases.largestKeys = Int64(profile.largestLeaseKeys)
         if profile.largestLease != 0 {
-            leases.largest = String(UInt64(bitPattern: profile.largestLease), radix: 16)
+            leases.largest = LeaseID(signed: profile.largestLease).text
         }
         prefixes = profile.prefixes.prefix(Self.prefixCount).map { KeyspacePrefix($0, previous?.prefixes) }
         namespaces = profile.namespaces.prefix(Self.keyCount).map { KeyspacePrefix($0, previous?.namespaces) }

@@ -222,7 +222,9 @@ final class OrderDesk {
         report.reachable = cluster.members.filter { $0.view.health == .up }.map(\.name)
         for member in cluster.members { report.problems[member.name] = member.problem ?? member.rejection }
         report.connections = loop.clients.count
-        if order.action == .leases { report.renewedLeases = loop.renewals.ask(at: loop.now) }
+        if order.action == .leases {
+            report.renewedLeases = loop.renewals.ask(at: loop.now).map { LeaseID(signed: $0).text }
+        }
         loop.calls.forEach { call in
             report.calls += 1
             report.watches += call.relay?.watchCount ?? 0
