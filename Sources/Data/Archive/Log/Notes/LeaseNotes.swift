@@ -160,10 +160,10 @@ struct LeaseNotes {
     ) async -> [(id: Int64, status: LeaseStatus?)] {
         guard !ids.isEmpty else { return [] }
         let answers: Mutex<[(id: Int64, status: LeaseStatus?)]> = Mutex([])
-        @Sendable func ask(from first: Int) async throws {
+        let ask: @Sendable (Int) async throws -> Void = { first in
             for index in stride(from: first, to: ids.count, by: width) {
                 var status: LeaseStatus?
-                do {
+                do throws(EtcdError) {
                     // The member asks its leader, so this call also waits for a silent leader.
                     status = try await member.leaseTimeToLive(ids[index])
                 } catch {
@@ -176,7 +176,7 @@ struct LeaseNotes {
         // The leases without an answer stay due.
         try? await TimelyAnswer.of(until: deadline) {
             try await withThrowingTaskGroup(of: Void.self) { group in
-                for first in 0..<min(width, ids.count) { group.addTask { try await ask(from: first) } }
+                for first in 0..<min(width, ids.count) { group.addTask { try await ask(first) } }
                 for try await _ in group {}
             }
         }
