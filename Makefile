@@ -93,12 +93,13 @@ bench:
 	@scripts/setup --bench
 	@scripts/fetch-companions
 	@scripts/bench
+	@Benchmarks/everyday.py $(BUILT) --etcd "$$(scripts/find-etcd 3.5.30)" --kubectl .build-companions/kubectl-1.33/kubectl
 	@scripts/bench realistic --etcd 3.5.30 --clusters 600 --window 600
 	@for clusters in 1000 10000; do scripts/bench fleet --etcd 3.5.30 --clusters $$clusters --window 300 || exit; done
 	@scripts/bench snapshot restore migrate exact --etcd 3.5.30 --brief --keys 360000
 	@scripts/bench snapshot restore migrate --etcd 3.5.30 --brief --keys 3600000 --rounds 1
 	@scripts/bench harm --etcd 3.5.30 --window 15
-	@Benchmarks/disk.py .build/release/lodestone .build
+	@Benchmarks/disk.py $(BUILT) .build
 
 # PREFIX is the place, DESTDIR a directory in front of it for packages, BUILT an existing executable to install. Without
 # BUILT the program is built, unless it already is a full build of this commit: root may have no compiler on its PATH.

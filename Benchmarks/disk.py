@@ -9,6 +9,9 @@ import subprocess
 import sys
 import tempfile
 
+sys.dont_write_bytecode = True
+from common import print_table, spread  # noqa: E402
+
 SECONDS = 3
 ROWS = ["median of syncs, ms", "p99 of syncs, ms", "synced writes a second", "throughput, MB/s"]
 
@@ -39,12 +42,12 @@ def fio(directory):
 
 def main(program, directory, rounds="7"):
     pairs = [(lodestone(program, directory), fio(directory)) for _ in range(int(rounds))]
-    print("| figure | Lodestone | fio | ratio |\n|---|---|---|---|")
+    rows = []
     for index, name in enumerate(ROWS):
         ours, theirs = ([pair[side][index] for pair in pairs] for side in (0, 1))
         ratios = [one / other for one, other in zip(ours, theirs)]
-        print(f"| {name} | {statistics.median(ours):.2f} | {statistics.median(theirs):.2f} | "
-              f"{statistics.median(ratios):.2f} ({min(ratios):.2f} to {max(ratios):.2f}) |")
+        rows.append([name, f"{statistics.median(ours):.2f}", f"{statistics.median(theirs):.2f}", spread(ratios, 2)])
+    print_table(["figure", "Lodestone", "fio", "ratio"], rows)
 
 
 if __name__ == "__main__":

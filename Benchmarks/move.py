@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Measures a move with the defaults, and prints tables in Markdown. It needs root, and makes its own namespaces.
+"""Measures a move with the defaults, and prints tables in Markdown. It makes its own namespaces.
 
 pause: the pause of a cut-over with each executable in turns, while a client writes at a member or at a gateway.
 recording: the controller's memory while a client writes to the destination, and then the time of the rollback.
@@ -9,19 +9,15 @@ import contextlib
 import itertools
 import json
 import os
-import pathlib
 import re
-import statistics
-import struct
 import subprocess
 import sys
-import tempfile
 import threading
 import time
 
 sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../Tests/Rigs/Monkey"))
-from etcd import Etcd, call_headers, encode, frame  # noqa: E402
+from common import isolated, mebibytes, print_table, put_batch, spread  # noqa: E402
+from etcd import Etcd  # noqa: E402
 from lab import Lab  # noqa: E402
 from records import dig  # noqa: E402
 from system import etcd_versions, within  # noqa: E402
@@ -82,24 +78,9 @@ def measure_pause(directory: str, has_gateway: bool) -> dict:
     return figures
 
 
-def write_batch(etcd: Etcd, start: int) -> None:
-    """Sends many calls before it reads their answers; each makes one revision."""
-    block, frames, answered = call_headers("KV/Put", etcd.authority), [], 0
-    for number in range(start, start + BATCH):
-        request = encode((1, b"key/%d" % (number % KEYS)), (2, b"%0100d" % number))
-        etcd.stream += 2
-        message = struct.pack(">BI", 0, len(request)) + request
-        frames += [frame(1, 4, etcd.stream, block), frame(0, 1, etcd.stream, message)]
-    etcd.socket.sendall(b"".join(frames))
-    while answered < BATCH:
-        kind, flags, _, _ = etcd.next_frame()
-        answered += kind == 3 or kind == 1 and flags & 1
-
-
 def memory(lab: Lab) -> str:
-    text = pathlib.Path(f"/proc/{lab.controllers[0].process.pid}/status").read_text()
-    sizes = (int(re.search(rf"{name}:\s+(\d+)", text)[1]) for name in ("RssAnon", "VmRSS", "VmHWM"))
-    return " | ".join(f"{size / 1024:.0f} MiB" for size in sizes)
+    pid = lab.controllers[0].process.pid
+    return " | ".join(f"{mebibytes(pid, field):.0f} MiB" for field in ("RssAnon", "VmRSS", "VmHWM"))
 
 
 def measure_recording(directory: str, revisions: int) -> None:
@@ -110,7 +91,7 @@ def measure_recording(directory: str, revisions: int) -> None:
         first, began, number = etcd.revision(), time.monotonic(), 0
         for row in range(ROWS + 1):
             while number < revisions * row // ROWS:
-                write_batch(etcd, number)
+                put_batch(etcd, [(b"key/%d" % (n % KEYS), b"%0100d" % n) for n in range(number, number + BATCH)])
                 number += BATCH
             last, expected = etcd.keys("key/")
             if last - first != number:
@@ -128,15 +109,8 @@ def measure_recording(directory: str, revisions: int) -> None:
             raise SystemExit("the source lacks writes after the rollback")
 
 
-def isolated(options: argparse.Namespace, executable: str, inside: str, **streams) -> str:
-    """The kernel ends all processes of the namespace together with its first one."""
-    with tempfile.TemporaryDirectory(prefix="move-", dir="/var/tmp") as directory:
-        os.mkdir(f"{directory}/etcd")
-        said = subprocess.run([f"{options.etcd}/etcd", "--version"], capture_output=True, text=True, check=True).stdout
-        os.symlink(options.etcd, f"{directory}/etcd/{said.split()[2]}")
-        done = subprocess.run(
-            ["unshare", "--net", "--pid", "--kill-child", "--mount-proc", sys.executable, *sys.argv, "--inside", inside,
-             directory], env=os.environ | {"LODESTONE": executable, "ETCD_DIR": f"{directory}/etcd"}, **streams)
+def measure(options: argparse.Namespace, executable: str, route: str, **streams) -> str:
+    done = isolated(executable, options.etcd, route, **streams)
     if done.returncode:
         sys.exit(f"{executable} has failed")
     return done.stdout
@@ -146,13 +120,11 @@ def compare_pauses(options: argparse.Namespace) -> None:
     results = {}
     for turn, route in itertools.product(range(options.rounds), ("member", "gateway")):
         for column, executable in list(enumerate(options.executables))[::-1 if turn % 2 else 1]:
-            for name, seconds in json.loads(isolated(options, executable, route, stdout=subprocess.PIPE)).items():
+            for name, seconds in json.loads(measure(options, executable, route, stdout=subprocess.PIPE)).items():
                 row = results.setdefault(f"client at a {route}: {name}", [[] for _ in options.executables])
                 row[column].append(seconds * 1000)
-    print(f"| median (range) in ms | {' | '.join(options.executables)} |\n|---|{'---|' * len(options.executables)}")
-    for name, row in results.items():
-        cells = (f"{statistics.median(cell):.0f} ({min(cell):.0f} to {max(cell):.0f})" for cell in row)
-        print(f"| {name} | {' | '.join(cells)} |")
+    print_table(["median (range) in ms", *options.executables],
+                ([name, *(spread(cell, 0) for cell in row)] for name, row in results.items()))
 
 
 def main() -> None:
@@ -172,7 +144,7 @@ def main() -> None:
         compare_pauses(options)
     else:
         for executable in options.executables:
-            isolated(options, executable, "member")
+            measure(options, executable, "member")
 
 
 if __name__ == "__main__":

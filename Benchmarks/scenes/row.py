@@ -1,0 +1,58 @@
+"""A row of the table: some work, its baseline, and how to measure both."""
+import dataclasses
+import statistics
+from collections.abc import Callable
+from typing import NamedTuple
+
+from scenes.stage import Stage
+
+MOST_ROUNDS, PATIENCE = 5, 1.0
+
+
+class Pair(NamedTuple):
+    """Seconds of time or of CPU."""
+    ours: float
+    baseline: float
+
+
+class NotMeasured(Exception):
+    """A program that the row needs is missing."""
+
+
+@dataclasses.dataclass
+class Row:
+    """The commands between backticks in the name count as timed."""
+    name: str
+    baseline: str
+    measure: Callable[[Stage], Pair]
+    # The address of a page of the dashboard.
+    page: str | None = None
+
+
+@dataclasses.dataclass
+class Scene:
+    """Rows that share one controller. They run in their order, and each gets what it needs from the stage."""
+    name: str
+    stage: type[Stage]
+    has_two_sizes: bool
+    rows: list[Row] = dataclasses.field(default_factory=list)
+
+    def row(self, name: str, baseline: str) -> Callable:
+        def add(measure: Callable[[Stage], Pair]) -> Callable:
+            self.rows.append(Row(name, baseline, measure))
+            return measure
+        return add
+
+    def compare(self, name: str, ours: str, baseline: str, theirs: str) -> None:
+        """Adds a row for two command lines that can be repeated; see Stage.words."""
+        self.rows.append(Row(name, baseline, lambda stage: in_turns(stage, ours, theirs)))
+
+
+def in_turns(stage: Stage, ours: str, theirs: str) -> Pair:
+    """The medians of several rounds if they are short, or else one round."""
+    lines = stage.words(ours), stage.words(theirs)
+    stage.begin()
+    rounds: list[Pair] = []
+    while len(rounds) < MOST_ROUNDS and sum(map(sum, rounds)) < PATIENCE:
+        rounds.append(Pair(*map(stage.time, lines)))
+    return Pair(*map(statistics.median, zip(*rounds)))
