@@ -71,7 +71,7 @@ def play(scene: Scene, keys: int, directory: str, options: argparse.Namespace) -
         except Exception as error:
             result = {"note": "failed", "error": f"{type(error).__name__}: {error}"}
         print(f"{scene.name}, {keys} keys, {time.monotonic() - began:.1f} s: {row.name}: {result}", file=sys.stderr)
-        print(json.dumps({row.name: result}), flush=True)
+        print(json.dumps([row.name, result]), flush=True)
     # The end of the namespace ends all members at once.
     os._exit(0)
 
@@ -98,7 +98,7 @@ def measure(options: argparse.Namespace) -> bool:
         for factor in (1, 10)[:2 if scene.has_two_sizes and not options.usual_only else 1] if rows else ():
             done = isolated(options.executable, options.etcd, f"{scene.name} {factor * options.keys} {options.seed}",
                             stdout=subprocess.PIPE)
-            runs.append({name: result for line in done.stdout.splitlines() for name, result in json.loads(line).items()})
+            runs.append(dict(map(json.loads, done.stdout.splitlines())))
         for row in rows:
             results = [run.get(row.name, {"note": "failed"}) for run in runs]
             has_failed |= any(result.get("note") == "failed" for result in results)
@@ -117,8 +117,7 @@ def main() -> None:
     parser.add_argument("executable", type=os.path.abspath)
     parser.add_argument("rows", nargs="*", help="scenes, or the beginnings of rows, such as check; all if not given")
     parser.add_argument("--etcd", default="/usr/bin", type=os.path.abspath, help="the directory of an etcd")
-    parser.add_argument("--kubectl", default="kubectl", type=lambda path: os.path.abspath(path) if "/" in path else path,
-                        help="the executable of kubectl")
+    parser.add_argument("--kubectl", default="/usr/bin/kubectl", type=os.path.abspath, help="the executable")
     parser.add_argument("--keys", default=20_000, type=int, help="the usual size")
     parser.add_argument("--usual-only", action="store_true", help="leave out the larger size")
     parser.add_argument("--seed", default=random.randrange(1, 10_000), type=int, help="a new one if not given")
