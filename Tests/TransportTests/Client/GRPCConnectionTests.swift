@@ -58,6 +58,22 @@ struct GRPCConnectionTests {
         }
     }
 
+    @Test("A watch ends when its member begins to stop, so that the member does not wait for it")
+    func stoppingMember() async throws {
+        try await withRealEtcd { etcd in
+            let engine = HTTPEngine()
+            defer { engine.shutdown() }
+            let channel = GRPCChannel(engine: engine, endpoint: try Endpoint(url: etcd.endpoints[0]))
+            let stream = channel.open("/etcdserverpb.Watch/Watch", options: Self.patient)
+            // Creates a watch of the key "a".
+            stream.send([0x0a, 3, 0x0a, 1, 0x61])
+            #expect(try await stream.next() != nil)
+            try await etcd.stop(0)
+            let error = await #expect(throws: GRPCError.self) { while try await stream.next() != nil {} }
+            #expect(error?.code == .unavailable && error?.message == TransferFailure.goneAway.sentence)
+        }
+    }
+
     @Test("A server without gRPC is named as such, with HTTP/2 and without it")
     func otherServers() async throws {
         try await withChannel([.headers([(":status", "404"), ("content-type", "text/html")])]) { _, channel in

@@ -166,8 +166,21 @@ final class GRPCConnection: HTTP2Delegate {
     func happened(_ event: HTTP2Event) {
         switch event {
         case .settings: link.isGreeted = true
-        case .goAway: loop.grpc.noteLoss(of: self)
+        case .goAway:
+            loop.grpc.noteLoss(of: self)
+            endOpenStreams()
         case .pingAnswered: break
+        }
+    }
+
+    /// Ends the streams that only the client would end, such as watches.
+    ///
+    /// A stopping etcd waits 7 seconds for them (`stopServers` in embed/etcd.go), and takes no requests meanwhile.
+    private func endOpenStreams() {
+        for (id, transfer) in running where transfer.request.kind == .stream && transfer.bodyOffset != nil {
+            link.session.abandon(id)
+            running[id] = nil
+            ended.append((transfer, .failed(.goneAway)))
         }
     }
 }

@@ -7,6 +7,7 @@ import HTTP2
 /// It has a separate connection, which ends with it. A slow reader slows down the server, because at most about one
 /// megabyte is buffered. The sequence ends when the server ends the call successfully, and throws `GRPCError`
 /// otherwise. Only one task should read it. Cancelling the reading task or releasing the object cancels the call.
+/// A stream that can still send fails when the server announces its end.
 public final class GRPCStream: AsyncSequence, Sendable {
     public typealias Element = GRPCMessage
     public typealias Failure = GRPCError
