@@ -318,7 +318,8 @@ def scale(stage: ClusterStage) -> Pair:
 scene.compare("`logs`", "lodestone logs {cluster}", *ONE_RECORD)
 scene.compare("`logs analyze`", "lodestone logs analyze {cluster}", "our `logs`", "lodestone logs {cluster}")
 scene.compare("`advise`", "lodestone advise {cluster}", *ONE_RECORD)
-after("`diagnose`", "lodestone diagnose {cluster} {new_path}.tar.gz", "its CPU profile of 5 s", lambda _: 5)
+after("`diagnose`", "lodestone diagnose {cluster} {new_path}.tar.gz", "our `logs`",
+      lambda stage: stage.time("lodestone logs {cluster}"))
 scene.row("`expose`", "a start of etcd")(lambda stage: Pair(stage.gateway, stage.stock_restore[1]))
 scene.compare("`top`", "lodestone top {exposed} --once", *ONE_RECORD)
 add_page(scene, "a cluster", "/clusters/default/{cluster}", "a-2")

@@ -39,7 +39,7 @@ class Browser:
         self.session = "/session/" + self.call("/session", capabilities={"alwaysMatch": {
             "acceptInsecureCerts": True, "goog:chromeOptions": {"args": arguments}}})["sessionId"]
         self.call("/goog/cdp/execute", cmd="Page.addScriptToEvaluateOnNewDocument", params={"source": STOPWATCH})
-        self.call("/url", url=stage.read("lodestone ui --print").strip())
+        self.call("/url", url=f"{stage.api}/ui/#" + stage.read("lodestone ui --print").strip().split("#")[1])
         stage.wait("the login", lambda: self.run("return document.body.classList.contains('open')"))
         stage.settle()
 
