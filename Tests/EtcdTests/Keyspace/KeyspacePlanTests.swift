@@ -150,8 +150,8 @@ struct KeyspacePlanTests {
         let (delivered, simulation) = read(keys, .all, options) { large.contains($0) ? size : 30 }
         #expect(delivered == keys)
         #expect(simulation.held <= options.pagesInFlight * options.largestPage + size)
-        #expect(simulation.refused <= 4 * large.count * size, "\(simulation.refused / size) values")
-        #expect(simulation.requests <= 3000, "\(simulation.requests) requests")
+        #expect(simulation.refused <= 8 * large.count * size, "\(simulation.refused / size) values")
+        #expect(simulation.requests <= 1000, "\(simulation.requests) requests")
     }
 
     @Test("The end of a group of long keys is found with few requests", arguments: [2000, 100_000])
