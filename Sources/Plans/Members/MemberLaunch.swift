@@ -2,7 +2,7 @@ package import Model
 
 /// How a member is started, as far as its record decides it.
 package struct MemberLaunch: Sendable {
-    /// The maximum size of a request to a member while a migration fills it, in bytes.
+    /// The size in bytes up to which a member accepts requests while a migration fills it, unless its flags allow more.
     private static let fencedRequestSize: Int = 64 << 20
 
     package let member: MemberStatus
@@ -61,7 +61,8 @@ package struct MemberLaunch: Sendable {
         // One processor and requests in order double the speed of a replay. A replayed revision contains conditions, so
         // its request is larger than the original one.
         processors = 1
-        flags["max-request-bytes"] = "\(Self.fencedRequestSize)"
+        let own: Int = flags["max-request-bytes"].flatMap { Int($0) } ?? 0
+        flags["max-request-bytes"] = "\(max(Self.fencedRequestSize, min(own, 1 << 30) + (1 << 20)))"
         flags["max-txn-ops"] = "100000"
     }
 }
