@@ -58,7 +58,7 @@ public struct ControllerAssembly: Sendable {
     let watches: JobBoard<Never, DataReading>
     let migrations: JobBoard<Never, MigrationResult>
     let retirements: JobBoard<Never, RetirementLook>
-    let migrationBoard = MigrationBoard()
+    let migrationBoard: MigrationBoard
     let gatewayBoard: GatewayBoard = GatewayBoard()
     let gatewayInstances: GatewayInstances
     let gatewayOrphans: GatewayOrphans
@@ -123,6 +123,7 @@ public struct ControllerAssembly: Sendable {
         witness = BackupWitness(scratch: archives.scratchDirectory)
         checkup = CheckupObserver(finder: members, selection: CheckCatalogue.selection)
         observer = BackgroundObserver(wakeups: wakeups)
+        migrationBoard = MigrationBoard(wakeups: wakeups)
         userWatch = UserWatch(observer)
         self.local = local
         self.archives = archives

@@ -1,3 +1,4 @@
+import ControllerRuntime
 import Model
 import Plans
 import Replication
@@ -9,6 +10,7 @@ import Synchronization
 /// It also passes on observed freezes: a delayed request can raise the alarm after it was lifted, so every observation
 /// that sees one wakes its migration, which confirms, records and lifts it.
 final class MigrationBoard: Sendable {
+    private let wakeups: Wakeups
     private let allProgress = Mutex<[String: Report]>([:])
     private let clusters = Mutex<[RecordID: Set<RecordID>]>([:])
     private let freezes = Mutex<Freezes>(Freezes())
@@ -41,6 +43,8 @@ final class MigrationBoard: Sendable {
         /// The tags of the freezes that were observed.
         var seen: Set<MemberID> = []
     }
+
+    init(wakeups: Wakeups) { self.wakeups = wakeups }
 
     /// Notes the clusters and the freeze tag of a migration.
     func note(_ migration: EtcdMigration) {
@@ -155,6 +159,7 @@ final class MigrationBoard: Sendable {
     /// Stores the verification of the present attempt to cut over; nil when it has ended.
     func note(_ verified: Verified?, of migration: EtcdMigration) {
         shared(migration) { $0.verified[[migration.status.seeding, migration.status.cutoverFailures]] = verified }
+        if verified != nil { wakeups.wake(migration) }
     }
 
     /// The verification of the present attempt to cut over; nil until its bulk is done.
@@ -195,11 +200,16 @@ final class MigrationBoard: Sendable {
         shared(migration) { $0.users?.seeding == migration.status.seeding ? $0.users?.state : nil }
     }
 
-    func note(_ progress: MigrationProgress, of uid: String) {
-        allProgress.withLock { all in
+    /// Stores the progress, and wakes the migration when its recording or replication has begun.
+    func note(_ progress: MigrationProgress, of migration: EtcdMigration) {
+        let uid: String = migration.metadata.uid
+        let hasBegun: Bool = allProgress.withLock { all in
+            let hadBegun: Bool = all[uid]?.progress.hasBegun ?? false
             let since = progress.failure == nil ? nil : all[uid]?.waitingSince ?? .now
             all[uid] = Report(progress: progress, waitingSince: since, catchUp: all[uid]?.catchUp ?? CatchUpWindow())
+            return progress.hasBegun && !hadBegun
         }
+        if hasBegun { wakeups.wake(migration) }
     }
 
     /// The progress of a migration; nil while its replication is not running.

@@ -30,6 +30,9 @@ package struct MigrationProgress: Sendable, Equatable {
     /// Creates the progress of a replication that has done nothing.
     package init() {}
 
+    /// Whether the recording or the replication works, which the next step of a migration waits for.
+    package var hasBegun: Bool { hearsSource && (isFollowing || recordedAfter != nil) }
+
     /// The number of revisions that the destination lacks.
     var lagRevisions: Int64 { max(0, sourceRevision - applied) }
 }

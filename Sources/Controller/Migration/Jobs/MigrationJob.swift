@@ -88,7 +88,7 @@ struct MigrationWork: Sendable {
     }
 
     var progress: MigrationProgress? { board.progress(of: migration.metadata.uid) }
-    func report(_ progress: MigrationProgress) { board.note(progress, of: migration.metadata.uid) }
+    func report(_ progress: MigrationProgress) { board.note(progress, of: migration) }
     func endReports() { board.forget(migration.metadata.uid) }
 
     /// What may be asked of the members of one side.
