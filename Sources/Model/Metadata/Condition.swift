@@ -51,7 +51,7 @@ public struct ConditionType: OpenName {
     public static let wayBack: ConditionType = "WayBack"
     /// False if the cluster that serves after a loss of writes may be behind the revisions that clients have seen.
     public static let revisionRaised: ConditionType = "RevisionRaised"
-    /// The migration has frozen its source, which rejects writes.
+    /// The migration has frozen its source, which has accepted no write since then.
     public static let sourceFrozen: ConditionType = "SourceFrozen"
     /// A rollback has frozen the destination of the migration, which rejects writes.
     public static let destinationFrozen: ConditionType = "DestinationFrozen"

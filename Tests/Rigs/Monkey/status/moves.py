@@ -50,7 +50,12 @@ def source_frozen(claim: dict, record: dict, scene: Scene) -> Iterator[Wrong]:
     is_frozen, metric = has_freeze(record, scene), scene.metric('migration_source_frozen', migration=name_of(record))
     if is_frozen is not None:
         fact = f'etcd has {"the" if is_frozen else "no"} alarm of the freeze'
-        if claim.get('status') == str(not is_frozen):
+        if claim.get('reason') == 'WritesAfterCutover':
+            # A freeze that is set again has not held.
+            common = dig(record, 'status.wayBack.applied') or dig(record, 'status.frozenRevision', 0)
+            if all(member.figures['revision'] <= common for member in end(record, scene, 'source').serving.values()):
+                yield Wrong(f'False WritesAfterCutover, but the source has no revision after {common}', FREEZE)
+        elif claim.get('status') == str(not is_frozen):
             yield Wrong(f'{claim["status"]} {claim["reason"]}, but {fact}', FREEZE)
         if metric == 1 and not is_frozen:
             yield Wrong(f'its metric is 1, but {fact}', FREEZE)
