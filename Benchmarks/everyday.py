@@ -29,7 +29,8 @@ UNTIMED = {
     "Benchmarks/repair.sh times it on nodes": ["recover"],
     "it needs a second machine or a node": [
         "host drain", "host invite", "host join", "host remove", "node invite", "node join", "node sync"],
-    "it needs a second controller or a stopped one": ["controller remove", "controller restore", "store move"],
+    "it needs a second controller or a stopped one": [
+        "controller remove", "controller restore", "secrets-key prune", "store move"],
     "it needs another release of etcd": ["etcd add", "etcd remove", "upgrade"],
     "it needs Kubernetes": ["crd release"],
     "it follows an accident": ["accept", "adopt", "remove-member"],

@@ -141,7 +141,7 @@ for name, rest in [
     scene.compare(f"`{name}`", f"lodestone {name} {rest}", *ONE)
 for name, rest in [
         ("token create", "ci --user ci"), ("token revoke", "{token}"), ("kubeconfig", "--user ci -o {new_path}"),
-        ("secrets-key rotate", "--data-dir {lab.data}"), ("secrets-key prune", "--data-dir {lab.data}")]:
+        ("secrets-key rotate", "--data-dir {lab.data}")]:
     single(name, f"{name} {rest}")
 for name, address, expected in [
         ("fleet", "/", "fleet-0"), ("backups", "/backups", "fleet-0"), ("versions", "/versions", "{version}"),
@@ -152,7 +152,7 @@ scene.compare("`rollout status`", "lodestone rollout status {rollout}", *ALL)
 scene.compare("`rollout list`", "lodestone rollout list", *ONE)
 add_page(scene, "rollouts", "/rollouts", "{rollout}")
 add_page(scene, "a rollout", "/rollouts/default/{rollout}", "fleet-0")
-for name, rest in [("pause", ""), ("resume", ""), ("approve", ""), ("skip", "fleet-0"), ("abort", "")]:
+for name, rest in [("pause", ""), ("resume", ""), ("approve", "wave-2"), ("skip", "fleet-0"), ("abort", "")]:
     single(f"rollout {name}", f"rollout {name} {{rollout}} {rest}")
 
 

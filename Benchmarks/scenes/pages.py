@@ -7,14 +7,15 @@ import shutil
 import statistics
 import urllib.request
 
+from lab import SetUpFailed
 from scenes.row import NotMeasured, Pair, Row, Scene
 from scenes.stage import Stage
-from system import Service
+from system import Service, within
 
 DRIVER, ROUNDS = "http://127.0.0.1:9515", 3
 STOPWATCH = """
 new MutationObserver((_, observer) => {
-  const text = document.getElementById("main")?.textContent ?? "";
+  const text = document.getElementById("main")?.innerText ?? "";
   if (!text.includes(localStorage.getItem("expected")) || /Loading|Reading the change log/.test(text)) return;
   observer.disconnect();
   requestAnimationFrame(() => setTimeout(() => { window.shown = performance.now(); }));
@@ -41,6 +42,7 @@ class Browser:
         self.call("/goog/cdp/execute", cmd="Page.addScriptToEvaluateOnNewDocument", params={"source": STOPWATCH})
         self.call("/url", url=f"{stage.api}/ui/#" + stage.read("lodestone ui --print").strip().split("#")[1])
         stage.wait("the login", lambda: self.run("return document.body.classList.contains('open')"))
+        self.leave()
         stage.settle()
 
     def call(self, path: str, **body: object) -> object:
@@ -53,13 +55,14 @@ class Browser:
 
     def time(self, address: str, expected: str) -> float:
         """Loads the dashboard at an address, and leaves it afterwards, so that it costs later rows nothing."""
-        self.leave()
         self.run("localStorage.setItem('expected', arguments[0])", expected)
         self.call("/url", url=f"{self.stage.api}/ui/#{address}")
-        self.stage.wait(f'"{expected}" on the page {address}', lambda: self.run("return window.shown"), 0.05, 30)
-        seconds = self.run("return window.shown") / 1000
-        self.leave()
-        return seconds
+        try:
+            if shown := within(30, lambda: self.run("return window.shown"), 0.05):
+                return shown / 1000
+            raise SetUpFailed(f'{address} lacks "{expected}": {self.run("return document.body.innerText")[:600]!r}')
+        finally:
+            self.leave()
 
     def leave(self) -> None:
         self.call("/url", url=f"{self.stage.api}/livez")

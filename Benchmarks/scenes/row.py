@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 from scenes.stage import Stage
 
-MOST_ROUNDS, PATIENCE = 5, 1.0
+MOST_ROUNDS, PATIENCE = 5, 0.6
 
 
 class Pair(NamedTuple):
@@ -50,9 +50,10 @@ class Scene:
 
 def in_turns(stage: Stage, ours: str, theirs: str) -> Pair:
     """The medians of several rounds if they are short, or else one round."""
-    lines = stage.words(ours), stage.words(theirs)
+    # This prepares what the lines name.
+    stage.fill(ours + theirs)
     stage.begin()
     rounds: list[Pair] = []
     while len(rounds) < MOST_ROUNDS and sum(map(sum, rounds)) < PATIENCE:
-        rounds.append(Pair(*map(stage.time, lines)))
+        rounds.append(Pair(stage.time(ours), stage.time(theirs)))
     return Pair(*map(statistics.median, zip(*rounds)))

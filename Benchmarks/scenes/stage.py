@@ -20,7 +20,7 @@ from lab import GROUP, Lab, SetUpFailed
 from records import dig
 from system import Service, etcd_versions, processes, within
 
-LIMIT = 600
+LIMIT = 300
 API = "https://127.0.0.1:7420"
 
 
@@ -138,9 +138,9 @@ class Stage:
             raise SetUpFailed(f"{what}: found {found}, expected {expected}")
 
     @staticmethod
-    def wait(what: str, test: Callable[[], object], pause: float = 0.2, seconds: int = LIMIT // 2) -> None:
-        if not within(seconds, test, pause):
-            raise SetUpFailed(f"{what}: not within {seconds} s")
+    def wait(what: str, test: Callable[[], object], pause: float = 0.2) -> None:
+        if not within(LIMIT, test, pause):
+            raise SetUpFailed(f"{what}: not within {LIMIT} s")
 
     def status(self, kind: str, name: str, path: str) -> object:
         return dig(self.lab.get(kind, name), f"status.{path}")
