@@ -324,7 +324,7 @@ scene.row("`expose`", "a start of etcd")(lambda stage: Pair(stage.gateway, stage
 scene.compare("`top`", "lodestone top {exposed} --once", *ONE_RECORD)
 add_page(scene, "a cluster", "/clusters/default/{cluster}", "a-2")
 add_page(scene, "logs", "/clusters/default/{cluster}/logs", "a-0")
-add_page(scene, "traffic", "/clusters/default/{exposed}/traffic", "Clients")
+add_page(scene, "traffic", "/clusters/default/{exposed}/traffic", "Requests/s")
 scene.row("`migrate` to one member, until it is ready", "our `backup`")(
     lambda stage: Pair(baseline=stage.own_backup[0], ours=stage.ready))
 add_page(scene, "migrations", "/migrations", "{migration}")

@@ -146,8 +146,11 @@ class Stage:
         return dig(self.lab.get(kind, name), f"status.{path}")
 
     def wait_for_log(self, cluster: str, revision: int) -> None:
-        self.wait(f"revision {revision} in the change log of {cluster}",
-                  lambda: (self.status("ec", cluster, "backup.log.revision") or 0) >= revision)
+        """Reads the names of the segments, because the record shows them only many seconds later."""
+        def is_stored() -> bool:
+            segments = pathlib.Path(f"{self.lab.root}/backups/default/{cluster}").glob("*/log/*.log*")
+            return any(int(re.search(r"-(\d+)\.log", path.name)[1]) >= revision for path in segments)
+        self.wait(f"revision {revision} in the change log of {cluster}", is_stored)
 
     @contextlib.contextmanager
     def etcd(self, data: str, addresses: Sequence[str] = ()) -> Iterator[tuple[str, int]]:
@@ -210,8 +213,8 @@ class Stage:
         return json.loads(self.read(f"etcdctl {access} get none -w json"))["header"]["revision"]
 
     def import_member(self, name: str, url: str) -> None:
-        """Imports a member, and waits for its first backup."""
+        """Imports a member, and waits for its first backup and its change log."""
         spec = {"provider": "Imported", "endpoints": [url], "backup": {"log": {}, "drill": {"enabled": False}}}
         self.time(f"lodestone apply -f {self.manifest(('EtcdCluster', name, spec))}")
         self.wait(f"a backup of {name}", lambda: self.status("ec", name, "backup.lastSuccessTime"))
-        self.wait_for_log(name, self.revision(f"--endpoints {url}"))
+        self.time(f"lodestone wait ec/{name} --for condition=Logged --timeout {LIMIT}s")
