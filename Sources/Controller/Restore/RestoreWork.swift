@@ -92,14 +92,14 @@ struct RestoreWork: Job {
             let client: EtcdClient = try finder.client(for: member.endpoint, of: target)
             do {
                 try await client.put("/lodestone/trial-restore", "written")
-            } catch  where error.code == .noSpace {
+            } catch {
+                if restore.authEnabled, [.unauthenticated, .permissionDenied].contains(error.code) { continue }
+                guard error.code == .noSpace else { throw error }
                 throw RestoreFailure(
                     "QuotaExceeded",
                     "the restored member rejects writes with the quota of \(cluster.restoredQuota.size); raise the quota "
                         + "of the cluster, or delete keys",
                     .over)
-            } catch  where restore.authEnabled && [.unauthenticated, .permissionDenied].contains(error.code) {
-                continue
             }
         }
     }
