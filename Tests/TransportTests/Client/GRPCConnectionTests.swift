@@ -58,18 +58,12 @@ struct GRPCConnectionTests {
         }
     }
 
-    @Test("A watch ends when its member begins to stop, so that the member does not wait for it")
-    func stoppingMember() async throws {
-        try await withRealEtcd { etcd in
-            let engine = HTTPEngine()
-            defer { engine.shutdown() }
-            let channel = GRPCChannel(engine: engine, endpoint: try Endpoint(url: etcd.endpoints[0]))
-            let stream = channel.open("/etcdserverpb.Watch/Watch", options: Self.patient)
-            // Creates a watch of the key "a".
-            stream.send([0x0a, 3, 0x0a, 1, 0x61])
-            #expect(try await stream.next() != nil)
-            try await etcd.stop(0)
-            let error = await #expect(throws: GRPCError.self) { while try await stream.next() != nil {} }
+    @Test("A stream that could still send ends with GOAWAY, so that a stopping server does not wait for it")
+    func openStream() async throws {
+        try await withChannel([.leaveEarly]) { _, channel in
+            let stream = channel.open("/a/b", options: CallOptions(timeout: .seconds(120), idleTimeout: .seconds(60)))
+            stream.send([1])
+            let error = await #expect(throws: GRPCError.self) { _ = try await stream.next() }
             #expect(error?.code == .unavailable && error?.message == TransferFailure.goneAway.sentence)
         }
     }

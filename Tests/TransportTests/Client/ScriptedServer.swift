@@ -12,6 +12,8 @@ final class ScriptedServer: Sendable {
         case echo
         /// The same, after GOAWAY.
         case echoAndLeave
+        /// GOAWAY at the first bytes of the first request, which gets no answer.
+        case leaveEarly
         /// The stream is reset.
         case reset(HTTP2Code)
         /// The answer has only these headers.
@@ -62,6 +64,7 @@ final class ScriptedServer: Sendable {
             server.state.withLock { $0.arrivals.append(stream.id) }
             bodies[stream.id, default: []] += bytes
             session.consume(stream.id, bytes.count)
+            if case .leaveEarly? = server.script.first { session.goAway() }
         }
 
         func ended(_ stream: HTTP2Stream) {
@@ -70,6 +73,7 @@ final class ScriptedServer: Sendable {
                 return state.requests - 1
             }
             switch server.script.dropFirst(number).first ?? .echo {
+            case .leaveEarly: break
             case .reset(let code): session.reset(stream.id, code)
             case .headers(let fields): session.respond(stream.id, HTTP2Headers(fields), hasBody: false)
             case .echoAndLeave:
