@@ -102,6 +102,18 @@ struct EtcdV2ClientTests {
         #expect(await code { try await unreachable.index() } == .unavailable)
     }
 
+    @Test("A change that takes longer than the grace to read is not taken for a missing one")
+    func largeChange() async throws {
+        try await withRealEtcd(extraArguments: EtcdV2Store.arguments) { etcd in
+            let client = EtcdV2Client(engine: sharedEngine, try Endpoint(url: etcd.endpoints[0]))
+            let start = try await client.index().index
+            let store = try EtcdV2Store(engine: sharedEngine, url: etcd.endpoints[0])
+            for steps in DataShape(.largestValues, size: 2).filling(0) { try await store.write(steps) }
+            let event = try await client.historyEvent(from: start + 1, grace: .milliseconds(400)).event
+            #expect(event?.node.value?.count ?? 0 > 2 << 20)
+        }
+    }
+
     @Test("TLS with a client certificate works as with the v3 API")
     func tls() async throws {
         let certificates = try TLSFixture()

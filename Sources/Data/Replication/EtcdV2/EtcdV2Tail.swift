@@ -70,7 +70,8 @@ struct EtcdV2Tail: Sendable {
         }
         position.lastSign = .now
         await mailbox.put([.head(watch.index)], byteCount: 0)
-        while position.next <= watch.index { try await readHistory(&position) }
+        // No stream repeats these changes, so a silence must last longer before it counts.
+        while position.next <= watch.index { try await readHistory(&position, grace: options.grace * 16) }
         let inbox = EtcdV2Mailbox<Arrival>(limit: 64 << 20)
         try await withThrowingTaskGroup(of: Void.self) { group in
             defer { group.cancelAll() }
@@ -108,12 +109,14 @@ struct EtcdV2Tail: Sendable {
         guard head > 0 else { return }
         await mailbox.put([.head(head)], byteCount: 0)
         // A client changed a node that the stream does not show. The events of the stream are delivered first.
-        while !hasEvents, head >= position.next, inbox.isEmpty, !Task.isCancelled { try await readHistory(&position) }
+        while !hasEvents, head >= position.next, inbox.isEmpty, !Task.isCancelled {
+            try await readHistory(&position, grace: options.grace)
+        }
     }
 
     /// Delivers one change from the history, or records that there is none.
-    private func readHistory(_ position: inout Position) async throws {
-        let found = try await client.historyEvent(from: position.next, grace: options.grace)
+    private func readHistory(_ position: inout Position, grace: Duration) async throws {
+        let found = try await client.historyEvent(from: position.next, grace: grace)
         if let event = found.event {
             await deliver(event, &position)
         } else if found.index >= position.next {

@@ -21,7 +21,7 @@ extension EtcdV2Client {
     /// Searches the history for the first change from `index` on, including hidden nodes.
     ///
     /// The API has no answer for a missing change: the member keeps the request open until the next change. The result
-    /// is nil if the member sent the header of its answer, then answered another request, and sent no change within
+    /// is nil if the member sent the header of its answer, then answered another request, and began no change within
     /// `grace`.
     ///
     /// - Returns: the change, and the index of the member at that time.
@@ -38,7 +38,10 @@ extension EtcdV2Client {
                     try await Task.sleep(for: grace / 2)
                     _ = try await self.index()
                     try await Task.sleep(for: grace / 2)
-                    return nil
+                    guard watch.hasBegun else { return nil }
+                    // A large change needs longer than the grace to arrive and to be decoded.
+                    try await Task.sleep(for: timeout * 8)
+                    throw EtcdV2Error(.unavailable, "a change has not arrived completely", endpoint: watch.endpoint)
                 }
                 return try await group.next() ?? nil
             }

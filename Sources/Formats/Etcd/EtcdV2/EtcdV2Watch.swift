@@ -17,6 +17,7 @@ package final class EtcdV2Watch: Sendable {
     private let stream: HTTPClientStream
     /// The start of a line that is not complete yet.
     private let partial = Mutex([UInt8]())
+    private let received: Atomic<Bool> = Atomic(false)
 
     init(_ head: EtcdV2Head, _ stream: HTTPClientStream, endpoint: String) {
         index = head.index
@@ -24,6 +25,9 @@ package final class EtcdV2Watch: Sendable {
         self.stream = stream
         self.endpoint = endpoint
     }
+
+    /// Whether the first bytes of a change have arrived.
+    var hasBegun: Bool { received.load(ordering: .relaxed) }
 
     /// Waits for changes; nil when the member closed the watch.
     ///
@@ -38,6 +42,7 @@ package final class EtcdV2Watch: Sendable {
                 throw EtcdV2Error(error)
             }
             guard let chunk else { return nil }
+            received.store(true, ordering: .relaxed)
             let lines = partial.withLock { partial in
                 partial += chunk
                 guard let end = partial.suffix(chunk.count).lastIndex(of: UInt8(ascii: "\n")) else { return [UInt8]() }
