@@ -18,7 +18,7 @@ struct ShapeMoveTests {
             let moved = try await rig.write(to: source, catchUp: applied(rig)) { $0.filling(1) + $0.removal(1) }
             let migration = try #require(try await rig.fixture.record(EtcdMigration.self, "move"))
             #expect(migration.status.reseedReason == "")
-            try await rig.succeed(["migrate", "failover", "move"])
+            try await rig.succeed(["migrate", "failover", "move", "--yes"])
             let destination = try await rig.client(of: "destination")
             try await rig.expect(destination, toHave: moved, in: .revisions, "the failover")
 
@@ -64,7 +64,7 @@ struct ShapeMoveTests {
     /// Only etcd 3.4 has this method, and its store takes one key in each request.
     @Test("V2ToV3 reads and follows the keys, values and times to live", arguments: try ShapeCase.chosen())
     func legacy(_ chosen: ShapeCase) async throws {
-        let shapes = chosen.shapes.map { $0.kind == .churn ? $0 : DataShape($0.kind, size: max(2, $0.size / 10)) }
+        let shapes = chosen.shapes.map { DataShape($0.kind, size: max(2, $0.size / 10)) }
         try await ShapeRig.run(ShapeCase(shapes: shapes, version: .v3_4)) { rig in
             let source = try await rig.create("source", flags: [#"enable-v2: "true""#])
             let store = try EtcdV2Store(engine: rig.engine, url: source.endpoint.url)

@@ -89,7 +89,8 @@ struct ShapeRig: Sendable {
     func expect(
         _ client: EtcdClient, toHave original: ClusterContent, in promise: ClusterContent.Promise, _ way: Comment
     ) async throws {
-        #expect(try await ClusterContent(of: client).difference(from: original, in: promise) == nil, way)
+        let difference = try await ClusterContent(of: client).difference(from: original, in: promise)
+        #expect(difference == nil, way)
         await #expect(throws: Never.self, way) {
             try await client.put("probe", "written")
             try await client.delete(.key("probe"))

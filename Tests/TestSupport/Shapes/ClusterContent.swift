@@ -38,6 +38,8 @@ public struct ClusterContent: Sendable {
 
     /// Each time to live costs a request, so only about this many are read; all IDs are.
     private static let mostTimesToLive = 5_000
+    /// The prefix below which `Copy` and `V2ToV3` keep their own state at the destination.
+    private static let reserved = Array("lodestone.dev/migrations/".utf8)
     private static let pageSize: Int64 = 64 << 20
     private static let timeout = Duration.seconds(120)
 
@@ -65,7 +67,7 @@ public struct ClusterContent: Sendable {
         while let rest = range {
             let page = try await client.range(
                 RangeRequest(rest, selection: .first(limit), revision: revision), timeout: Self.timeout)
-            entries += page.keyValues.map(Entry.init)
+            entries += page.keyValues.map(Entry.init).filter { !$0.key.starts(with: Self.reserved) }
             range = page.hasMore ? page.keyValues.last.map { .from($0.key + [0]) } : nil
         }
     }

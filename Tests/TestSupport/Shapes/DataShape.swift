@@ -17,7 +17,7 @@ public struct DataShape: Sendable {
         case hugeDeletion
         /// The size counts leases, each with a key and a time to live of its own.
         case leases
-        /// The size is the quota in MiB; each round but the first writes more than that.
+        /// The size is the quota in MiB, from 32 on; each round but the first writes more than that.
         case churn
 
         /// The size for `make test`, and that for the soak.
@@ -66,7 +66,7 @@ public struct DataShape: Sendable {
     }
 
     /// The quota in bytes that the cluster must have; nil for any.
-    public var quota: Int? { kind == .churn ? size << 20 : nil }
+    public var quota: Int? { kind == .churn ? max(size, kind.sizes.small) << 20 : nil }
 
     /// The bytes of the keys and values of the largest revision, or a little more.
     public var largestRevision: Int {
