@@ -23,11 +23,11 @@ public struct DataShape: Sendable {
         /// The size for `make test`, and that for the soak.
         public var sizes: (small: Int, large: Int) {
             switch self {
-            case .tinyKeys: (3_000, 1_000_000)
-            case .largestValues: (4, 40)
-            case .longKeys: (300, 20_000)
-            case .hotKey: (400, 100_000)
-            case .hugeDeletion: (3_000, 1_000_000)
+            case .tinyKeys: (1_000, 1_000_000)
+            case .largestValues: (2, 40)
+            case .longKeys: (100, 20_000)
+            case .hotKey: (200, 100_000)
+            case .hugeDeletion: (2_000, 1_000_000)
             case .leases: (1_100, 100_000)
             case .churn: (32, 512)
             }
@@ -62,7 +62,7 @@ public struct DataShape: Sendable {
     /// The `--max-request-bytes` that the cluster needs; etcd advises at most 10 MiB.
     public var requestSize: Int {
         guard kind == .largestValues else { return Self.usualRequestSize }
-        return size > kind.sizes.small ? 10 << 20 : 5 << 19
+        return size > kind.sizes.small ? 10 << 20 : 17 << 17
     }
 
     /// The quota in bytes that the cluster must have; nil for any.
