@@ -72,7 +72,8 @@ struct RestoredQuotaTests {
                 try await etcd.kill(0)
                 let member = etcd.members[0]
                 try await fixture.succeed(
-                    "restore", "member", "prod", "--member", member.name, "--data-dir", member.dataDirectory, "--latest"
+                    "restore", "member", "prod", "--member", member.name, "--data-dir", member.dataDirectory,
+                    "--at-revision", "\(revision)"
                 )
                 #expect(try DatabaseFile(path: "\(member.dataDirectory)/member/snap/db").summary().records == 10)
                 try await etcd.restart(0)
