@@ -42,7 +42,7 @@ struct RaftCheck: Check {
     func seesSigns(_ evidence: CheckupEvidence, _ limits: CheckLimits) -> Bool {
         !Self.waiting(evidence, limits).isEmpty
             || evidence.readings.contains { reading in
-                [Self.leaderChanges, Self.heartbeatFailures, Self.failed].contains { reading.growth(of: $0) ?? 0 > 0 }
+                [Self.leaderChanges, Self.failed].contains { reading.growth(of: $0) ?? 0 > 0 }
             }
     }
 

@@ -175,7 +175,7 @@ final class GRPCConnection: HTTP2Delegate {
 
     /// Ends the streams that only the client would end, such as watches.
     ///
-    /// A stopping etcd waits 7 seconds for them (`stopServers` in embed/etcd.go), and takes no requests meanwhile.
+    /// From 3.5 on, a stopping etcd waits 7 seconds for them (`stopServers` in embed/etcd.go), and takes no requests.
     private func endOpenStreams() {
         for (id, transfer) in running where transfer.request.kind == .stream && transfer.bodyOffset != nil {
             link.session.abandon(id)
