@@ -20,7 +20,7 @@ import Trends
 
 /// Creates all parts of the controller and runs them.
 struct ControllerService {
-    /// The open files that the controller needs to start, and to run one cluster.
+    /// The open files that the controller needs to start, and to protect one Imported cluster.
     private static let leastOpenFiles: rlim_t = 64
 
     let command: ControllerCommand
