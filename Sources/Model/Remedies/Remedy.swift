@@ -62,17 +62,7 @@ public struct Remedy: Equatable, Sendable, ExpressibleByStringInterpolation, Cus
 
         /// Adds a value to the current argument of a command, or to the text with quotes for a shell.
         public mutating func appendInterpolation(shell value: some CustomStringConvertible) {
-            if open == nil { done.append(text: "\(shell: value)") } else { open?.appendInterpolation(value) }
-        }
-
-        /// Adds arguments to the current command, or to the text with quotes for a shell.
-        public mutating func appendInterpolation(shell command: ShellCommand) {
-            if open == nil { done.append(text: command.line) } else { open?.appendInterpolation(command) }
-        }
-
-        /// Adds one argument for each element.
-        public mutating func appendInterpolation(shell more: [String]) {
-            appendInterpolation(shell: ShellCommand(arguments: more))
+            if open == nil { done.append(text: "\(shell: value)") } else { open?.appendInterpolation(shell: value) }
         }
 
         /// Adds the steps of another remedy.

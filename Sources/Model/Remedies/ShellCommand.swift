@@ -33,16 +33,10 @@ public struct ShellCommand: Hashable, Sendable, ExpressibleByStringInterpolation
             append(value.description)
         }
 
-        /// Adds a value to the current argument, in a literal whose type a reader cannot see.
+        /// Adds a value like the other forms, in a literal whose type a reader cannot see.
         public mutating func appendInterpolation(shell value: some CustomStringConvertible) {
-            appendInterpolation(value)
+            if let list = ShellCommand(list: value) { appendInterpolation(list) } else { appendInterpolation(value) }
         }
-
-        /// Adds the arguments of another command, in a literal whose type a reader cannot see.
-        public mutating func appendInterpolation(shell command: ShellCommand) { appendInterpolation(command) }
-
-        /// Adds one argument for each element, in a literal whose type a reader cannot see.
-        public mutating func appendInterpolation(shell more: [String]) { appendInterpolation(more) }
 
         private mutating func append(_ text: String) {
             if arguments.isEmpty { arguments.reserveCapacity(4) }
@@ -69,6 +63,14 @@ public struct ShellCommand: Hashable, Sendable, ExpressibleByStringInterpolation
     public init(stringLiteral words: String) { arguments = words.split(separator: " ").map(String.init) }
 
     public init(stringInterpolation: StringInterpolation) { arguments = stringInterpolation.arguments }
+
+    /// Takes a command or a list of arguments; nil for any other value.
+    ///
+    /// Overloads cannot do this: for the result of `map`, Swift prefers the generic one.
+    fileprivate init?(list value: some CustomStringConvertible) {
+        guard let words = (value as? ShellCommand)?.arguments ?? value as? [String] else { return nil }
+        arguments = words
+    }
 
     /// Reads a command from its `line`; nil for any other text, such as a pipeline.
     public init?(line: String) {
@@ -117,16 +119,8 @@ public struct ShellCommand: Hashable, Sendable, ExpressibleByStringInterpolation
 }
 
 extension DefaultStringInterpolation {
-    /// Adds a value that is quoted for a shell, as one argument or as a part of one.
+    /// Adds a value that is quoted for a shell: one argument or a part of one, or all arguments of a list or a command.
     public mutating func appendInterpolation(shell value: some CustomStringConvertible) {
-        appendInterpolation(shell: ShellCommand(arguments: [value.description]))
+        appendLiteral((ShellCommand(list: value) ?? ShellCommand(arguments: [value.description])).line)
     }
-
-    /// Adds one argument for each element.
-    public mutating func appendInterpolation(shell more: [String]) {
-        appendInterpolation(shell: ShellCommand(arguments: more))
-    }
-
-    /// Adds the line of a command, or of some arguments.
-    public mutating func appendInterpolation(shell command: ShellCommand) { appendLiteral(command.line) }
 }
