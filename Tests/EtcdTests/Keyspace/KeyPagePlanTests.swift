@@ -69,6 +69,16 @@ struct KeyPagePlanTests {
         #expect(requests <= pages * 6, "\(requests) requests for \(pages) pages")
     }
 
+    @Test("A long page leaves a subtree of long keys in a few requests, and passes no wall")
+    func longPages() {
+        let keys = (100..<200).flatMap { part in
+            (100..<150).map { bytes("/registry/kind-\(part / 10)/a-namespace-with-a-long-name-\(part % 10)/web-\($0)") }
+        }
+        let (found, requests, _) = read(keys, limit: 1000)
+        #expect(found == keys && requests <= 40, "\(requests) requests for 5 pages")
+        #expect(read(keys, walls: stride(from: 700, to: 5000, by: 700).map { keys[$0] }, limit: 1000).largest <= 700)
+    }
+
     @Test("Fences keep the ranges of a first page short, and only the keys of the range are read")
     func fences() {
         let keys = SampleKeys.kubernetes.keys

@@ -4,6 +4,11 @@
 /// therefore starts with a narrow range after a known key and continues with wider ones until it is full. Without a
 /// known key, the ranges end at the next fence: a key that is known from elsewhere, such as the start of a prefix.
 struct KeyPagePlan {
+    /// The limit from which a page belongs to a long list; a request costs as much as visiting thousands of keys.
+    private static let longPage: Int = 500
+    /// The number of ranges after which such a page widens them quickly.
+    private static let guesses: Int = 3
+
     /// The first possible key that was not read yet.
     private(set) var position: [UInt8]
     /// The keys before the position, from which the distance to the next cut is estimated.
@@ -64,6 +69,12 @@ struct KeyPagePlan {
         count += 1
         position = cut
         if !keys.isEmpty { trail.append(keys) }
+        if limit >= Self.longPage, count >= Self.guesses, scale != nil {
+            // Each further range is a subtree that begins twice as many bytes earlier.
+            let levels: Int = 1 << min(count - Self.guesses, 20)
+            scale = Self.subtree(at: Array(cut.prefix(max(cut.count - levels, 1))))
+            return
+        }
         if let estimate, !keys.isEmpty {
             scale = estimate
             return
