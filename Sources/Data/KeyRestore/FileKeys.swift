@@ -15,7 +15,7 @@ package struct FileKeys: Structure {
 
         init(_ stored: KeyValue) {
             (key, value) = (EtcdKey(stored.key), EtcdKey(stored.value))
-            (revision, lease) = (stored.modRevision, String(UInt64(bitPattern: stored.lease), radix: 16))
+            (revision, lease) = (stored.modRevision, LeaseID(signed: stored.lease).text)
         }
 
         package static let fields: [Field<Entry>] = [
@@ -26,7 +26,7 @@ package struct FileKeys: Structure {
         ]
 
         /// The ID of the lease; nil if the text is none.
-        var leaseID: Int64? { UInt64(lease, radix: 16).map { Int64(bitPattern: $0) } }
+        var leaseID: Int64? { LeaseID(text: lease)?.signed }
 
         package var stored: KeyValue {
             KeyValue(key: key.bytes, value: value.bytes, modRevision: revision, lease: leaseID ?? 0)

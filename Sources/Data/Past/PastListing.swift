@@ -112,6 +112,6 @@ extension KeyEntry {
         version = found.version
         createRevision = found.createRevision
         modRevision = found.modRevision
-        lease = found.lease == 0 ? "" : String(UInt64(bitPattern: found.lease), radix: 16)
+        lease = found.lease == 0 ? "" : LeaseID(signed: found.lease).text
     }
 }

@@ -1,4 +1,5 @@
 public import Etcd
+import Model
 
 /// The keys at the destination that store the state of a copy, so that it can continue after an interruption.
 public struct CopyState: Sendable, Hashable {
@@ -43,14 +44,12 @@ public struct CopyState: Sendable, Hashable {
     ///
     /// It is attached to the matching lease at the destination, so it exists as long as that lease. Its value is the
     /// time to live at the source in seconds.
-    func lease(_ id: Int64) -> [UInt8] { leases + [UInt8](String(UInt64(bitPattern: id), radix: 16).utf8) }
+    func lease(_ id: Int64) -> [UInt8] { leases + [UInt8](LeaseID(signed: id).text.utf8) }
 
     /// The ID of the source's lease that a key represents.
     func lease(of key: [UInt8]) -> Int64? {
         guard key.starts(with: leases) else { return nil }
-        return UInt64(String(decoding: key.dropFirst(leases.count), as: UTF8.self), radix: 16).map {
-            Int64(bitPattern: $0)
-        }
+        return LeaseID(text: String(decoding: key.dropFirst(leases.count), as: UTF8.self))?.signed
     }
 
     private func key(_ rest: String) -> [UInt8] { Self.reserved + [UInt8]("\(name)/\(rest)".utf8) }

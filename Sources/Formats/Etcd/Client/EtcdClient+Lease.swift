@@ -78,7 +78,8 @@ extension EtcdClient {
         // For an expired lease etcd returns a time to live of zero instead of an error.
         guard grant.timeToLive > .zero else {
             throw EtcdError(
-                .leaseNotFound, "lease \(String(id, radix: 16)) has expired", endpoint: endpoint.url, isIdempotent: true
+                .leaseNotFound, "lease \(LeaseID(signed: id).text) has expired", endpoint: endpoint.url,
+                isIdempotent: true
             )
         }
         return grant
@@ -131,7 +132,7 @@ extension EtcdClient {
             try? await Task.sleep(for: .milliseconds(50))
         }
         throw EtcdError(
-            .unavailable, "the leader does not know lease \(String(UInt64(bitPattern: id), radix: 16)) yet",
+            .unavailable, "the leader does not know lease \(LeaseID(signed: id).text) yet",
             endpoint: endpoint.url, isIdempotent: true)
     }
 
