@@ -89,7 +89,9 @@ struct ShapeRig: Sendable {
     func expect(
         _ client: EtcdClient, toHave original: ClusterContent, in promise: ClusterContent.Promise, _ way: Comment
     ) async throws {
-        let difference = try await ClusterContent(of: client).difference(from: original, in: promise)
+        // `Copy` lets a lease that the source has revoked expire at the destination, without the keys that it had.
+        let known = promise == .leases ? Set(original.leases) : nil
+        let difference = try await ClusterContent(of: client, leases: known).difference(from: original, in: promise)
         #expect(difference == nil, way)
         await #expect(throws: Never.self, way) {
             try await client.put("probe", "written")

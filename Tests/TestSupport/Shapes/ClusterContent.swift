@@ -46,13 +46,13 @@ public struct ClusterContent: Sendable {
     public let revision: Int64
     /// In the order of the keys.
     public private(set) var entries: [Entry] = []
-    private let leases: [Int64]
+    public let leases: [Int64]
     private let timesToLive: [Int64: Duration]
 
-    /// Reads a member to which no client writes.
-    public init(of client: EtcdClient) async throws {
+    /// Reads a member to which no client writes; with `known`, other leases are left out.
+    public init(of client: EtcdClient, leases known: Set<Int64>? = nil) async throws {
         revision = try await client.latestRevision(timeout: Self.timeout)
-        let ids = try await client.leases(timeout: Self.timeout).sorted()
+        let ids = try await client.leases(timeout: Self.timeout).filter { known?.contains($0) ?? true }.sorted()
         let gap = ids.count / Self.mostTimesToLive + 1
         let times = try await concurrently((ids.count + gap - 1) / gap, width: 8) { index in
             (ids[index * gap], try await client.leaseTimeToLive(ids[index * gap], timeout: Self.timeout).granted)
