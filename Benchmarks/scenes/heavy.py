@@ -1,7 +1,7 @@
 """Long work at one size: a large migration, a long change log beside etcdbrctl, a huge deletion, and a fleet."""
 import contextlib
 import functools
-import glob
+import gzip
 import itertools
 import os
 import pathlib
@@ -50,7 +50,11 @@ class PeerStage(Stage):
         return f"--storage-provider Local --store-container peer --snapstore-temp-directory {self.directory}"
 
     def peer_has(self, pattern: str) -> bool:
-        return bool(glob.glob(f"{self.lab.root}/peer/**/{pattern}", recursive=True))
+        """etcdbrctl writes a file under its final name, so only the end of its gzip stream shows that it is whole."""
+        for path in pathlib.Path(f"{self.lab.root}/peer").rglob(pattern):
+            with contextlib.suppress(EOFError, gzip.BadGzipFile):
+                return bool(gzip.decompress(path.read_bytes()))
+        return False
 
     @functools.cached_property
     def following(self) -> Pair:
