@@ -170,7 +170,7 @@ public enum FleetMetrics {
             guard cluster.record.spec.provider == .imported else {
                 return member.settings.map { Double(($0.quota ?? .gibibytes(2)).bytes) }
             }
-            return cluster.record.quota(seenBy: cluster.inspections).map { Double($0.bytes) }
+            return cluster.inspections.quota(of: cluster.record).map { Double($0.bytes) }
         }
     }
 

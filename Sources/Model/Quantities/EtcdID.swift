@@ -50,7 +50,9 @@ public struct ClusterID: EtcdID {
     public init(_ rawValue: UInt64) { self.rawValue = rawValue }
 }
 
-/// The ID of a lease. It uses all 64 bits, so it does not fit into a numeric field.
+/// The ID of a lease.
+///
+/// It uses all 64 bits, so it does not fit into a numeric field.
 package struct LeaseID: EtcdID {
     package let rawValue: UInt64
 

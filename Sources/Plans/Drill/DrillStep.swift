@@ -234,7 +234,7 @@ package struct DrillStep {
         case .preparing:
             try facts.after(.readBackup(run.backup))
             try facts.after(.readInspections)
-            let quota: ByteCount? = cluster.quota(seenBy: facts.inspections)
+            let quota: ByteCount? = facts.inspections.quota(of: cluster)
             guard let backup = facts.backup, let copy = Self.copy(for: run, of: backup, cluster, quota: quota) else {
                 conclude(run, .unknown, "BackupRemoved", "\(run.backup) was removed before it was restored")
                 return true

@@ -77,7 +77,7 @@ public struct ReportBuilder: Sendable {
         report.leader = status.leader
         report.revision = status.revision
         report.dbSize = status.members.compactMap(\.dbSize).max()
-        report.quota = cluster.quota(seenBy: inspections)
+        report.quota = inspections.quota(of: cluster)
         report.votingMembers = status.members.count(where: \.isVoter)
         report.readyMembers = status.readyMembers
         report.observedTime = status.observedTime

@@ -91,7 +91,7 @@ struct CopyDestination: GuardedDestination {
         }
         do {
             try await endpoints.perform(rounds: rounds) { (client) throws(EtcdError) in
-                _ = try await client.writeAlone(write.operation, if: nil, isIdempotent: true, timeout: timeout)
+                _ = try await write.operation.writeAlone(to: client, if: nil, isIdempotent: true, timeout: timeout)
             }
         } catch {
             if error.code == .leaseNotFound { return .leaseMissing }

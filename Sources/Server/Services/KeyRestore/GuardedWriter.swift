@@ -132,7 +132,7 @@ struct GuardedWriter {
     ) async throws(EtcdError) -> Int64? {
         func send(_ operation: Transaction.Operation, if condition: Compare) async throws(EtcdError) -> Int64? {
             try await members.perform(rounds: 4) { (client) throws(EtcdError) in
-                try await client.writeAlone(operation, if: condition, isIdempotent: false, timeout: timeout)
+                try await operation.writeAlone(to: client, if: condition, isIdempotent: false, timeout: timeout)
             }
         }
         let key: [UInt8] = write.entry.key.bytes

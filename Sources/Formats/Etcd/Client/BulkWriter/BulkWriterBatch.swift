@@ -77,8 +77,8 @@ extension EtcdClient {
             revision = outcome.succeeded ? outcome.header.revision : nil
         } catch {
             guard error.code == .requestTooLarge, let single = batch.single else { throw error }
-            revision = try await writeAlone(
-                single, if: options.condition, isIdempotent: options.repeatsAmbiguous, timeout: options.timeout)
+            revision = try await single.writeAlone(
+                to: self, if: options.condition, isIdempotent: options.repeatsAmbiguous, timeout: options.timeout)
         }
         guard let revision else {
             throw EtcdError(
