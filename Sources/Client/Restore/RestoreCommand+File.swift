@@ -21,10 +21,7 @@ extension RestoreCommand {
     func snapshot(_ file: String, in session: Session) async throws -> LocalSnapshot {
         let opened = try await reading.open(file, in: session)
         let plain = try await PlainSnapshot(opened, scratch: session.path(reading.scratch))
-        if plain.isOfMember {
-            try session.console.note(
-                "\(file) is the database of a member, without a checksum; damage in it can stay undetected")
-        }
+        for warning in plain.warnings { try session.warnOnce(warning) }
         let summary = try await BlockingTask.run { try opened.database.summary() }
         var spec = SentSnapshotSpec()
         spec.name = file == "-" ? "stdin" : file.split(separator: "/").last.map(String.init) ?? file

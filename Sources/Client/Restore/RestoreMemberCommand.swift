@@ -420,9 +420,7 @@ struct RestoreMemberCommand: Command {
     private func readFile(_ session: Session) async throws -> (PlainSnapshot, StateFile) {
         let file = try await source.reading.open(location ?? "", in: session)
         let plain = try await PlainSnapshot(file, scratch: session.path(source.reading.scratch))
-        if plain.isOfMember {
-            try session.warnOnce("the database of a member has no checksum; damage in it can stay undetected")
-        }
+        for warning in plain.warnings { try session.warnOnce(warning) }
         let summary =
             file.manifest == nil ? try await BlockingTask.run { try file.database.summary() } : try await file.prove()
         return (plain, StateFile(of: file.manifest ?? BackupManifest(), summary))

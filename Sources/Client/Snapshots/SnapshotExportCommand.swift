@@ -106,9 +106,6 @@ struct SnapshotExportCommand: Command {
         ])
         try session.console.print(
             "\(target) is written: \(ByteCount(Int64(plain.byteCount)).rounded), SHA-256 \(plain.sha256)")
-        if plain.isOfMember {
-            try session.console.note(
-                "\(file) is the database of a member, without a checksum; damage in it can stay undetected")
-        }
+        for warning in plain.warnings { try session.warnOnce(warning) }
     }
 }

@@ -59,7 +59,7 @@ struct MigrationExecutor: Sendable {
         case .record where work.migration.spec.reverses != nil: WayBackRecordingJob(work: work)
         case .record: RecordingJob(work: work)
         case .follow: FollowingJob(work: work, events: events)
-        case .applyRecorded: RecordedReplayJob(work: work)
+        case .applyRecorded: RecordedReplayJob(work: work, events: events)
         case .keepLeases: LeaseKeepingJob(work: work)
         case .prove: ComparisonJob(work: work)
         case .verify: VerificationJob(work: work)

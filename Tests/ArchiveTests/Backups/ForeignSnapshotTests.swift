@@ -61,7 +61,7 @@ struct ForeignSnapshotTests {
                 let target = "\(directory)/plain-\(name)"
                 try await plain.write(to: target)
                 #expect(try readFile(target) == snapshot.bytes, "\(form.name)")
-                #expect(!plain.isOfMember && plain.byteCount == snapshot.bytes.count)
+                #expect(plain.warnings.isEmpty && plain.byteCount == snapshot.bytes.count)
                 let error = await #expect(throws: ArchiveError.self) { try await plain.write(to: target) }
                 #expect(error?.code == .exists)
             }
@@ -142,7 +142,7 @@ struct ForeignSnapshotTests {
             try writeFile(Array(bytes.dropLast(32)), to: path)
             let member = try await SnapshotFile.open(path, keys: nil, scratch: etcd.scratchDirectory)
             let plain = try await PlainSnapshot(member, scratch: etcd.scratchDirectory)
-            #expect(plain.isOfMember)
+            #expect(plain.warnings == ["the database of a member has no checksum; damage in it can stay undetected"])
             try await plain.write(to: path + ".new")
             let made = try await SnapshotFile.open(path + ".new", keys: nil, scratch: "/tmp").prove()
             #expect(made.hash == expected.hash && made.liveKeys == 7 && made.revision == expected.revision)

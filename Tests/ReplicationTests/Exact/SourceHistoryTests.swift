@@ -72,7 +72,10 @@ struct SourceHistoryTests {
             let error = await #expect(throws: ReplicationError.self) { try await early.run() }
             #expect(error?.code == .refused)
             #expect(try await !pair.to.clients[0].leases().contains(4711))
-            #expect(try await RecordedReplay(to: pair.to, spool: spool).run() == last)
+            var warnings: [String] = []
+            let applied = try await RecordedReplay(to: pair.to, spool: spool).run { warnings.append($0) }
+            #expect(applied == last)
+            #expect(warnings.count == 1 && warnings.allSatisfy { $0.contains("is set to one hour (1267)") })
             #expect(try await pair.to.clients[0].count(.prefix("/late/")) == 50)
             #expect(try await RecordedReplay(to: pair.to, spool: spool).run() == last)
 

@@ -99,7 +99,7 @@ struct FollowingJob: MigrationJob {
         } catch  where migration.spec.method == .exact {
             try Task.checkCancellation()
             // The recorded changes do not need the source. Its failure is the one to report.
-            _ = try? await RecordedReplayJob(work: work).run()
+            _ = try? await RecordedReplayJob(work: work, events: events).run()
             throw error
         }
     }
@@ -174,6 +174,7 @@ struct FollowingJob: MigrationJob {
 /// Before a failover the source may return, so changes for which it is needed wait for it.
 struct RecordedReplayJob: MigrationJob {
     let work: MigrationWork
+    let events: EventRecorder
 
     func run() async throws -> MigrationResult {
         let spool = try await work.spool()
@@ -188,7 +189,7 @@ struct RecordedReplayJob: MigrationJob {
         options.claims = work.claims
         options.space = ExactReplication.Space(patience: isLost ? .seconds(3) : nil)
         progress.applied = try await RecordedReplay(to: roomy, spool: spool, isSourceLost: isLost, options: options)
-            .run()
+            .run { events.warning(migration, "LeaseTimesGuessed", $0) }
         // The note stays after this job, until the replication runs again.
         work.report(progress)
         if isLost, work.ends.store.standing != nil, migration.status.lastRecorded > progress.applied {

@@ -10,10 +10,8 @@ public struct PlainSnapshot: Sendable {
     public let byteCount: Int
     /// The SHA-256 of all bytes in hexadecimal, as `sha256sum` prints it.
     public let sha256: String
-    /// Whether the file was the database of a member.
-    ///
-    /// Such a file has no SHA-256, so its data was copied into a new snapshot, and damage in it can stay undetected.
-    public let isOfMember: Bool
+    /// What is unproven or guessed if the file was the database of a member, whose data was copied into a new snapshot.
+    public let warnings: [String]
 
     private let reader: FileReader
     /// Keeps the file until it is no longer read.
@@ -25,20 +23,23 @@ public struct PlainSnapshot: Sendable {
     ///
     /// - Throws: `DatabaseError` or `ArchiveError`.
     public init(_ source: SnapshotFile, scratch: String) async throws {
-        (reader, byteCount, sha256, isOfMember) = try await BlockingTask.run {
+        (reader, byteCount, sha256, warnings) = try await BlockingTask.run {
             let database = source.database
             if database.trailer != nil {
                 let digest = try database.verifyTrailer()
                 return (
                     try FileReader(path: source.plainPath, subject: database.path), database.byteCount,
-                    Hex.encode(digest), false
+                    Hex.encode(digest), [String]()
                 )
             }
             let place: String = try Self.newPath(in: scratch)
             defer { LinkGuard.unlink(place) }
-            let digest = try DatabaseReplay(of: database, at: try database.summary().revision, to: place).finish()
+            let replay: DatabaseReplay = try DatabaseReplay(of: database, at: database.summary().revision, to: place)
+            let warnings: [String] =
+                ["the database of a member has no checksum; damage in it can stay undetected"] + replay.warnings()
+            let digest = try replay.finish()
             let copy = try FileReader(path: place, subject: database.path)
-            return (copy, try copy.byteCount(), Hex.encode(digest), true)
+            return (copy, try copy.byteCount(), Hex.encode(digest), warnings)
         }
         self.source = source
     }

@@ -50,10 +50,11 @@ public struct RecordedReplay: Sendable {
 
     /// Applies all recorded changes that the destination does not have yet.
     ///
+    /// - Parameter warn: Is told of the leases whose time to live was guessed, also if the replay then fails.
     /// - Returns: the revision of the destination.
     /// - Throws: `ReplicationError` with `diverged` if the content of the destination is unexpected, with `unavailable`
     ///   if it does not answer, with `refused` or `unrepeatable` if a change needs the source; `CancellationError`.
-    public func run() async throws -> Int64 {
+    public func run(warn: (String) -> Void = { _ in }) async throws -> Int64 {
         let last = spool.last
         let revision: Int64
         do throws(EtcdError) {
@@ -63,6 +64,7 @@ public struct RecordedReplay: Sendable {
         }
         guard revision < last else { return revision }
         let board = ReplayBoard()
+        defer { board.now.guessedLeases.warning.map(warn) }
         // Nothing newer than the last recorded revision will arrive.
         board.change { $0.recorder.sourceRevision = last }
         let keeper = LeaseKeeper(

@@ -43,7 +43,7 @@ final class LeaseKeeper: Sendable {
 
     /// The time to live of a lease whose own one is unknown: the source no longer has the lease, and its keys will be
     /// deleted soon, or the source is lost.
-    private static let forgotten = Duration.seconds(3600)
+    private static let forgotten = Duration.seconds(GuessedLeases.seconds)
     private static let concurrency: Int = 64
     /// After how many revisions of a long backlog an ended lease is revoked, if it has no keys by then.
     ///
@@ -277,6 +277,7 @@ final class LeaseKeeper: Sendable {
                     .leaseNotFound, "only the source knows the time to live of lease \(id)",
                     endpoint: ClusterHead.name(destination), wasSent: .no)
             }
+            board.change { $0.guessedLeases.ids.insert(id) }
             return Self.forgotten
         }
         do throws(EtcdError) {

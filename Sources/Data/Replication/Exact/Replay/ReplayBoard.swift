@@ -14,6 +14,7 @@ final class ReplayBoard: Sendable {
         /// The part of `repeats` that belongs to the current connection.
         var repeatsOfWindow = 0
         var leases = 0
+        var guessedLeases: GuessedLeases = GuessedLeases()
         /// Why the replay cannot continue; nil if there is no problem.
         var failure: String?
         /// Why the recording has to start again; nil while it runs.

@@ -117,7 +117,7 @@ public struct DatabaseReplay {
 
     /// What `finish` would guess with these leases.
     package func warnings(leases known: ReplayedLeases = ReplayedLeases()) -> [String] {
-        leases.warning(by: known).map { [$0] } ?? []
+        leases.guessed(by: known).warning.map { [$0] } ?? []
     }
 
     /// Writes the remaining data and checks that the revision was reached.

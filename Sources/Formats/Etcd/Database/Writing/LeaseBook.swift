@@ -1,5 +1,3 @@
-import Model
-
 /// The state of leases at the revision of a rebuilt database, as far as a log shows it.
 public struct ReplayedLeases: Sendable, Hashable {
     /// The times to live of all leases that were ever seen, in seconds, by ID.
@@ -21,9 +19,6 @@ public struct ReplayedLeases: Sendable, Hashable {
 
 /// Tracks which keys use which lease, so that no key refers to a missing lease.
 struct LeaseBook {
-    /// The time to live in seconds of a lease whose time to live is unknown, so that its owner can still renew it.
-    static let unknownTimeToLive: Int64 = 3600
-
     private var stored: [Int64: Int64] = [:]
     private let hasher: KeyHasher = KeyHasher()
     private var leaseOfKey: KeyTable = KeyTable()
@@ -47,15 +42,8 @@ struct LeaseBook {
         held[lease, default: 0] += 1
     }
 
-    /// Names the leases that get `unknownTimeToLive`; nil if all times are known.
-    func warning(by known: ReplayedLeases) -> String? {
-        let guessed: [Int64: Int] = held.filter { known.timesToLive[$0.key] == nil && stored[$0.key] == nil }
-        guard !guessed.isEmpty else { return nil }
-        let ids: [String] = guessed.keys.sorted().prefix(3).map { String($0, radix: 16) }
-        return "the time to live of \(guessed.count.counted("lease")) with "
-            + "\(guessed.values.reduce(0, +).counted("key")) was not recorded, so the restore sets one hour "
-            + "(\(ids.joined(separator: ", "))\(guessed.count > ids.count ? ", ..." : "")); let their clients write "
-            + "these keys again with new leases"
+    func guessed(by known: ReplayedLeases) -> GuessedLeases {
+        GuessedLeases(Set(held.keys.filter { known.timesToLive[$0] == nil && stored[$0] == nil }))
     }
 
     /// The leases that must exist, with their times to live in seconds, in the order of the database.
@@ -64,7 +52,7 @@ struct LeaseBook {
         let all = others.subtracting(known.ended).union(held.keys)
         // The keys are big-endian bytes, so negative IDs come last.
         return all.sorted { UInt64(bitPattern: $0) < UInt64(bitPattern: $1) }.map { id in
-            (id, known.timesToLive[id] ?? stored[id] ?? Self.unknownTimeToLive)
+            (id, known.timesToLive[id] ?? stored[id] ?? GuessedLeases.seconds)
         }
     }
 }
