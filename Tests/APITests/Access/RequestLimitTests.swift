@@ -104,6 +104,17 @@ struct RequestLimitTests {
                 == 200)
     }
 
+    @Test("A load of the dashboard counts as one public request, and leaves room for the login")
+    func dashboardLoads() async throws {
+        let api = try await APIFixture { $0.limits.publicRequestsPerSecond = 1 }
+        var statuses: [Int] = []
+        while statuses.last != 429, statuses.count < 100 * DashboardFile.all.count {
+            statuses.append(try await api.call("GET", "/ui/app.js", token: nil).status)
+        }
+        #expect(statuses.count > 10 * DashboardFile.all.count && statuses.last == 429)
+        #expect(try await api.call("GET", "/version", token: nil).status == 200)
+    }
+
     @Test("Only a few reads work at once; the others wait in their order")
     func readTurns() async throws {
         var options = RequestLimitOptions()

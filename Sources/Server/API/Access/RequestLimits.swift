@@ -34,6 +34,7 @@ final class RequestLimits: Sendable {
     private let options: RequestLimitOptions
     private let users: TokenBuckets
     private let open: TokenBuckets
+    private let dashboardFiles: TokenBuckets
     private let failures: TokenBuckets
     private let current = Mutex(Current())
     private let reads: Limiter
@@ -44,6 +45,8 @@ final class RequestLimits: Sendable {
         users = TokenBuckets(rate: options.requestsPerSecond, burst: options.burst)
         open = TokenBuckets(
             rate: options.publicRequestsPerSecond, burst: options.publicRequestsPerSecond * 10)
+        let fileRate: Int = options.publicRequestsPerSecond * DashboardFile.all.count
+        dashboardFiles = TokenBuckets(rate: fileRate, burst: fileRate * 10)
         failures = TokenBuckets(rate: options.failuresPerSecond, burst: options.failuresPerSecond * 30)
     }
 
@@ -75,6 +78,15 @@ final class RequestLimits: Sendable {
         guard let seconds = open.take(network) else { return }
         throw .tooMany(
             "this address sends more than \(options.publicRequestsPerSecond) requests per second", seconds)
+    }
+
+    /// Counts a request for a file of the dashboard; all its files together count as one request without a user.
+    ///
+    /// - Throws: `.tooManyRequests`.
+    func countDashboardFile(for network: String) throws(APIStatus) {
+        guard let seconds = dashboardFiles.take(network) else { return }
+        throw .tooMany(
+            "this address loads the dashboard more than \(options.publicRequestsPerSecond) times per second", seconds)
     }
 
     /// Counts a failed authentication, and returns the refusal to send.

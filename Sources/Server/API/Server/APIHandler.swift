@@ -155,7 +155,7 @@ package struct APIHandler: Sendable {
         // The files of the dashboard are the same for everyone, also after a click on a link in another page.
         if let response = DashboardFiles.redirection(of: request) { return response }
         if case .dashboard(let name)? = route {
-            try access.limits.countPublicRequest(from: request.client.network)
+            try access.limits.countDashboardFile(for: request.client.network)
             return try DashboardFiles.respond(request, name)
         }
         try origins.check(request)
