@@ -13,12 +13,10 @@ struct CommandShape: Sendable {
     let name: String
     let summary: String
     var options: [Option] { readOptions() }
-    /// The possible values of the positional arguments, in order.
-    let operands: [ArgumentSource]
-    /// Whether the last positional argument can be repeated.
-    let repeatsLast: Bool
-    /// The options of all commands take longer to build than most commands take to run.
+    /// The options and operands of all commands take longer to build than most commands take to run.
     let readOptions: @Sendable () -> [Option]
+    /// The possible values of the positional argument at an index; nil if the command has no such argument.
+    let operand: @Sendable (Int) -> ArgumentSource?
 
     init<Root: Command>(_ command: Root.Type) {
         name = Root.name
@@ -34,8 +32,10 @@ struct CommandShape: Sendable {
                     isRepeatable: false, source: .nothing)
             ]
         }
-        operands = Root.operands.map(\.source)
-        repeatsLast = Root.operands.last?.isRepeatable ?? false
+        operand = { index in
+            guard index >= Root.operands.count else { return Root.operands[index].source }
+            return Root.operands.last.flatMap { $0.isRepeatable ? $0.source : nil }
+        }
     }
 
     var words: [String] { name.split(separator: " ").map(String.init) }
@@ -53,7 +53,6 @@ extension CommandShape {
         let common =
             commands.lazy.map { $0.options.filter { names.contains($0.name) } }.first { $0.count == names.count } ?? []
         readOptions = { common }
-        operands = []
-        repeatsLast = false
+        operand = { _ in nil }
     }
 }

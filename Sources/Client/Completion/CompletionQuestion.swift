@@ -88,9 +88,7 @@ struct CompletionQuestion: Sendable {
         } else if !onlyOperands, typed.hasPrefix("-") {
             words = command.options.filter { $0.isRepeatable || !given.contains($0.name) }
                 .map { Completion("--\($0.name)", $0.summary) }
-        } else if let source = operands.count < command.operands.count
-            ? command.operands[operands.count] : command.repeatsLast ? command.operands.last : nil
-        {
+        } else if let source = command.operand(operands.count) {
             addCandidates(from: source)
         }
     }
