@@ -68,20 +68,20 @@ public struct SnapshotFile: Sendable {
     public func prove() async throws -> DatabaseSummary {
         let (database, manifest) = (database, manifest)
         let form = (key: keyID ?? "none", compression: isCompressed ? BackupCompression.zstd : .none)
-        return try await BlockingTask.run {
-            let digest = Hex.encode(try database.verifyTrailer())
-            // Without a manifest the release is unknown, and nearly all that run follow the newer rule.
-            let rule = manifest.map { TombstoneRule(etcdVersion: $0.etcdVersion) } ?? .skipped
-            let summary = try database.summary(tombstones: rule)
-            if let manifest {
-                let comparison = ManifestComparison(manifest, subject: database.path)
-                try comparison.require("key", manifest.stored.encryption?.keyID ?? "none", form.key)
-                try comparison.require("compression", manifest.stored.compression.rawValue, form.compression.rawValue)
-                try comparison.compareFile(size: database.byteCount, sha256: digest, trailer: database.trailer)
-                try comparison.compare(BackupManifest.Content(summary))
-            }
-            return summary
+        // Without a manifest the release is unknown, and nearly all that run follow the newer rule.
+        let rule = manifest.map { TombstoneRule(etcdVersion: $0.etcdVersion) } ?? .skipped
+        async let walked: DatabaseSummary = BlockingTask.run { try database.summary(tombstones: rule) }
+        // A wrong checksum explains each fault of the structure, so it is reported first.
+        let digest: String = try await BlockingTask.run { Hex.encode(try database.verifyTrailer()) }
+        let summary: DatabaseSummary = try await walked
+        if let manifest {
+            let comparison = ManifestComparison(manifest, subject: database.path)
+            try comparison.require("key", manifest.stored.encryption?.keyID ?? "none", form.key)
+            try comparison.require("compression", manifest.stored.compression.rawValue, form.compression.rawValue)
+            try comparison.compareFile(size: database.byteCount, sha256: digest, trailer: database.trailer)
+            try comparison.compare(BackupManifest.Content(summary))
         }
+        return summary
     }
 
     private init(
