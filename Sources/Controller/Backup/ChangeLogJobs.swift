@@ -240,6 +240,8 @@ struct ChangeLogRecording: Job {
             options.isResumed =
                 status.log?.time != nil || Timestamp.now - (status.lastSuccessTime ?? .now) > .seconds(60)
         }
+        // A new cluster is not reported as protected before the first progress of its log.
+        if known != nil, !options.isResumed { options.firstInterval = options.interval / 10 }
         // Changes that are caught up happened after the time in the status, unless the log has lost some since.
         if let status = cluster.status.backup?.log, status.revision ?? .max <= revision {
             options.knownAt = status.time

@@ -156,7 +156,8 @@ package struct BackupStep: TimedStage {
     ) -> Outcome {
         guard Self.hasFormed(cluster) else {
             status.message = Self.reasonToWait(for: cluster)
-            return .again(after: .seconds(2), because: "the cluster has not formed yet")
+            let pause: Duration = WaitPace.pause(since: backup.metadata.creationTimestamp, at: now)
+            return .again(after: pause, because: "the cluster has not formed yet")
         }
         if let obstacle { return stop(at: obstacle) }
         if !backup.metadata.finalizers.contains(Self.finalizer) {

@@ -157,7 +157,7 @@ struct ChangeStep {
         case .done:
             finish()
             wait = nil
-        case .wait(let reason, let message): pause(reason, message, for: ChangePace.pause(for: cluster, at: now))
+        case .wait(let reason, let message): pause(reason, message, for: WaitPace.pause(for: cluster, at: now))
         case .hold(let reason, let message): pause(reason, message, for: nil)
         case .stop(let reason, let message):
             cluster.status.action = nil

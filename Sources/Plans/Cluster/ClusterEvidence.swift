@@ -116,7 +116,7 @@ package enum ClusterEvidence: Equatable {
     package static func longestAge(for cluster: EtcdCluster, at now: Timestamp) -> Duration {
         // Each step of a change waits for the result of the one before.
         guard cluster.status.conditions[.progressing]?.status != .true else {
-            return ChangePace.pause(for: cluster, at: now) / 2
+            return WaitPace.pause(for: cluster, at: now) / 2
         }
         return cluster.status.phase.isWhole
             ? min(cluster.lookInterval * 2, longestAge)

@@ -52,7 +52,7 @@ package struct DrillFacts: RoundFacts {
 /// new cluster, and nothing inspects it or backs it up. Members that require authentication are verified by their
 /// files, without a password.
 package struct DrillStep {
-    /// The interval between two steps of a trial restore.
+    /// The longest interval between two steps of a trial restore.
     private static let pollInterval: Duration = .seconds(1)
     private static let turnRetryDelay: Duration = .seconds(5)
 
@@ -108,7 +108,7 @@ package struct DrillStep {
             let isOver = try follow(&run)
             cluster.status.drill?.running = isOver ? nil : run
             if isOver { try facts.after(.releaseTurn) }
-            return isOver ? now : now + Self.pollInterval
+            return isOver ? now : now + min(WaitPace.pause(since: run.startTime, at: now), Self.pollInterval)
         }
         let (policy, asked) = (cluster.spec.backup?.drill, cluster.metadata.annotations[EtcdCluster.drillKey])
         let request = asked == cluster.status.drill?.request ? nil : asked

@@ -17,6 +17,8 @@ public struct ChangeLogRecorder: Sendable {
     public struct Options: Sendable {
         /// How long changes wait for others before they are stored together.
         public var interval = Duration.seconds(5)
+        /// The wait before the first segment or progress; nil for `interval`.
+        package var firstInterval: Duration?
         /// The segment size in bytes from which a segment is stored immediately.
         public var segmentSize = 8 << 20
         /// The longest pause between two attempts to store a segment.
@@ -182,7 +184,7 @@ public struct ChangeLogRecorder: Sendable {
         var tail: StoredTail = tail
         var doubt: HistoryDoubt = HistoryDoubt()
         let start: Timestamp = .now
-        var rest: Duration = options.interval
+        var rest: Duration = options.firstInterval ?? options.interval
         while true {
             try await pending.waitUntilDue(exchange(&rest, with: options.interval))
             let (time, began): (Timestamp, ContinuousClock.Instant) = (.now, .now)
