@@ -4,6 +4,8 @@ import Model
 struct KeyspaceSize: Sendable {
     /// The bytes that a member loads for one request; it loads the values even if it sends only keys.
     private static let requestBytes: Int64 = 4 << 20
+    /// The most keys in one request, because some values can be far larger than the average.
+    private static let requestKeys: Int64 = 2500
 
     /// The bytes of the database that are in use.
     let bytes: Int64
@@ -17,7 +19,7 @@ struct KeyspaceSize: Sendable {
 
     /// The number of keys in one request, by their average size.
     var step: Int {
-        guard !isSmall else { return 1000 }
-        return keys == nil ? 200 : Int(min(max(Self.requestBytes * mostKeys / bytes, 8), 1000))
+        guard !isSmall else { return Int(Self.requestKeys) }
+        return keys == nil ? 200 : Int(min(max(Self.requestBytes * mostKeys / bytes, 8), Self.requestKeys))
     }
 }
