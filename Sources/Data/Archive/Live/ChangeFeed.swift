@@ -164,9 +164,9 @@ public final class ChangeFeed: Sendable {
     ///
     /// While no change waits, `take` gets each new batch at once, which spares two tasks their turns. It must be quick,
     /// and returns false to leave the batch to this call. Its error ends the feed.
-    func next(after revision: Int64, unless take: @escaping @Sendable (inout ChangeBatch) throws -> Bool) async throws
-        -> ChangeBatch
-    {
+    package func next(
+        after revision: Int64, unless take: @escaping @Sendable (inout ChangeBatch) throws -> Bool
+    ) async throws -> ChangeBatch {
         state.withLock { $0.shortcut = Shortcut(after: revision, take: take) }
         defer { state.withLock { $0.shortcut = nil } }
         return try await next()

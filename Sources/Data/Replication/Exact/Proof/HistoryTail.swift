@@ -67,7 +67,7 @@ public final class HistoryTail: Sendable {
     func catchUp(with revision: Int64, patience: Duration) async throws {
         var (reached, deadline): (Int64, ContinuousClock.Instant) = (base, .now + patience)
         while let slowest = state.withLock({ $0.reached.min() }), slowest < revision {
-            let isCatchingUp: Bool = state.withLock { $0.watches.values.contains(where: \.isCatchingUp) }
+            let isCatchingUp: Bool = watches.contains(where: \.isCatchingUp)
             if slowest > reached || isCatchingUp { (reached, deadline) = (slowest, .now + patience) }
             if try !hasReached(revision, until: deadline) { try await Task.sleep(for: .milliseconds(1)) }
         }
@@ -95,9 +95,12 @@ public final class HistoryTail: Sendable {
 
     /// Whether all members have confirmed their watches; a later watch gets its first changes up to 100 ms late.
     var isEstablished: Bool {
-        let watches = state.withLock { Array($0.watches.values) }
+        let watches: [ChangeFeed] = watches
         return watches.count == members.count && watches.allSatisfy(\.isEstablished)
     }
+
+    /// A feed holds its lock while it hands changes over, so it is asked only outside the lock of the state.
+    private var watches: [ChangeFeed] { state.withLock { Array($0.watches.values) } }
 
     /// The number of keys that the first member has created, without those that it has deleted.
     var addedKeys: Int64 { state.withLock { $0.addedKeys } }
@@ -120,7 +123,14 @@ public final class HistoryTail: Sendable {
         do {
             try await ChangeFeed.with(EtcdEndpoints(members[member]), after: base, care: cares[member]) { watch in
                 state.withLock { $0.watches[member] = watch }
-                while true { take(try await watch.next(), of: member) }
+                while true {
+                    // Changes that are taken at once need no copies in the backlog of the feed.
+                    let late: ChangeBatch = try await watch.next(after: state.withLock { $0.reached[member] }) {
+                        self.take($0, of: member)
+                        return true
+                    }
+                    take(late, of: member)
+                }
             }
         } catch {
             let failure: ReplicationError = ReplicationError(ofFeed: error, members[member].endpoint.url)
