@@ -39,7 +39,7 @@ struct ShapeMoveTests {
             try await rig.succeed(Self.move + ["--method", "Copy"])
             let moved = try await rig.write(to: source, catchUp: applied(rig)) { $0.filling(1) + $0.removal(1) }
             try await rig.succeed(["migrate", "approve", "move"])
-            try await rig.expect(destination, toHave: moved, in: .leases, "Copy")
+            try await rig.expect(destination, toHave: moved, in: .leases, "Copy", allowsEndedLeases: true)
         }
     }
 

@@ -47,7 +47,7 @@ struct ShapeRestoreTests {
         try await rig.succeed(
             ["restore", "file", "--from-file", latest, "--size", "1", "--without", "backup", "--etcd-version", version])
         let member = try #require(try await rig.fixture.waitForCluster("file").status.members.first)
-        try await rig.expect(try rig.client(at: member.endpoint), toHave: history.latest, in: .revisions, "file")
+        try await expectLatest(history, at: rig.client(at: member.endpoint), "file", rig)
         try await rig.fixture.succeed("delete", "ec", "file", "--unprotect")
     }
 
@@ -61,7 +61,7 @@ struct ShapeRestoreTests {
                 "--initial-cluster", "\(member.name)=\(member.peerURL)",
             ])
             try await etcd.restart(0, timeout: rig.shapeCase.timeout)
-            try await rig.expect(try rig.client(at: member.clientURL), toHave: history.latest, in: .revisions, "member")
+            try await expectLatest(history, at: rig.client(at: member.clientURL), "member", rig)
         }
     }
 
@@ -71,6 +71,12 @@ struct ShapeRestoreTests {
             [.quorumLost, .failed].contains($0.status.phase)
         }
         try await rig.succeed(["recover", "source", "--yes"])
-        try await rig.expect(try await rig.client(of: "source"), toHave: history.latest, in: .revisions, "recover")
+        try await expectLatest(history, at: rig.client(of: "source"), "recover", rig)
+    }
+
+    private func expectLatest(
+        _ history: ShapeHistory, at client: EtcdClient, _ way: Comment, _ rig: ShapeRig
+    ) async throws {
+        try await rig.expect(client, toHave: history.latest, in: .revisions, way, allowsEndedLeases: true)
     }
 }

@@ -86,11 +86,13 @@ struct ShapeRig: Sendable {
     }
 
     /// Expects that a member has the content of the original, and that it takes a write.
+    ///
+    /// After `Copy` and at the end of a log, a revoked lease may remain without its keys: `allowsEndedLeases`.
     func expect(
-        _ client: EtcdClient, toHave original: ClusterContent, in promise: ClusterContent.Promise, _ way: Comment
+        _ client: EtcdClient, toHave original: ClusterContent, in promise: ClusterContent.Promise, _ way: Comment,
+        allowsEndedLeases: Bool = false
     ) async throws {
-        // `Copy` lets a lease that the source has revoked expire at the destination, without the keys that it had.
-        let known = promise == .leases ? Set(original.leases) : nil
+        let known = allowsEndedLeases ? Set(original.leases) : nil
         let difference = try await ClusterContent(of: client, leases: known).difference(from: original, in: promise)
         #expect(difference == nil, way)
         await #expect(throws: Never.self, way) {

@@ -43,8 +43,10 @@ public struct ShapeSteps: Sendable {
                 _ = try await client.leaseGrant(timeToLive: .seconds(seconds), id: lease, timeout: Self.timeout)
                 if !entries.isEmpty { try await Self.put(entries, client) }
             case .delete(let key): try await client.delete(.key(key), timeout: Self.timeout)
-            case .deleteAll(let prefix): try await client.delete(.prefix(prefix), timeout: Self.timeout)
-            case .revoke(let lease): try await client.leaseRevoke(lease, timeout: Self.timeout)
+            case .deleteAll(let prefix):
+                try await Self.outlast(client) { try await client.delete(.prefix(prefix), timeout: Self.timeout) }
+            case .revoke(let lease):
+                try await Self.outlast(client) { try await client.leaseRevoke(lease, timeout: Self.timeout) }
             case .compact:
                 let revision = try await client.latestRevision()
                 try await catchUp(revision)
@@ -55,6 +57,18 @@ public struct ShapeSteps: Sendable {
 
     func perform(_ send: @escaping @Sendable (Step) async throws -> Void) async throws {
         _ = try await concurrently(count, width: width) { try await send(step($0)) }
+    }
+
+    /// Waits for a deletion that makes a revision: after seven seconds etcd answers "request timed out", and goes on.
+    private static func outlast(_ client: EtcdClient, _ delete: () async throws -> Void) async throws {
+        let before = try await client.latestRevision(timeout: timeout)
+        do {
+            try await delete()
+        } catch let error as EtcdError where error.code == .timeout {
+            try await eventually("the deletion is applied", timeout: timeout) {
+                (try? await client.latestRevision(timeout: timeout)) ?? before > before
+            }
+        }
     }
 
     private static func put(_ entries: [KeyValue], _ client: EtcdClient) async throws {
