@@ -83,6 +83,8 @@ struct APIClient: Sendable {
 
     /// Reads one record; nil if it does not exist.
     func find(_ query: RecordQuery) async throws -> Value? {
+        // The fields that the caller needs to decode the record take as long to build as the first request takes.
+        Task.detached { _ = query.kind.schema }
         do {
             return try await get(query)
         } catch let error as APIError where error.isNotFound {
