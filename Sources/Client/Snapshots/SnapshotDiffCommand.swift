@@ -45,15 +45,19 @@ struct SnapshotDiffCommand: Command {
         if isJSON { try console.write("{\"differences\": [\n") }
         let result = try await BlockingTask.run {
             var counts: [KeyDifference.Kind: Int] = [:]
+            var lines: [String] = []
+            func flush() throws {
+                let ready: [String] = exchange(&lines, with: [])
+                try isJSON ? console.write(ready.joined()) : console.print(lines: ready)
+            }
             let same = try left.database.differences(to: right.database) { difference in
                 let isFirst = counts.isEmpty
                 counts[difference.kind, default: 0] += 1
-                if isJSON {
-                    try console.write("\(isFirst ? "  " : ", ")\(difference.document.json)\n")
-                } else {
-                    try console.print(difference.line(console.paint))
-                }
+                lines.append(
+                    isJSON ? "\(isFirst ? "  " : ", ")\(difference.document.json)\n" : difference.line(console.paint))
+                if lines.count == 1000 { try flush() }
             }
+            try flush()
             return Result(same: same, counts: counts)
         }
         if isJSON {
