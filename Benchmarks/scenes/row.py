@@ -6,7 +6,8 @@ from typing import NamedTuple
 
 from scenes.stage import Stage
 
-MOST_ROUNDS, PATIENCE = 5, 0.6
+# Each round begins only if the earlier ones together took fewer seconds than this.
+PATIENCE = [float("inf"), 10, 20, 0.6, 0.6]
 
 
 class Pair(NamedTuple):
@@ -49,11 +50,11 @@ class Scene:
 
 
 def in_turns(stage: Stage, ours: str, theirs: str) -> Pair:
-    """The medians of several rounds if they are short, or else one round."""
+    """The medians of up to five rounds; the longer they take, the fewer."""
     # This prepares what the lines name.
     stage.fill(ours + theirs)
     stage.begin()
     rounds: list[Pair] = []
-    while len(rounds) < MOST_ROUNDS and sum(map(sum, rounds)) < PATIENCE:
+    while len(rounds) < len(PATIENCE) and sum(map(sum, rounds)) < PATIENCE[len(rounds)]:
         rounds.append(Pair(stage.time(ours), stage.time(theirs)))
     return Pair(*map(statistics.median, zip(*rounds)))
