@@ -83,8 +83,8 @@ struct APIClient: Sendable {
 
     /// Reads one record; nil if it does not exist.
     func find(_ query: RecordQuery) async throws -> Value? {
-        // The fields that the caller needs to decode the record take as long to build as the first request takes.
-        Task.detached { _ = query.kind.schema }
+        // The caller needs the fields of a cluster to decode it, and they take as long to build as the first request.
+        if query.kind == EtcdCluster.kind { Task.detached { _ = EtcdCluster.fields } }
         do {
             return try await get(query)
         } catch let error as APIError where error.isNotFound {
