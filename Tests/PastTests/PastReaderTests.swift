@@ -9,6 +9,13 @@ import Testing
 @Suite(.timeLimit(.minutes(10)))
 struct PastReaderTests {
     @Test(
+        "Many keys count with all that the plan of their restore needs",
+        arguments: [(0, 0), (1, 200), (65_000, 13_000_000), (65_001, 13_000_700), (500_000, 317_500_000)])
+    func countedSize(keys: Int, overhead: Int) {
+        #expect(PastContent.size(of: keys, bytes: 45) == overhead + 45)
+    }
+
+    @Test(
         "Keys, values, directories and changes of a random workload equal those of the member",
         arguments: [false, true])
     func randomWorkload(isSealed: Bool) async throws {

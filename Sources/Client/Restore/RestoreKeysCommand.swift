@@ -66,6 +66,7 @@ struct RestoreKeysCommand: Command {
         The command needs the rights "create" on etcdclusters/restore and "get" on etcdclusters/keys, which only the
         role admin has. -o yaml needs "get" on etcdclusters/keys and etcdclusters/values, and "reveal" for Secrets.
         One restore takes at most 128Mi, and -o yaml 24Mi, of which each key takes 200 bytes besides its name and value.
+        After the first 65,000 keys, each takes 700 bytes, so one restore has at most about 230,000 keys.
         The exit code is 3 if a conflict or a problem left out a selected key.
         """
     static let operands: [Operand<RestoreKeysCommand>] = [

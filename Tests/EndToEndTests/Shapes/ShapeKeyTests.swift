@@ -73,7 +73,9 @@ struct ShapeKeyTests {
         var entries = history.filled.entries.filter { $0.key.starts(with: shape.prefix.utf8) }
         let key = try #require(entries.last { deleted.contains($0.keyHash) && $0.key.count < 100 }).key
         var length = shape.prefix.utf8.count
-        while entries.reduce(0, { $0 + $1.key.count + $1.valueSize + 200 }) > 128 << 20 {
+        while entries.reduce(max(entries.count - 65_000, 0) * 500, { $0 + $1.key.count + $1.valueSize + 200 })
+            > 128 << 20
+        {
             length += 1
             entries = entries.filter { $0.key.starts(with: key.prefix(length)) }
         }
