@@ -1,4 +1,5 @@
 import Model
+import Threads
 import Transport
 
 /// A client of the controller's Kubernetes-style API.
@@ -84,7 +85,7 @@ struct APIClient: Sendable {
     /// Reads one record; nil if it does not exist.
     func find(_ query: RecordQuery) async throws -> Value? {
         // The caller needs the fields of a cluster to decode it, and they take as long to build as the first request.
-        if query.kind == EtcdCluster.kind { Task.detached { _ = EtcdCluster.fields } }
+        if query.kind == EtcdCluster.kind { _ = DetachedThread.attempt { _ = EtcdCluster.fields } }
         do {
             return try await get(query)
         } catch let error as APIError where error.isNotFound {

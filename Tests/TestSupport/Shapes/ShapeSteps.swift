@@ -59,7 +59,7 @@ public struct ShapeSteps: Sendable {
         _ = try await concurrently(count, width: width) { try await send(step($0)) }
     }
 
-    /// Waits for a deletion that makes a revision: after seven seconds etcd answers "request timed out", and goes on.
+    /// Waits for a deletion that makes a revision: etcd answers "request timed out" after 7 s, and continues.
     private static func outlast(_ client: EtcdClient, _ delete: () async throws -> Void) async throws {
         let before = try await client.latestRevision(timeout: timeout)
         do {

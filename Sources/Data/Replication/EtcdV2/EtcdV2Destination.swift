@@ -58,7 +58,8 @@ struct EtcdV2Destination: GuardedDestination {
         let written: Int64?
         do {
             written = try await endpoints.perform(rounds: rounds) { (client) throws(EtcdError) in
-                try await operation.writeAlone(to: client, if: condition(revision), isIdempotent: true, timeout: timeout)
+                try await operation.writeAlone(
+                    to: client, if: condition(revision), isIdempotent: true, timeout: timeout)
             }
         } catch {
             guard error.code == .leaseNotFound else { throw ReplicationError(error, Self.subject) }

@@ -50,7 +50,7 @@ public struct RecordedReplay: Sendable {
 
     /// Applies all recorded changes that the destination does not have yet.
     ///
-    /// - Parameter warn: Is told of the leases whose time to live was guessed, also if the replay then fails.
+    /// - Parameter warn: Gets the warning about guessed times to live, also if the replay then fails.
     /// - Returns: the revision of the destination.
     /// - Throws: `ReplicationError` with `diverged` if the content of the destination is unexpected, with `unavailable`
     ///   if it does not answer, with `refused` or `unrepeatable` if a change needs the source; `CancellationError`.

@@ -1,6 +1,6 @@
 import Model
 
-/// Leases that keys refer to, and whose time to live nobody has recorded.
+/// Leases that keys refer to, and whose time to live is not recorded.
 package struct GuessedLeases: Sendable, Equatable {
     /// The time to live that they get, so that their owners can still renew them.
     package static let seconds: Int64 = 3600
@@ -9,7 +9,7 @@ package struct GuessedLeases: Sendable, Equatable {
 
     package init(_ ids: Set<Int64> = []) { self.ids = ids }
 
-    /// Tells a person about the guess; nil if there is none.
+    /// The warning for a person; nil if no time was guessed.
     package var warning: String? {
         guard !ids.isEmpty else { return nil }
         let first: [String] = ids.sorted().prefix(3).map { LeaseID(signed: $0).description }
