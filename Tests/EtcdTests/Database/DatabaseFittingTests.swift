@@ -97,7 +97,8 @@ struct DatabaseFittingTests {
         let path = directory.file("db")
         let warnings = try Self.write(keys: 3, rounds: 2, size: 1, lease: 0xabc, to: path).warnings
         #expect(
-            warnings.count == 1 && warnings.allSatisfy { $0.contains("of 1 lease was not recorded") && $0.contains("(abc)") })
+            warnings.count == 1
+                && warnings.allSatisfy { $0.contains("of 1 lease was not recorded") && $0.contains("(abc)") })
         #expect(try DatabaseFile(path: path).leases() == [0xabc: 3600])
     }
 }
