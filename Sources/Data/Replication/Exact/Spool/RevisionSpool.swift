@@ -238,14 +238,15 @@ public final class RevisionSpool: Sendable {
 }
 
 extension RevisionSpool {
-    /// The last written keys that are recorded, as the source has them at their revisions.
+    /// The last recorded keys whose values are small enough to be read again, as the source has them at their revisions.
     func recentKeys() throws(ReplicationError) -> [KeyValue] {
         guard last > base else { return [] }
         let reader = try reader(after: max(last - 32, base))
         var found: [KeyValue] = []
         while let changes = try reader.read() {
             // A later change of the same revision could delete the key again.
-            if let change = changes.events.last, change.kind == .put { found.append(change.keyValue) }
+            guard let change = changes.events.last, change.kind == .put else { continue }
+            if change.keyValue.value.count <= SourceHistory.largestValue { found.append(change.keyValue) }
         }
         return found
     }
