@@ -1,3 +1,4 @@
+import Crypto
 import Etcd
 import Model
 
@@ -78,18 +79,28 @@ extension ExactReplay {
         var showsInContent = true
         while let changes = try reader.read(), changes.revision <= revision {
             if changes.revision == revision { showsInContent = RevisionTrail.showsInContent(changes.events) }
-            for event in changes.events.suffix(16) { net[event.keyValue.key] = event }
+            for var event in changes.events.suffix(16) {
+                event.keyValue = Self.digested(event.keyValue)
+                net[event.keyValue.key] = event
+            }
             // Only the last changes of a revision are checked. The others may have been reverted unnoticed.
             for event in changes.events.dropLast(16) { net[event.keyValue.key] = nil }
         }
         for event in Self.samples(of: Array(net.values)) {
             let pair = event.keyValue
-            let found = try await get(pair.key, at: revision)
+            let found = try await get(pair.key, at: revision).map(Self.digested)
             guard found == (event.kind == .put ? pair : nil) else {
                 throw diverged("its revision \(revision) differs from the source at key \(EtcdKey(pair.key).label)")
             }
         }
         if !showsInContent { try await verifyHistory((start + 1)...revision) }
+    }
+
+    /// A key with the digest in place of its value, because each of the values can fill a request.
+    private static func digested(_ pair: KeyValue) -> KeyValue {
+        var small: KeyValue = pair
+        small.value = SHA256.hash(pair.value)
+        return small
     }
 
     /// Checks that each of the revisions changed the same keys at the destination as at the source.
