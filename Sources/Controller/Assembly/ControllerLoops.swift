@@ -154,15 +154,28 @@ public enum ControllerLoops {
         }
     ) { record in
         let hasWayBack: Bool = record.document[path: "status", "wayBack"] != nil
-        let ends: [String] = hasWayBack ? ["destinationRef", "sourceRef"] : ["destinationRef"]
+        let ends: [String] =
+            hasWayBack && !holdsWrites(record.document) ? ["destinationRef", "sourceRef"] : ["destinationRef"]
         let names: [String] = ends.compactMap { record.document[path: "spec", $0, "name"]?.string }
         return names.map { RecordID(EtcdCluster.kind, namespace: record.id.namespace, name: $0) }
     }
 
     /// Many fields of a migration decide its order for the cluster that it has left, so each change concerns that cluster.
     private static let retirements: RelatedRecords = RelatedRecords(EtcdMigration.kind) { record in
-        guard let name = record.document[path: "status", "retiredCluster"]?.string, !name.isEmpty else { return [] }
+        guard let name = record.document[path: "status", "retiredCluster"]?.string, !name.isEmpty,
+            !holdsWrites(record.document)
+        else { return [] }
         return [RecordID(EtcdCluster.kind, namespace: record.id.namespace, name: name)]
+    }
+
+    /// Whether clients wait for the gateways of a completed migration, whose switch a pass of the source would delay.
+    ///
+    /// The end of the switch wakes the source; if the switch fails, the next regular pass retires it.
+    private static func holdsWrites(_ migration: Value) -> Bool {
+        guard migration[path: "status", "phase"]?.string == MigrationPhase.completed.rawValue,
+            let gateways = migration[path: "status", "gateways"]
+        else { return false }
+        return gateways["switched"] != .bool(true)
     }
 
     /// The progress of a cluster that a migration fills concerns the migration.
