@@ -33,7 +33,7 @@ spec:
   kubeconfigSecretRef:
     name: kubernetes
   namespace: etcd              # of Kubernetes; it must exist
-  image: registry.example/lodestone:1.3.0
+  image: registry.example/lodestone:2.0.0
   etcdImages:
     "3.5.30": registry.example/etcd:v3.5.30
   storageClass: fast           # the default class if not given

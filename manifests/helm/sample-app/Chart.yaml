@@ -2,4 +2,4 @@ apiVersion: v2
 name: sample-app
 description: An application with an etcd cluster of its own
 type: application
-version: 1.3.0
+version: 2.0.0

@@ -3,7 +3,7 @@ image:
   repository: ""                # required, such as REGISTRY/etcd
   tag: v3.5.30
 
-# An image with a static /bin/busybox, such as REGISTRY/lodestone:1.3.0; the images of etcd have no shell.
+# An image with a static /bin/busybox, such as REGISTRY/lodestone:2.0.0; the images of etcd have no shell.
 # With it, the application restarts when its Secret changes. Without it, a running Pod keeps its address and its CA.
 shellImage: ""
 
