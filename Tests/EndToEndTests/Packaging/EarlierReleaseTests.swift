@@ -15,6 +15,11 @@ struct EarlierReleaseTests {
     func takeover(of release: String) async throws {
         try await ControllerFixture.run(opening: "\(Project.root)/Tests/Fixtures/Released/data/\(release).tar.gz") {
             fixture, _ in
+            // The source that the earlier release left frozen is retired now, which suspends its own inspections.
+            let suspended = ["orders-health", "orders-consistency"]
+            for name in suspended {
+                try await fixture.wait(for: EtcdInspection.self, name, until: "is suspended") { $0.spec.suspend }
+            }
             for kind in Self.kinds {
                 let expected = try Value(json: try #require(readTextFile("\(fixture.data)/expected/\(kind).json")))
                 let found = try Value(json: try await fixture.succeed("get", kind, "-A", "-o", "json"))
@@ -25,8 +30,10 @@ struct EarlierReleaseTests {
                     let same = try #require(
                         found["items"]?.array?.first { $0[path: "metadata", "uid"] == record[path: "metadata", "uid"] },
                         "\(kind) \(name)")
+                    var spec = record["spec"]?.members
+                    if suspended.contains(name) { spec?["suspend"] = true }
                     // The built-in roles have the rights of the present release.
-                    if !["operator", "viewer"].contains(name) { #expect(same["spec"] == record["spec"], "\(name)") }
+                    if !["operator", "viewer"].contains(name) { #expect(same["spec"]?.members == spec, "\(name)") }
                     #expect(same["data"] == record["data"], "\(name)")
                     for field in ["name", "namespace", "labels", "annotations", "creationTimestamp"] {
                         #expect(same[path: "metadata", field] == record[path: "metadata", field], "\(name): \(field)")
@@ -51,7 +58,6 @@ struct EarlierReleaseTests {
             try await fixture.succeed("restore", "again", "--source-cluster", "orders", "--latest", "--size", "1")
             let again = try #require(try await fixture.record(EtcdCluster.self, "again"))
             #expect(again.status.restore?.keys == 20, "\(again.status)")
-            // The source that the earlier release left frozen is retired now.
             try await fixture.awaitStop(of: "orders")
             try await fixture.release("orders", from: "orders-to-moved")
             try await Self.applyFormerManifests(fixture)
