@@ -21,6 +21,8 @@ struct MigrationExecutor: Sendable {
 
     func perform(_ effect: MigrationEffect, for migration: EtcdMigration) async throws {
         switch effect {
+        // The reader does this.
+        case .read: break
         case .start(let id):
             await forget(id.name, of: migration)
             let queued: QueuedMigrationJob = QueuedMigrationJob(id: id, migration: migration, renewals: renewals) {

@@ -11,7 +11,7 @@ struct MigrationReader: Sendable {
     let board: MigrationBoard
     let reach: ReachControl
 
-    /// The facts; a cluster is asked only for a step that needs its answer.
+    /// The facts that need no call to a cluster.
     func facts(of migration: EtcdMigration, at now: Timestamp) async throws -> MigrationFacts {
         guard migration.metadata.finalizers.contains(EtcdMigration.finalizer) else { return MigrationFacts() }
         let destination = try await ends.destinationRecord(of: migration)
@@ -35,8 +35,13 @@ struct MigrationReader: Sendable {
         if migration.dependsOnGateways {
             facts.gateways = try await ends.store.list(EtcdGateway.self, in: migration.metadata.namespace)
         }
-        switch MigrationStep.question(migration, facts, now: now) {
-        case nil: break
+        return facts
+    }
+
+    func read(_ reading: MigrationFacts.Reading, of migration: EtcdMigration, into facts: inout MigrationFacts)
+        async throws
+    {
+        switch reading {
         case .otherFreeze: facts.otherFreeze = try await ends.otherFreeze(than: migration)
         case .sourceRevision:
             facts.confirmedRevision = try? await ends.revision(of: try await ends.source(of: migration), in: migration)
@@ -47,7 +52,6 @@ struct MigrationReader: Sendable {
                 facts.newDestination = .failure(error)
             }
         }
-        return facts
     }
 
     private func jobs(of migration: EtcdMigration) async -> [MigrationJobID: MigrationJobState] {

@@ -15,7 +15,6 @@ public struct MigrationReconciler: Reconciler {
         // From now on, changes of the source and an observed freeze wake the migration.
         executor.board.note(migration)
         await executor.renewals.review(RecordID(of: migration))
-        // The reader asks the step which facts it needs, so both have the same time.
         var now: Timestamp = .now
         return try await run(&migration, in: &now, events: executor.events) ?? .settled
     }
@@ -44,7 +43,10 @@ extension MigrationReconciler: StageWorker {
         try await reader.facts(of: migration, at: now)
     }
 
-    func perform(_ effect: MigrationEffect, for migration: EtcdMigration, noting _: inout MigrationFacts) async throws {
+    func perform(_ effect: MigrationEffect, for migration: EtcdMigration, noting facts: inout MigrationFacts)
+        async throws
+    {
+        if case .read(let reading) = effect { return try await reader.read(reading, of: migration, into: &facts) }
         try await executor.perform(effect, for: migration)
     }
 }

@@ -2,6 +2,8 @@ package import Model
 
 /// What a step of a migration has done outside its record.
 package enum MigrationEffect: Sendable, Equatable {
+    /// Adds a costly fact, and changes nothing.
+    case read(MigrationFacts.Reading)
     /// Starts a job unless it is running; its former result is discarded.
     case start(MigrationJobID)
     /// Discards the result of a job, or cancels it if it is running.

@@ -1,7 +1,7 @@
 package import Model
 
 /// Everything on which the next step of a migration depends.
-package struct MigrationFacts: Sendable {
+package struct MigrationFacts: RoundFacts {
     /// A revision of the source, and when its members last served at it; nil if they do not serve now.
     struct Observation: Sendable {
         var revision: Int64
@@ -138,15 +138,16 @@ package struct MigrationFacts: Sendable {
     /// The gateways in the namespace; they are read only when the migration may cut over or end.
     package var gateways: [EtcdGateway] = []
 
-    /// The answer to ``Question/destination``.
+    package var done: [MigrationEffect] = []
+    /// The answer to ``Reading/destination``.
     package var newDestination: Result<EtcdCluster, any Error>?
-    /// The answer to ``Question/otherFreeze``; nil if there is none.
+    /// The answer to ``Reading/otherFreeze``; nil if there is none.
     package var otherFreeze: MigrationFailure?
-    /// The answer to ``Question/sourceRevision``; nil if the source does not answer.
+    /// The answer to ``Reading/sourceRevision``; nil if the source does not answer.
     package var confirmedRevision: Int64?
 
     /// A costly fact, which is read only for a step that needs it.
-    package enum Question: Sendable {
+    package enum Reading: Sendable {
         /// Which record would the destination get?
         case destination
         /// Has another migration frozen the source?

@@ -7,7 +7,11 @@ package import Model
 /// progress in `status.restore`. ``MigrationPlan`` decides what happens next.
 ///
 /// The new record and the events state what the effects have achieved, so they count only if all effects succeed.
-package struct MigrationStep {
+package struct MigrationStep: TimedStage {
+    package typealias Record = EtcdMigration
+    package typealias Facts = MigrationFacts
+    package typealias Effect = MigrationEffect
+
     static let pollInterval: Duration = .milliseconds(500)
     /// How often a source is checked that should not change, and one that does not answer.
     static let watchInterval: Duration = .seconds(30)
@@ -17,7 +21,8 @@ package struct MigrationStep {
     let facts: MigrationFacts
     let now: Timestamp
     var step: Step<EtcdMigration, MigrationEffect>
-    private var question: MigrationFacts.Question?
+    /// The reading that this step needs, and that the facts lack; the step then does not count.
+    private var awaited: Awaited<MigrationEffect>?
 
     var spec: EtcdMigrationSpec { step.record.spec }
     var status: EtcdMigrationStatus {
@@ -25,18 +30,12 @@ package struct MigrationStep {
         set { step.record.status = newValue }
     }
 
-    /// The next step; it always ends the pass.
+    /// The next step; it ends the pass, unless it needs a reading first.
     package static func step(
         _ migration: EtcdMigration, _ facts: MigrationFacts, now: Timestamp
     ) -> Step<EtcdMigration, MigrationEffect> {
-        Self(migration, facts, now).step
-    }
-
-    /// The fact that must be added before the next step is taken; nil if these suffice.
-    package static func question(
-        _ migration: EtcdMigration, _ facts: MigrationFacts, now: Timestamp
-    ) -> MigrationFacts.Question? {
-        Self(migration, facts, now).question
+        let draft: MigrationStep = MigrationStep(migration, facts, now)
+        return draft.awaited?.step(migration) ?? draft.step
     }
 
     private init(_ migration: EtcdMigration, _ facts: MigrationFacts, _ now: Timestamp) {
@@ -56,6 +55,10 @@ package struct MigrationStep {
         case (_, false): outcome = .settled
         }
         step.next = outcome
+    }
+
+    private mutating func need(_ reading: MigrationFacts.Reading) {
+        if !facts.done.contains(.read(reading)) { awaited = Awaited(effect: .read(reading)) }
     }
 
     private mutating func finalize() -> Outcome {
@@ -316,7 +319,7 @@ package struct MigrationStep {
 
     /// The next step stores the uid of the new record.
     private mutating func makeDestination() -> Outcome? {
-        question = .destination
+        need(.destination)
         switch facts.newDestination {
         case nil: return wait("the destination has not started yet")
         case .failure(let failure as MigrationFailure): return retry(failure)
@@ -366,7 +369,7 @@ package struct MigrationStep {
     // MARK: Cut-over and failover
 
     private mutating func freeze() -> Outcome {
-        question = .otherFreeze
+        need(.otherFreeze)
         if let failure = facts.otherFreeze { return retry(failure) }
         if spec.cutover.freeze == .alarm {
             guard facts.canHoldSource else {
@@ -440,7 +443,7 @@ package struct MigrationStep {
     /// Whether the source answers and has all recorded changes; after a failover they are kept anyway.
     mutating func sourceHasChanges() -> Bool {
         guard status.phase != .completed else { return false }
-        question = .sourceRevision
+        need(.sourceRevision)
         return facts.confirmedRevision.map { $0 >= status.lastRecorded } ?? false
     }
 
@@ -493,13 +496,5 @@ package struct MigrationStep {
         if status.freezeTime == nil || step.record.hasRetiredSource { step.effects.append(.releaseSource) }
         guard AftermathPlan.keepsWatching(step.record, facts) else { return .settled }
         return .again(after: wait, because: "clients may still write to the cluster that they should leave")
-    }
-}
-
-extension MigrationStep: Stage {
-    package static func step(
-        _ migration: EtcdMigration, _ facts: MigrationFacts, in now: inout Timestamp
-    ) -> Step<EtcdMigration, MigrationEffect> {
-        step(migration, facts, now: now)
     }
 }

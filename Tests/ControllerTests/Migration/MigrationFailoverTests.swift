@@ -54,6 +54,8 @@ struct MigrationFailoverTests {
             migration.metadata.deletionTimestamp = .now
             var facts = MigrationFacts()
             facts.tidying = .done(.ended)
+            // The source has not answered.
+            facts.done = [.read(.sourceRevision)]
             let effects = MigrationStep.step(migration, facts, now: .now).effects
             // The last pass may be repeated.
             for effect in effects + effects {

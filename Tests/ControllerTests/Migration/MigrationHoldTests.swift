@@ -40,7 +40,12 @@ struct MigrationHoldTests {
         let reconciler = parts.services.migrationReconciler
         var facts = try await reconciler.reader.facts(of: migration, at: Self.now)
         change(&facts)
-        let step = MigrationStep.step(migration, facts, now: Self.now)
+        var step = MigrationStep.step(migration, facts, now: Self.now)
+        if step.isAskedAgain {
+            for effect in step.effects { try await reconciler.perform(effect, for: migration, noting: &facts) }
+            facts.done = step.effects
+            step = MigrationStep.step(migration, facts, now: Self.now)
+        }
         for effect in step.effects { try await reconciler.executor.perform(effect, for: migration) }
         migration = step.record
     }

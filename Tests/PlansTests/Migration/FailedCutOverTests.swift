@@ -22,6 +22,7 @@ struct FailedCutOverTests {
         var facts = MigrationFacts()
         (facts.destinationUID, facts.following, facts.verification) = ("uid", .underway, verification)
         facts.surveyHarmlessSource()
+        facts.done = [.read(.otherFreeze)]
         facts.progress = MigrationProgress()
         facts.progress?.isFollowing = true
         return MigrationStep.step(migration, facts, now: now).record

@@ -63,7 +63,8 @@ struct RollbackTests {
             for _ in 0..<times {
                 let source = hasSource ? cluster("a") : nil
                 let destination = cluster("b")
-                let facts = MigrationFacts(migration, source: source, destination: destination, jobs: jobs)
+                var facts = MigrationFacts(migration, source: source, destination: destination, jobs: jobs)
+                facts.done = [.read(.otherFreeze), .read(.sourceRevision)]
                 let step = MigrationStep.step(migration, facts, now: now)
                 (migration, now) = (step.record, now + pause)
                 for effect in step.effects {

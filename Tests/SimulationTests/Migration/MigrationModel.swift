@@ -130,9 +130,12 @@ final class MigrationModel: Activity {
 
     private func reconcile(_ migration: inout EtcdMigration) throws -> Outcome {
         var now = life.now
-        let outcome = try controller.run(MigrationStep.self, &migration, &now) { migration, now in
-            facts(of: migration, at: now)
-        } perform: { effect, migration, _ in
+        let outcome = try controller.run(MigrationStep.self, &migration, &now) { effect in
+            if case .read = effect { true } else { false }
+        } facts: { migration, _ in
+            facts(of: migration)
+        } perform: { effect, migration, facts in
+            if case .read(let reading) = effect { return read(reading, of: migration, into: &facts) }
             try perform(effect, for: migration)
             try controller.answer()
         }
@@ -140,7 +143,7 @@ final class MigrationModel: Activity {
         return outcome ?? .settled
     }
 
-    private func facts(of migration: EtcdMigration, at now: Timestamp) -> MigrationFacts {
+    private func facts(of migration: EtcdMigration) -> MigrationFacts {
         guard migration.metadata.finalizers.contains(EtcdMigration.finalizer) else { return MigrationFacts() }
         let (jobs, work) = (jobs(of: migration), MigrationWork(migration, controller))
         var facts = MigrationFacts(
@@ -155,8 +158,13 @@ final class MigrationModel: Activity {
             facts.partner = store.migrations[name]
         }
         if migration.dependsOnGateways { facts.gateways = store.gateways.all }
-        switch MigrationStep.question(migration, facts, now: now) {
-        case nil: break
+        return facts
+    }
+
+    private func read(_ reading: MigrationFacts.Reading, of migration: EtcdMigration, into facts: inout MigrationFacts)
+    {
+        let work = MigrationWork(migration, controller)
+        switch reading {
         case .otherFreeze: facts.otherFreeze = migration.otherFreeze(among: store.migrations.all)
         case .sourceRevision: facts.confirmedRevision = try? work.source().keys().revision
         case .destination:
@@ -167,12 +175,12 @@ final class MigrationModel: Activity {
                     version: source.record.spec.version ?? source.record.status.version)
             }
         }
-        return facts
     }
 
     private func perform(_ effect: MigrationEffect, for migration: EtcdMigration) throws {
         let (jobs, source) = (jobs(of: migration), migration.spec.sourceRef.name)
         switch effect {
+        case .read: break
         case .start(let id): jobs.start(id, MigrationWork(migration, controller).job(id.kind))
         case .forget(let id): jobs.forget(id)
         case .forgetJobs: jobs.forget()
