@@ -35,7 +35,7 @@ struct MemberComparisonTests {
             let comparison = MemberComparison(scratch: etcd.scratchDirectory) { url in
                 EtcdClient(engine: engine, endpoint: try Endpoint(url: url))
             }
-            let found = try await comparison.differences(of: MemberComparison.pairs(in: evidence))
+            let found = try await comparison.differences(of: MemberVerdict(evidence).pairs)
             let difference = try #require(found[etcd.members[follower].name])
             #expect(difference.count == 1 && difference.keys.map(\.key) == ["lost"], "\(difference)")
             #expect(difference.keys.first?.difference == .missing)

@@ -42,7 +42,7 @@ extension CheckCommand {
         in judgement: inout Judgement, of observation: ConsistencyObservation, _ finder: MemberFinder,
         _ target: ClusterTarget, in session: Session
     ) async {
-        let pairs = MemberComparison.pairs(in: judgement.evidence)
+        let pairs = MemberVerdict(judgement.evidence).pairs
         guard judgement.verdict == .diverged, !pairs.isEmpty, HoldRule(trouble: observation.trouble).allows(.snapshot)
         else { return }
         let size: Int64 = observation.members.compactMap { $0.samples.last?.answer?.dbSize }.max() ?? 0

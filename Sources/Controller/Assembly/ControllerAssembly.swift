@@ -29,6 +29,7 @@ public struct ControllerAssembly: Sendable {
     let checkup: CheckupObserver
     let observations = ObservationBoard()
     let observer: BackgroundObserver
+    let deferrable: BackgroundObserver
     let userWatch: UserWatch
     let observing: ClusterObserver
     let probes: QuietProbes
@@ -123,6 +124,8 @@ public struct ControllerAssembly: Sendable {
         witness = BackupWitness(scratch: archives.scratchDirectory)
         checkup = CheckupObserver(finder: members, selection: CheckCatalogue.selection)
         observer = BackgroundObserver(wakeups: wakeups)
+        // A comparison takes seconds on a full machine. A later pass for its result would wait behind all the others.
+        deferrable = BackgroundObserver(wakeups: wakeups, waitLimit: .seconds(8), alwaysWaits: true)
         migrationBoard = MigrationBoard(wakeups: wakeups)
         userWatch = UserWatch(observer)
         self.local = local
@@ -165,11 +168,8 @@ public struct ControllerAssembly: Sendable {
         leaks = LeakProfiler(store: store, pages: pages, shelf: profiles, events: events)
         trends = TrendRecorder(in: trendDirectory, logger: logger, others: otherTrends)
         observing = ClusterObserver(
-            board: observations, background: observer,
-            // A comparison takes seconds on a full machine. A later pass for its result would wait behind all the others.
-            deferrable: BackgroundObserver(wakeups: wakeups, waitLimit: .seconds(8), alwaysWaits: true),
-            engine: engine, health: health, consistency: consistency, witness: witness, checkup: checkup,
-            connections: ConnectionCounter(hosts: local.hosts), trends: trends, store: store, wakeups: wakeups,
+            board: observations, background: observer, engine: engine, health: health, snapshots: members.snapshots,
+            trends: trends, store: store, wakeups: wakeups,
             noteFreeze: { [migrationBoard] in migrationBoard.noteFreeze($0) })
         probes = QuietProbes(observing, ages: .init(areShared: store.standing != nil))
         idleTimes = IdleTimes(in: store.directory)
@@ -286,7 +286,8 @@ public struct ControllerAssembly: Sendable {
 
     func deletionWatch(logger: Logger) -> DeletionWatch {
         DeletionWatch(
-            store: store, planner: local.planner, observing: observing, secretUsers: secretUsers, finder: members,
+            store: store, planner: local.planner, observing: observing, witness: witness, secretUsers: secretUsers,
+            finder: members,
             endWork: { [logs, rights, copies, drillTurns, sealing, storageChecks, merges, retirements] uid in
                 await retirements.forget(recordWith: uid)
                 await merges.forget(recordWith: uid)
@@ -395,7 +396,9 @@ public struct ControllerAssembly: Sendable {
     var inspectionReconciler: InspectionReconciler {
         InspectionReconciler(
             observer: InspectionObserver(
-                store: store, access: access, observer: observing, traffic: traffic, etcd: installedEtcd),
+                store: store, access: access, board: observations, probes: observing, background: deferrable,
+                consistency: consistency, witness: witness, checkup: checkup,
+                connections: ConnectionCounter(hosts: local.hosts), traffic: traffic, etcd: installedEtcd),
             observations: observations, boards: ReadingBoards(snapshots: readings, watches: watches), origins: origins,
             scratch: archives.scratchDirectory, leaks: leaks, probes: probes, wakeups: wakeups, events: events)
     }

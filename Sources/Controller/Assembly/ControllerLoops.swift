@@ -107,7 +107,7 @@ public enum ControllerLoops {
                 logger: logger, metrics: metrics),
             parts.observer, parts.jobs, parts.presence, parts.chores, parts.logs, parts.rights, parts.copies,
             parts.restores,
-            parts.observing.deferrable, parts.probes, parts.sealing.jobs, parts.storageChecks, parts.merges,
+            parts.deferrable, parts.probes, parts.sealing.jobs, parts.storageChecks, parts.merges,
             parts.migrations, parts.retirements, parts.changes, parts.looks, parts.surveys, parts.readings,
             parts.watches,
             parts.events, parts.leaks, parts.trends, parts.budget, parts.pools,

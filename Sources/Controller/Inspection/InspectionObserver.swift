@@ -1,4 +1,3 @@
-import Archive
 import ControllerRuntime
 import Inspectors
 import Members
@@ -7,75 +6,81 @@ import Observers
 import Plans
 import Services
 import Store
+import Trends
 
-/// Obtains the observations of an inspection's cluster, and the records that concern it.
+/// Gathers the evidence for an inspection; ``InspectionStep`` judges it.
+///
+/// Observations run outside the loop and end on the board: one can outlast a pass, all inspections of a cluster share
+/// it, and the next comparison builds on it.
 struct InspectionObserver: Sendable {
     let store: RecordStore
     let access: ClusterAccess
-    let observer: ClusterObserver
+    let board: ObservationBoard
+    let probes: ClusterObserver
+    /// Runs comparisons and checkups, which must never keep a health probe waiting.
+    let background: BackgroundObserver
+    let consistency: ConsistencyObserver
+    let witness: BackupWitness
+    let checkup: CheckupObserver
+    let connections: ConnectionCounter
     let traffic: TrafficReader
     let etcd: InstalledEtcd
 
-    func news(of key: String) -> MemberNews { observer.board.news(of: key) }
-
     /// Takes the newest observation of the cluster, if this inspection has not judged it yet.
-    func takeRun(of inspection: EtcdInspection, _ key: String) async -> InspectionRun? {
-        let (board, reader) = (observer.board, inspection.metadata.uid)
-        let (facts, cluster, start): (InspectionFacts, EtcdCluster?, ObservationBoard.Start)
+    func takeRun(of inspection: EtcdInspection) async -> InspectionRun? {
+        let key: String = inspection.clusterKey
+        let reader: String = inspection.metadata.uid
+        func run(from start: ObservationBoard.Start, _ facts: (EtcdCluster?) async -> InspectionFacts) async
+            -> InspectionRun
+        {
+            let cluster: EtcdCluster? = try? await self.cluster(of: inspection)
+            var run: InspectionRun = InspectionRun(
+                await facts(cluster), of: cluster, began: start.time, news: board.news(of: key))
+            run.subject = start.subject ?? run.subject
+            return run
+        }
         switch inspection.spec.type {
         case .health:
             guard let seen = board.newHealth(of: key, by: reader) else { return nil }
-            (facts, cluster, start) = (
-                .health(seen.observation), try? await self.cluster(of: inspection), seen.start
-            )
+            return await run(from: seen.start) { _ in .health(seen.observation) }
         case .consistency:
             guard let seen = board.newComparison(of: key, by: reader) else { return nil }
-            (cluster, start) = (try? await self.cluster(of: inspection), seen.start)
-            let judgement = ConsistencyInspector(thresholds: inspection.spec.thresholds, cluster: cluster)
-                .inspect(seen.observation)
-            facts = .comparison(
-                seen.observation, judgement,
-                comparable: MemberComparison.pairs(in: judgement.evidence).map(\.member.member),
-                board.readingFailures(at: key)[.differences])
+            return await run(from: seen.start) { _ in
+                .comparison(seen.observation, board.readingFailures(at: key)[.differences])
+            }
         case .checkup:
             guard let seen = board.newCheckup(of: key, by: reader) else { return nil }
-            (cluster, start) = (try? await self.cluster(of: inspection), seen.start)
-            facts = .checkup(
-                await evidence(seen.observation, for: inspection, cluster), board.memory(of: key, for: reader),
-                board.readingFailures(at: key))
+            return await run(from: seen.start) { cluster in
+                .checkup(
+                    await evidence(seen.observation, for: inspection, cluster), board.memory(of: key, for: reader),
+                    board.readingFailures(at: key))
+            }
         }
-        var run: InspectionRun = InspectionRun(facts, of: cluster, began: start.time, news: news(of: key))
-        run.subject = start.subject ?? run.subject
-        return run
     }
 
     /// Observes the cluster, or joins a running observation.
-    func observe(_ inspection: EtcdInspection, _ key: String, at now: Timestamp) async -> InspectionRun {
+    func observe(_ inspection: EtcdInspection, at now: Timestamp) async -> InspectionRun {
         var cluster: EtcdCluster?
         var facts = InspectionFacts.noCluster
         do {
             cluster = try await self.cluster(of: inspection)
             if let cluster {
-                if let obstacle = await ask(cluster, try await access.target(for: cluster), for: inspection, key) {
-                    facts = obstacle
-                } else if let run = await takeRun(of: inspection, key) {
-                    return run
-                } else {
-                    facts = .discarded
-                }
+                let obstacle: InspectionFacts? = await ask(cluster, try await access.target(for: cluster), inspection)
+                if obstacle == nil, let run = await takeRun(of: inspection) { return run }
+                facts = obstacle ?? .discarded
             }
         } catch StoreError.notFound {
             facts = .noCluster
         } catch {
             facts = .inaccessible("\(error)")
         }
-        return InspectionRun(facts, of: cluster, began: now, news: news(of: key))
+        return InspectionRun(facts, of: cluster, began: now, news: board.news(of: inspection.clusterKey))
     }
 
     /// Asks the members; returns why no observation is on the board, or nil if one is.
-    private func ask(
-        _ cluster: EtcdCluster, _ target: ClusterTarget, for inspection: EtcdInspection, _ key: String
-    ) async -> InspectionFacts? {
+    private func ask(_ cluster: EtcdCluster, _ target: ClusterTarget, _ inspection: EtcdInspection) async
+        -> InspectionFacts?
+    {
         if target.endpoints.isEmpty, target.knownMembers.isEmpty { return .noMembers }
         // The pass that starts the members creates the inspections before it stores the name of the client certificate.
         if cluster.isStarting(at: .now), cluster.status.tls?.clientSecret.isEmpty ?? true,
@@ -83,34 +88,48 @@ struct InspectionObserver: Sendable {
         {
             return .discarded
         }
-        let (type, record) = (inspection.spec.type, RecordID(of: inspection))
-        let timeout = inspection.spec.timeout ?? .seconds(5)
-        if type == .health, inspection.metadata.annotations[EtcdInspection.requestKey] != nil {
-            observer.health.hastenNewConnections(to: key)
+        let key: String = inspection.clusterKey
+        let type: InspectionType = inspection.spec.type
+        let record: RecordID = RecordID(of: inspection)
+        let timeout: Duration = inspection.spec.timeout ?? .seconds(5)
+        guard type != .health else {
+            if InspectionStep.isRequested(inspection) { probes.health.hastenNewConnections(to: key) }
+            return await probes.observeMembers(target, named: key, timeout: timeout, for: record) ? nil : .running
         }
-        if type != .health {
-            guard let health = await health(of: cluster, target, key, for: record) else { return .running }
-            guard InspectionPace.isWorthAsking(health, for: type) else { return .silent(health) }
-        }
-        let hasEnded =
-            switch type {
-            case .health: await observer.observeMembers(target, named: key, timeout: timeout, for: record)
-            case .checkup: await observer.gatherEvidence(target, of: cluster, named: key, timeout: timeout, for: record)
-            case .consistency:
-                await observer.compareMembers(
-                    target, named: key, timeout: timeout, for: record,
-                    Self.order(for: inspection))
+        guard let health = await health(of: cluster, target, key, for: record) else { return .running }
+        guard InspectionPace.isWorthAsking(health, for: type) else { return .silent(health) }
+        let hasEnded: Bool = await background.observe("\(type.rawValue) \(key)", for: record) { [self] in
+            if type == .consistency {
+                await compare(target, named: key, timeout: timeout, InspectionPace.order(for: inspection))
+            } else {
+                await gatherCheckup(target, of: cluster, named: key, timeout: timeout)
             }
+        }
         return hasEnded ? nil : .running
     }
 
-    private static func order(for inspection: EtcdInspection) -> ComparisonOrder {
-        let pace: InspectionPace = InspectionPace(inspection: inspection, doubt: nil)
-        var order: ComparisonOrder = ComparisonOrder(
-            isRequested: inspection.metadata.annotations[EtcdInspection.requestKey] != nil, interval: pace.interval)
-        order.isEarly = pace.isAtSlot
-        order.recorded = inspection.status.evidence
-        return order
+    private func compare(_ target: ClusterTarget, named key: String, timeout: Duration, _ order: ComparisonOrder) async
+    {
+        let start: ObservationBoard.Start = board.begin(key)
+        var order: ComparisonOrder = order
+        var budget: ComparisonBudget = board.prepare(&order, for: key)
+        order.backups = witness.takeEvidence(of: key)
+        let seen: ConsistencyObservation = await consistency.observe(
+            target, named: key, timeout: timeout, order: order, budget: &budget)
+        if !Task.isCancelled { board.put(seen, budget: budget, from: start, at: key) }
+    }
+
+    private func gatherCheckup(_ target: ClusterTarget, of cluster: EtcdCluster, named key: String, timeout: Duration)
+        async
+    {
+        let start: ObservationBoard.Start = board.begin(key)
+        async let counted = connections.connections(of: cluster)
+        var seen: CheckupObservation = await checkup.observe(target, named: key, timeout: timeout)
+        seen.connections = await counted
+        guard !Task.isCancelled else { return }
+        board.put(seen, from: start, at: key)
+        probes.health.takeQuotas(from: seen, named: key)
+        probes.trends.record(seen, of: key, begunAt: start.time)
     }
 
     /// The newest health observation; nil if none is ready yet.
@@ -118,12 +137,10 @@ struct InspectionObserver: Sendable {
         of cluster: EtcdCluster, _ target: ClusterTarget, _ key: String, for record: RecordID
     ) async -> HealthObservation? {
         let limit = EtcdCluster.evidenceLimit
-        if let health = observer.board.health(of: key, notOlderThan: limit) { return health }
+        if let health = board.health(of: key, notOlderThan: limit) { return health }
         let timeout = cluster.spec.inspections.health.timeout ?? .seconds(5)
-        guard await observer.observeMembers(target, named: key, timeout: timeout, for: record) else {
-            return nil
-        }
-        return observer.board.health(of: key, notOlderThan: limit)
+        guard await probes.observeMembers(target, named: key, timeout: timeout, for: record) else { return nil }
+        return board.health(of: key, notOlderThan: limit)
     }
 
     /// The records of the members' hosts; a fleet in Pods has too many to list them for each cluster.

@@ -1,4 +1,3 @@
-import Archive
 import ControllerRuntime
 import Inspectors
 import Model
@@ -52,9 +51,9 @@ struct InspectionReconciler: StageReconciler {
         switch effect {
         case .collect(let kind): _ = await boards[kind].collect(kind.rawValue, for: inspection)
         case .takeObservation:
-            facts.run = await observer.takeRun(of: inspection, inspection.clusterKey)
-            facts.news = observer.news(of: inspection.clusterKey)
-        case .observe: facts.run = await observer.observe(inspection, inspection.clusterKey, at: .now)
+            facts.run = await observer.takeRun(of: inspection)
+            facts.news = observations.news(of: inspection.clusterKey)
+        case .observe: facts.run = await observer.observe(inspection, at: .now)
         case .profileLeaks: leaks.note(inspection)
         case .noteReading(let kind, let failure): observations.noteReading(failure, of: kind, at: inspection.clusterKey)
         case .read(let kind): await start(kind, for: inspection, nil)
@@ -65,8 +64,9 @@ struct InspectionReconciler: StageReconciler {
             if kind == .keyspace ? counts == (0, 0) : counts.waiting == 0 {
                 await start(kind, for: inspection, backups)
             }
-        case .compareKeys(let members, let evidence, let cluster):
-            let pairs = MemberComparison.pairs(in: evidence).filter { members.contains($0.member.member) }
+        case .forgetBackupEvidence: observer.witness.forget(inspection.clusterKey)
+        case .wakeComparisons: await observer.probes.wakeInspections(of: inspection.clusterKey, type: .consistency)
+        case .compareKeys(let pairs, let cluster):
             await boards.snapshots.start(
                 KeyComparisonJob(cluster: cluster, pairs: pairs, origins: origins, scratch: scratch), for: inspection)
         case .remember(let memory): observations.put(memory, for: inspection.metadata.uid, at: inspection.clusterKey)

@@ -55,7 +55,7 @@ struct CheckupReading: Job {
 /// Compares the members that hold different data key by key.
 struct KeyComparisonJob: Job {
     let cluster: EtcdCluster
-    let pairs: [MemberComparison.Pair]
+    let pairs: [MemberVerdict.Pair]
     let origins: BackupOrigins
     let scratch: String
 

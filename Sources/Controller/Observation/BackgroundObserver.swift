@@ -144,7 +144,7 @@ final class BackgroundObserver: Component {
     private func finish(_ subject: String, took: Duration) {
         let observation = state.withLock { state in
             state.runningCount -= 1
-            if took > waitLimit { state.slow.insert(subject) } else { state.slow.remove(subject) }
+            if took > waitLimit, !alwaysWaits { state.slow.insert(subject) } else { state.slow.remove(subject) }
             startNext(&state)
             return state.observations.removeValue(forKey: subject)
         }

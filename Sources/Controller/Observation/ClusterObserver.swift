@@ -1,4 +1,5 @@
 import ControllerRuntime
+import Etcd
 import Inspectors
 import Members
 import Model
@@ -8,20 +9,15 @@ import Store
 import Transport
 import Trends
 
-/// Observes the members of clusters outside the loops, and puts the results on the board.
+/// Probes the health of clusters outside the loops, and puts the results on the board, where all loops read them.
 ///
-/// A cluster without any answer is observed again after 2 s, later every 30 s, and is not compared.
+/// A cluster without any answer is observed again after 2 s, later every 30 s.
 struct ClusterObserver: Sendable {
     let board: ObservationBoard
     let background: BackgroundObserver
-    /// Runs comparisons and checkups, which must never keep a health probe waiting.
-    let deferrable: BackgroundObserver
     let engine: HTTPEngine
     let health: HealthObserver
-    let consistency: ConsistencyObserver
-    let witness: BackupWitness
-    let checkup: CheckupObserver
-    let connections: ConnectionCounter
+    let snapshots: SnapshotRegister
     let trends: TrendRecorder
     let store: RecordStore
     let wakeups: Wakeups
@@ -70,7 +66,7 @@ struct ClusterObserver: Sendable {
         }
         if before.subject != nil, after.subject != before.subject { await wakeInspections(of: key) }
         if before.doubt == nil, after.doubt != nil {
-            consistency.hurry(seen.members)
+            snapshots.hurry(seen.members.map(\.endpoint))
             await wakeInspections(of: key, type: .consistency)
         }
         // The migration whose record does not mention this freeze lifts it.
@@ -111,73 +107,14 @@ struct ClusterObserver: Sendable {
         return tags
     }
 
-    /// Compares a cluster's members; callers that come meanwhile join the running comparison.
-    ///
-    /// - Parameters:
-    ///   - target: How to reach the members.
-    ///   - key: The name under which the comparison is stored.
-    ///   - timeout: How long the comparison may take.
-    ///   - record: The record to wake if the comparison takes longer than a pass waits.
-    ///   - order: Why the members are compared; what the board knows about them is added.
-    /// - Returns: Whether the comparison has finished. If not, the record is woken at its end.
-    func compareMembers(
-        _ target: ClusterTarget, named key: String, timeout: Duration, for record: RecordID, _ order: ComparisonOrder
-    ) async -> Bool {
-        await deferrable.observe(Self.consistency(key), for: record) { [self] in
-            let start = board.begin(key)
-            var (earlier, budget) = board.consistency(of: key)
-            var order: ComparisonOrder = order
-            (order.earlier, order.started) = (earlier, board.startedMembers(of: key))
-            (order.isDoubted, order.backups) = (board.hasObservedDoubt(about: key), witness.takeEvidence(of: key))
-            order.turn = HoldRule.turn(of: key, afterStart: board.creationTime, within: order.interval)
-            let seen = await consistency.observe(target, named: key, timeout: timeout, order: order, budget: &budget)
-            guard !Task.isCancelled else { return }
-            board.put(seen, budget: budget, from: start, at: key)
-            // Other inspections of the cluster show a new verdict at once, whatever their intervals are.
-            let judge = ConsistencyInspector(thresholds: InspectionThresholds())
-            let verdict: Verdict = judge.inspect(seen).verdict
-            // The last backup may be from the member that is wrong, and must not judge the next one.
-            if verdict == .diverged { witness.forget(key) }
-            if verdict != earlier.map({ judge.inspect($0).verdict }) ?? .consistent {
-                await wakeInspections(of: key, type: .consistency)
-            }
-        }
-    }
-
-    /// Gathers the evidence for a checkup; callers that come meanwhile join the running observation.
-    ///
-    /// - Parameters:
-    ///   - target: How to reach the members.
-    ///   - cluster: The record, whose hosts count the connections of the members.
-    ///   - key: The name under which the evidence is stored.
-    ///   - timeout: How long the observation may take.
-    ///   - record: The record to wake if the observation takes longer than a pass waits.
-    /// - Returns: Whether the observation has finished. If not, the record is woken at its end.
-    func gatherEvidence(
-        _ target: ClusterTarget, of cluster: EtcdCluster, named key: String, timeout: Duration, for record: RecordID
-    ) async -> Bool {
-        await deferrable.observe(Self.checkup(key), for: record) { [self] in
-            let start = board.begin(key)
-            async let counted = connections.connections(of: cluster)
-            var seen = await checkup.observe(target, named: key, timeout: timeout)
-            seen.connections = await counted
-            guard !Task.isCancelled else { return }
-            board.put(seen, from: start, at: key)
-            health.takeQuotas(from: seen, named: key)
-            trends.record(seen, of: key, begunAt: start.time)
-        }
-    }
-
     /// Removes the observations of a cluster that no longer exists.
     func forget(_ key: String) {
         board.forget(key)
-        witness.forget(key)
         background.forget([Self.health(key)])
-        deferrable.forget([Self.consistency(key), Self.checkup(key)])
     }
 
     /// Wakes the inspections of a cluster, all or those of one type; also those that users have created.
-    private func wakeInspections(of key: String, type: InspectionType? = nil) async {
+    func wakeInspections(of key: String, type: InspectionType? = nil) async {
         guard let (namespace, cluster) = Self.parts(of: key) else { return }
         // If the store fails, the inspections run when they are due.
         let inspections = try? await store.list(
@@ -202,6 +139,4 @@ struct ClusterObserver: Sendable {
     }
 
     private static func health(_ key: String) -> String { "health \(key)" }
-    private static func consistency(_ key: String) -> String { "consistency \(key)" }
-    private static func checkup(_ key: String) -> String { "checkup \(key)" }
 }

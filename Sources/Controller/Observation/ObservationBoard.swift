@@ -138,21 +138,6 @@ final class ObservationBoard: Sendable {
         state.withLock { state in state.entries[cluster]?.started[member] = state.count }
     }
 
-    /// The members that started since the last comparison.
-    func startedMembers(of cluster: String) -> Set<String> {
-        state.withLock { Set(($0.entries[cluster]?.started ?? [:]).keys) }
-    }
-
-    /// Since when the last comparison of a cluster is in doubt, as after a restart of a member; nil if it is not.
-    func doubt(about cluster: String) -> Timestamp? {
-        state.withLock { $0.entries[cluster].map { $0.doubt?.since } ?? creationTime }
-    }
-
-    /// Whether the doubt about a cluster comes from its health probes, and not only from the start of the controller.
-    func hasObservedDoubt(about cluster: String) -> Bool {
-        state.withLock { $0.entries[cluster]?.doubt?.number ?? 0 > 0 }
-    }
-
     /// Puts the last comparison of a cluster in doubt.
     func castDoubt(on cluster: String) {
         state.withLock { state in
@@ -187,16 +172,16 @@ final class ObservationBoard: Sendable {
         }
     }
 
-    /// When a member was last found to serve that did not serve before; nil if no member has served yet.
-    func lastReturn(of cluster: String) -> Timestamp? {
-        state.withLock { $0.entries[cluster]?.lastReturn }
-    }
-
-    /// The last comparison of a cluster's members, and the budget for the next one.
-    func consistency(of cluster: String) -> (ConsistencyObservation?, ComparisonBudget) {
-        state.withLock { state in
-            let entry = state.entries[cluster]
-            return (entry?.consistency?.observation, entry?.budget ?? ComparisonBudget())
+    /// Adds what is known about a cluster's members to the order for a comparison, and returns its budget.
+    func prepare(_ order: inout ComparisonOrder, for cluster: String) -> ComparisonBudget {
+        order.turn = HoldRule.turn(of: cluster, afterStart: creationTime, within: order.interval)
+        return state.withLock { state in
+            guard let entry = state.entries[cluster] else { return ComparisonBudget() }
+            order.earlier = entry.consistency?.observation
+            order.started = Set(entry.started.keys)
+            // The doubt with the number 0 comes only from the start of the controller.
+            order.isDoubted = entry.doubt.map { $0.number > 0 } ?? false
+            return entry.budget
         }
     }
 

@@ -15,6 +15,7 @@ struct DeletionWatch: Component {
     let store: RecordStore
     let planner: MemberPlanner
     let observing: ClusterObserver
+    let witness: BackupWitness
     let secretUsers: SecretUsers
     let finder: MemberFinder
     /// Ends what runs or waits for the record with a uid.
@@ -46,6 +47,7 @@ struct DeletionWatch: Component {
         }
         let key = "\(record.id.namespace)/\(record.id.name)"
         observing.forget(key)
+        witness.forget(key)
         // A new record of the same name may already use the connections.
         guard (try? await store.get(record.id)) == nil else { return }
         secretUsers.forget(record.id)

@@ -2,6 +2,12 @@
 ///
 /// A member that differs is *outvoted* if a majority of the voters has named it, and *disputed* without such a majority.
 package struct MemberVerdict: Sendable {
+    /// A member that may hold wrong data, and the one that it is compared with.
+    package struct Pair: Sendable, Equatable {
+        package let member: MemberEvidence
+        package let reference: MemberEvidence
+    }
+
     /// The members of a majority whose values were found equal.
     package var agreeing: [MemberEvidence] = []
     package var outvoted: [MemberEvidence] = []
@@ -41,6 +47,17 @@ package struct MemberVerdict: Sendable {
 
     /// Whether the disputed members form several groups.
     package var isSplit: Bool { disputed.contains { $0.group ?? 1 > 1 } }
+
+    /// The members whose keys can be compared: each one that differs, with one that agrees with the majority.
+    ///
+    /// Without a majority, a member of the first group is the reference of the other groups.
+    package var pairs: [Pair] {
+        let differing: [MemberEvidence] = differing.filter { !$0.endpoint.isEmpty }
+        guard let reference = agreeing.first ?? differing.min(by: { $0.group ?? .max < $1.group ?? .max })
+        else { return [] }
+        return differing.filter { $0.member != reference.member && ($0.group == nil || $0.group != reference.group) }
+            .map { Pair(member: $0, reference: reference) }
+    }
 
     private mutating func add(_ evidence: [MemberEvidence]) {
         // Releases up to 1.1 have stored no mark, and have also named members without a majority.

@@ -27,9 +27,8 @@ package struct MemberNews: Sendable {
 /// What an inspection has found out about its cluster.
 package indirect enum InspectionFacts: Sendable {
     case health(HealthObservation)
-    /// A comparison with its judgement, the members whose keys can be compared with those of another one, and why that
-    /// last failed.
-    case comparison(ConsistencyObservation, Judgement, comparable: [String], DataReading.Failure?)
+    /// A comparison, and why the differing keys could not be read last time.
+    case comparison(ConsistencyObservation, DataReading.Failure?)
     /// The evidence of a checkup without its readings, what it remembers, and why readings last failed.
     case checkup(CheckupEvidence, CheckupMemory, [DataReading.Kind: DataReading.Failure])
     /// The cluster has no record.
@@ -73,8 +72,12 @@ package enum InspectionEffect: Sendable {
     case read(DataReading.Kind)
     /// Starts a reading that is due, unless those of other clusters wait; the backups mark the ages of revisions.
     case readIfFree(DataReading.Kind, [EtcdBackup]?)
-    /// Compares these members key by key with the reference that the evidence names.
-    case compareKeys(of: [String], [MemberEvidence], EtcdCluster)
+    /// Compares members key by key.
+    case compareKeys([MemberVerdict.Pair], EtcdCluster)
+    /// Discards what the backups show: the last one may be from a wrong member, and must not judge the next one.
+    case forgetBackupEvidence
+    /// Wakes the cluster's consistency inspections, so that all show a new verdict at once, whatever their intervals.
+    case wakeComparisons
     /// Keeps what a checkup remembers for its next round.
     case remember(CheckupMemory)
     /// Keeps profiles of the members in which the findings name a leak.

@@ -1,4 +1,4 @@
-import Inspectors
+package import Inspectors
 package import Model
 
 /// Decides when an inspection runs next.
@@ -37,7 +37,7 @@ package struct InspectionPace {
     package init(inspection: EtcdInspection, doubt: Timestamp?) { (self.inspection, self.doubt) = (inspection, doubt) }
 
     /// The interval that the spec asks for.
-    package var interval: Duration { inspection.spec.interval ?? .seconds(60) }
+    var interval: Duration { inspection.spec.interval ?? .seconds(60) }
 
     /// Whether the members are not known to agree.
     private var isOpen: Bool {
@@ -98,8 +98,18 @@ package struct InspectionPace {
         return isPaused ? earliest : max(min(began + period, early ?? began + period), earliest)
     }
 
+    /// What an inspection asks of its next comparison.
+    package static func order(for inspection: EtcdInspection) -> ComparisonOrder {
+        let pace: InspectionPace = InspectionPace(inspection: inspection, doubt: nil)
+        var order: ComparisonOrder = ComparisonOrder(
+            isRequested: InspectionStep.isRequested(inspection), interval: pace.interval)
+        order.isEarly = pace.isAtSlot
+        order.recorded = inspection.status.evidence
+        return order
+    }
+
     /// Whether the planned run was brought forward to the slot of the inspection.
-    package var isAtSlot: Bool { inspection.status.nextRunTime.map { slot(from: $0) == $0 } ?? false }
+    var isAtSlot: Bool { inspection.status.nextRunTime.map { slot(from: $0) == $0 } ?? false }
 
     /// Whether a run began later than the jitter of the loop explains.
     private func isLate(_ began: Timestamp) -> Bool {

@@ -1,7 +1,7 @@
 import Inspectors
 import Model
 
-/// A run, judged by the thresholds of its inspection.
+/// The verdict on a run: the one place where its evidence is judged, by the thresholds of its inspection.
 struct InspectionResult {
     var judgement: Judgement
     var ended: Timestamp
@@ -16,7 +16,7 @@ struct InspectionResult {
     /// The keyspace report with the present use of its prefixes; nil unless a checkup has joined them.
     var keyspace: KeyspaceReport?
 
-    /// Judges a run and adds the readings that it calls for; nil if it has no result.
+    /// Judges a run and adds the effects that follow from it; nil if it has no result.
     init?(of inspection: EtcdInspection, _ run: InspectionRun, _ effects: inout [InspectionEffect], at now: Timestamp) {
         let (spec, status, metadata) = (inspection.spec, inspection.status, inspection.metadata)
         ended = run.began
@@ -27,14 +27,15 @@ struct InspectionResult {
         case .health(let seen):
             judgement = HealthInspector(for: inspection, of: run.cluster).inspect(seen)
             (ended, excuseTime) = (seen.takenAt, seen.takenAt)
-        case .comparison(let seen, let found, let comparable, let failure):
-            judgement = found
+        case .comparison(let seen, let failure):
+            judgement = ConsistencyInspector(thresholds: spec.thresholds, cluster: run.cluster).inspect(seen)
             (ended, excuseTime, resumeAt) = (seen.takenAt, seen.takenAt, seen.resumeAt)
-            let members = Self.members(among: comparable, of: inspection, failure, at: now)
-            if found.verdict == .diverged, let cluster = run.cluster, !members.isEmpty,
-                HoldRule(trouble: seen.trouble).allows(.snapshot)
-            {
-                effects.append(.compareKeys(of: members, found.evidence, cluster))
+            guard judgement.verdict == .diverged else { break }
+            effects.append(.forgetBackupEvidence)
+            let pairs: [MemberVerdict.Pair] = Self.due(
+                among: MemberVerdict(judgement.evidence).pairs, of: inspection, failure, at: now)
+            if let cluster = run.cluster, !pairs.isEmpty, HoldRule(trouble: seen.trouble).allows(.snapshot) {
+                effects.append(.compareKeys(pairs, cluster))
                 isReading = true
             }
         case .checkup(var evidence, var memory, let failures):
@@ -85,13 +86,14 @@ struct InspectionResult {
     }
 
     /// The members whose keys are compared now: on request all, otherwise those whose differences are not known yet.
-    private static func members(
-        among comparable: [String], of inspection: EtcdInspection, _ failure: DataReading.Failure?, at now: Timestamp
-    ) -> [String] {
-        if comparable.isEmpty || InspectionStep.isRequested(inspection) { return comparable }
+    private static func due(
+        among pairs: [MemberVerdict.Pair], of inspection: EtcdInspection, _ failure: DataReading.Failure?,
+        at now: Timestamp
+    ) -> [MemberVerdict.Pair] {
+        if InspectionStep.isRequested(inspection) { return pairs }
         if let failure, now - failure.time < ReadingPlan.retry { return [] }
         let known = inspection.status.evidence.differences
-        return comparable.filter { known[$0] == nil }
+        return pairs.filter { known[$0.member.member] == nil }
     }
 
     /// The comparison to judge if no member answers.

@@ -158,6 +158,10 @@ package enum InspectionStep: TimedStage {
         if let keyspace = result.keyspace { step.record.status.keyspace = keyspace }
         show(result.judgement, &step, at: result.ended)
         announce(since: inspection.status, of: run.cluster, &step)
+        // Without a former verdict, only a problem is news to other inspections.
+        if case .comparison = run.facts, step.record.status.verdict != inspection.status.lastVerdict ?? .consistent {
+            step.effects.append(.wakeComparisons)
+        }
         step.record.status.subject = SubjectChange.subject(seen: run.subject, after: inspection)
         let outcome = planNext(after: result, run, &step.record, at: now)
         step.next = outcome
@@ -173,7 +177,7 @@ package enum InspectionStep: TimedStage {
         return step
     }
 
-    static func isRequested(_ inspection: EtcdInspection) -> Bool {
+    package static func isRequested(_ inspection: EtcdInspection) -> Bool {
         inspection.metadata.annotations[EtcdInspection.requestKey] != nil
     }
 
@@ -273,9 +277,7 @@ package enum InspectionStep: TimedStage {
                 || time - (status.conditions[.ready]?.lastTransitionTime ?? time) < longestStart
         }
         let status: EtcdInspectionStatus = step.record.status
-        let isNew: Bool =
-            status.verdict != former.subject?.outdatedVerdict ?? former.verdict || former.lastRunTime == nil
-            || status.isStarting != former.isStarting
+        let isNew: Bool = status.verdict != former.lastVerdict || status.isStarting != former.isStarting
         guard !isExcused(status), isNew || isExcused(former) else { return }
         let reason: String = "Verdict\(status.verdict.rawValue)"
         if status.verdict.severity == nil {
@@ -289,6 +291,9 @@ package enum InspectionStep: TimedStage {
 
 extension EtcdInspectionStatus {
     fileprivate var isStarting: Bool { verdict == .unknown && message == Judgement.startingMessage }
+
+    /// The verdict of the last run, also if it is outdated; nil before the first run.
+    fileprivate var lastVerdict: Verdict? { lastRunTime == nil ? nil : subject?.outdatedVerdict ?? verdict }
 
     /// When the last run began, or up to a second earlier.
     fileprivate var lastStart: Timestamp? { lastRunTime.map { $0 - (lastDuration ?? .zero) } }

@@ -1,6 +1,7 @@
 import Inspectors
 import Model
 import Observers
+import Plans
 import Testing
 
 @testable import Controller
@@ -79,7 +80,7 @@ struct ObservationBoardTests {
         var times: [Int64?] = []
         for (second, serving) in [[], ["m0"], ["m0"], ["m0", "m1"], [], ["m1"]].enumerated() {
             board.put(seen(serving, at: Int64(second)), from: board.begin("a"), at: "a")
-            times.append(board.lastReturn(of: "a")?.secondsSinceEpoch)
+            times.append(board.news(of: "a").lastReturn?.secondsSinceEpoch)
         }
         #expect(times == [nil, 1, 1, 3, 3, 5])
     }
@@ -113,25 +114,30 @@ struct ObservationBoardTests {
             let seen = ConsistencyObservation(takenAt: .now, members: [], comparedAt: .now - age)
             board.put(seen, budget: ComparisonBudget(), from: start, at: "a")
         }
-        #expect(board.doubt(about: "a") != nil)
+        #expect(board.news(of: "a").doubt != nil)
         observe(lostConnections: 3)
-        #expect(board.doubt(about: "a") != nil, "a new controller has compared nothing")
+        #expect(board.news(of: "a").doubt != nil, "a new controller has compared nothing")
         compare(from: board.begin("a"))
         observe(lostConnections: 3)
-        #expect(board.doubt(about: "a") == nil)
+        #expect(board.news(of: "a").doubt == nil)
         let early = board.begin("a")
         observe(lostConnections: 4)
         observe(lostConnections: 4)
         compare(from: early)
-        #expect(board.doubt(about: "a") != nil)
+        #expect(board.news(of: "a").doubt != nil)
         compare(from: board.begin("a"), age: .seconds(100))
-        #expect(board.doubt(about: "a") != nil)
+        #expect(board.news(of: "a").doubt != nil)
         compare(from: board.begin("a"))
-        #expect(board.doubt(about: "a") == nil)
+        #expect(board.news(of: "a").doubt == nil)
     }
 
     @Test("A member that started is remembered until a comparison that began later")
     func startedMembers() {
+        func started() -> Set<String> {
+            var order = ComparisonOrder.now
+            _ = board.prepare(&order, for: "a")
+            return order.started
+        }
         func compare(_ start: ObservationBoard.Start, isComplete: Bool = true) {
             let seen = ConsistencyObservation(takenAt: .now, members: [], comparedAt: isComplete ? .now : nil)
             board.put(seen, budget: ComparisonBudget(), from: start, at: "a")
@@ -139,11 +145,11 @@ struct ObservationBoardTests {
         let early = board.begin("a")
         board.noteStart(of: "m1", in: "a")
         compare(early)
-        #expect(board.startedMembers(of: "a") == ["m1"])
+        #expect(started() == ["m1"])
         compare(board.begin("a"), isComplete: false)
-        #expect(board.startedMembers(of: "a") == ["m1"])
+        #expect(started() == ["m1"])
         compare(board.begin("a"))
-        #expect(board.startedMembers(of: "a").isEmpty)
+        #expect(started().isEmpty)
     }
 
     @Test("A changed spec makes earlier observations stale; the first known spec does not")

@@ -65,7 +65,7 @@ struct ControllerParts {
             events: EventRecorder(store: store, logger: .silent, metrics: metrics), wakeups: wakeups, logger: .silent)
         let parts: [any Component] =
             loops.map { ControllerLoops.components(services, options: $0, logger: .silent, metrics: metrics) }
-            ?? [services.observer, services.observing.deferrable]
+            ?? [services.observer, services.deferrable]
         try await withThrowingTaskGroup { group in
             group.addTask { try await Manager(parts, logger: .silent).run() }
             do {

@@ -33,6 +33,31 @@ struct InspectionStepTests {
         #expect(Self.effects(hasObservation: true) == ["takeObservation", "profileLeaks"])
     }
 
+    @Test("All consequences of a comparison follow from its one verdict, by the thresholds of the inspection")
+    func comparison() {
+        func effects(clusters: [ClusterID] = [7, 7], lag: Int64, after former: Verdict) -> [String] {
+            let members = clusters.enumerated().map { index, cluster in
+                var member = ConsistencyMember(name: "m\(index)", endpoint: "", isLearner: false)
+                let sample = StatusSample(
+                    clusterID: cluster, memberID: 1, version: "3.4.23", leader: 1, raftTerm: 2, raftIndex: 100,
+                    raftAppliedIndex: 80, revision: 5, dbSize: 1, dbSizeInUse: 1, isLearner: false)
+                member.samples = [.answered(sample)]
+                return member
+            }
+            var inspection = EtcdInspection()
+            (inspection.spec.type, inspection.spec.thresholds.lag) = (.consistency, lag)
+            (inspection.status.verdict, inspection.status.lastRunTime) = (former, Pass.now - .seconds(60))
+            var facts = InspectionStep.Facts(jobs: [:])
+            let seen = ConsistencyObservation(takenAt: Pass.now, members: members)
+            facts.run = InspectionRun(.comparison(seen, nil), of: nil, began: Pass.now, news: MemberNews(doubt: nil))
+            return InspectionStep.step(inspection, facts, now: Pass.now).effects.dropLast().map { "\($0)" }
+        }
+        #expect(effects(lag: 30, after: .unknown).isEmpty)
+        #expect(effects(lag: 10, after: .unknown) == ["wakeComparisons"])
+        #expect(effects(lag: 10, after: .lagging).isEmpty)
+        #expect(effects(clusters: [7, 8], lag: 30, after: .diverged) == ["forgetBackupEvidence"])
+    }
+
     @Test("A checkup that cannot use the record of its cluster runs again after a minute")
     func inaccessible() {
         var inspection = EtcdInspection()

@@ -97,9 +97,9 @@ final class InspectionModel {
         case .noteReading(let kind, let failure):
             memories[uid, default: Memory()].failures[kind] = failure.map { DataReading.Failure($0, at: life.now) }
         case .read(let kind), .readIfFree(let kind, _): read(kind, for: inspection)
-        case .compareKeys(let members, _, _): read(.differences, of: members, for: inspection)
+        case .compareKeys(let pairs, _): read(.differences, of: pairs.map(\.member.member), for: inspection)
         case .remember(let memory): memories[uid, default: Memory()].checkup = memory
-        case .profileLeaks: break
+        case .profileLeaks, .forgetBackupEvidence, .wakeComparisons: break
         }
     }
 
@@ -122,9 +122,7 @@ final class InspectionModel {
         case .consistency:
             let seen = ConsistencyObservation(after: health, in: controller.world)
             if seen.comparedAt != nil { observer.endDoubt() }
-            let judgement = ConsistencyInspector(thresholds: inspection.spec.thresholds, cluster: cluster).inspect(seen)
-            let comparable = judgement.evidence.filter { $0.verdict == .diverged }.map(\.member)
-            return .comparison(seen, judgement, comparable: comparable, memory.failures[.differences])
+            return .comparison(seen, memory.failures[.differences])
         case .checkup:
             var evidence = CheckupEvidence(CheckupObservation(after: health), cluster: cluster)
             evidence.backups = store.backups(of: cluster)

@@ -1,26 +1,8 @@
 public import Etcd
-public import Model
+package import Model
 
 /// Names the keys in which members differ: reads their snapshots and compares them.
 public struct MemberComparison: Sendable {
-    /// A member that may hold wrong data, and the one that it is compared with.
-    public struct Pair: Sendable, Equatable {
-        public let member: MemberEvidence
-        public let reference: MemberEvidence
-    }
-
-    /// The pairs to compare: each member that differs, with one that agrees with the majority.
-    ///
-    /// Without a majority, a member of the first group is the reference of the other groups.
-    public static func pairs(in evidence: [MemberEvidence]) -> [Pair] {
-        let verdict: MemberVerdict = MemberVerdict(evidence)
-        let differing: [MemberEvidence] = verdict.differing.filter { !$0.endpoint.isEmpty }
-        guard let reference = verdict.agreeing.first ?? differing.min(by: { $0.group ?? .max < $1.group ?? .max })
-        else { return [] }
-        return differing.filter { $0.member != reference.member && ($0.group == nil || $0.group != reference.group) }
-            .map { Pair(member: $0, reference: reference) }
-    }
-
     private let scratch: String
     private let client: @Sendable (String) throws -> EtcdClient
 
@@ -38,7 +20,7 @@ public struct MemberComparison: Sendable {
     /// - Parameter pairs: The members.
     /// - Returns: The differences by the name of the first member of each pair.
     /// - Throws: The first error; a difference is never guessed.
-    public func differences(of pairs: [Pair]) async throws -> [String: DataDifference] {
+    package func differences(of pairs: [MemberVerdict.Pair]) async throws -> [String: DataDifference] {
         var result: [String: DataDifference] = [:]
         var reference: (name: String, state: ComparedMember)?
         for pair in pairs {

@@ -14,9 +14,6 @@ public struct ConsistencyObserver: Sendable {
         (self.finder, self.pause, self.hasher) = (finder, pause, hasher)
     }
 
-    /// Makes a paced comparison of these members end soon.
-    public func hurry(_ members: [MemberHealth]) { finder.snapshots.hurry(members.map(\.endpoint)) }
-
     /// Observes a cluster; returns soon after `timeout` at the latest, unless it reads snapshots.
     ///
     /// - Parameters:
