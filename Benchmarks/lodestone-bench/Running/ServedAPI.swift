@@ -53,7 +53,7 @@ struct ServedAPI: Sendable {
             method: method, path: path,
             headers: [
                 ("Authorization", "Bearer \(Work.token)"), ("Accept", accept),
-                ("Content-Type", "application/merge-patch+json"),
+                ("Content-Type", "application/merge-patch+json"), ("User-Agent", "lodestone-bench"),
             ], body: body, timeout: .seconds(60))
     }
 

@@ -46,7 +46,10 @@ extension Work {
             let answer = try await client.send(
                 HTTPClientRequest(
                     path: "\(path)?limit=\(limit)\(more)",
-                    headers: [("Authorization", "Bearer \(token)"), ("Accept", ListBenchmark.tableType)],
+                    headers: [
+                        ("Authorization", "Bearer \(token)"), ("Accept", ListBenchmark.tableType),
+                        ("User-Agent", "lodestone-bench"),
+                    ],
                     timeout: .seconds(30)))
             guard answer.status == 200 else { throw BenchError("\(answer.status): \(answer.text.prefix(300))") }
             bytes += answer.body.count

@@ -1,3 +1,4 @@
+import Build
 import Model
 import Threads
 import Transport
@@ -190,25 +191,31 @@ struct APIClient: Sendable {
         _ method: String, _ path: String, _ parameters: [(String, String)], body: Value,
         type: String = "application/json"
     ) async throws -> Value {
-        if !preceding.isEmpty {
-            var whole = body
-            whole["precededBy"] = .array(preceding)
-            do {
-                return try await json(method, path, parameters + [("precededBy", "true")], body: whole, type: type)
-            } catch APIError.refused(let status) where status.message.contains("precededBy") {
-                // An earlier controller does not know the field, and judges the record alone.
-            }
-        }
-        return try await json(method, path, parameters, body: body, type: type)
+        guard !preceding.isEmpty else { return try await json(method, path, parameters, body: body, type: type) }
+        var whole = body
+        whole["precededBy"] = .array(preceding)
+        return try await json(method, path, parameters + [("precededBy", "true")], body: whole, type: type)
     }
 
     private func writing(_ dryRun: Bool, as manager: String = "lodestone") -> [(String, String)] {
         [("fieldManager", manager), ("fieldValidation", "Strict")] + (dryRun ? [("dryRun", "All")] : [])
     }
 
-    /// Reads the text of a path that does not belong to a record, such as `/readyz`.
+    /// Reads the text of a path that all versions of the controller serve, such as `/readyz`.
     func text(_ path: String) async throws -> String {
-        String(decoding: try await send("GET", path, [], accept: .records, body: nil), as: UTF8.self)
+        try await proveServer()
+        let request: HTTPClientRequest = request("GET", path, [], accept: .records)
+        return try await authorized { try accepted(try await exchange(request.carrying($0))) }.text
+    }
+
+    /// Reads the version and the commit of the controller; nil if the server is no Lodestone controller.
+    func version() async throws -> (number: String, commit: String)? {
+        let document: Value = try Value(json: try await text("/version"))
+        // The version for kubectl begins with that of the Kubernetes API.
+        guard let text = document["gitVersion"]?.string, let name = text.firstRange(of: "lodestone-") else {
+            return nil
+        }
+        return (String(text[name.upperBound...]), document["gitCommit"]?.string ?? "")
     }
 
     /// Reads a response that is not JSON, such as a profile.
@@ -231,7 +238,7 @@ struct APIClient: Sendable {
         return findings
     }
 
-    /// Reads the state of the controller's own backup; nil if the controller is too old to report it.
+    /// Reads the state of the controller's own backup.
     func selfBackup() async throws -> SelfBackupReport? {
         SelfBackupReport(inFindings: try await json("GET", "/findings"))
     }
@@ -247,8 +254,6 @@ struct APIClient: Sendable {
             return (try await json("GET", EtcdRelease.archivesPath)["archives"]?.array ?? []).compactMap(\.string)
         } catch let error as APIError where error.status?.code == 403 {
             throw CommandFailure("only administrators can add, list and remove releases of etcd (\(error))")
-        } catch let error as APIError where error.isNotFound {
-            throw CommandFailure("the controller at \(server) is too old to keep releases of etcd; upgrade it")
         }
     }
 
@@ -290,7 +295,23 @@ struct APIClient: Sendable {
             request.body = body
             request.headers.append((name: "Content-Type", value: type))
         }
-        return try await authorized { try await exchange(request.carrying($0)) }.body
+        return try await authorized { authorization in
+            let response: HTTPClientResponse = try await exchange(request.carrying(authorization))
+            try await requireSupportedController(response.head)
+            return try accepted(response).body
+        }
+    }
+
+    /// Refuses the answer of a controller that is too old: it ignores the parameters that it does not know.
+    private func requireSupportedController(_ head: HTTPClientHead) async throws {
+        guard head.isOfOutdatedController else { return }
+        guard let version = try await version() else {
+            throw APIError.unintelligible("\(server) is not a Lodestone controller")
+        }
+        throw OutdatedProgram("the controller at \(server)", version: version.number).map(APIError.outdated)
+            ?? APIError.unintelligible(
+                "an answer of \(server) lacks the header \(OutdatedProgram.versionHeader); upgrade all controllers "
+                    + "behind this address, and let proxies pass the header")
     }
 
     /// Sends a request with the credentials.
@@ -309,16 +330,21 @@ struct APIClient: Sendable {
     ///
     /// The check sends no credentials.
     private func proveServer() async throws {
-        try await proof?.demand { try await exchange(request("GET", "/version", [], accept: .records)).body }
+        try await proof?.demand {
+            try accepted(try await exchange(request("GET", "/version", [], accept: .records))).body
+        }
     }
 
     private func exchange(_ request: HTTPClientRequest) async throws -> HTTPClientResponse {
-        let response: HTTPClientResponse
         do throws(HTTPClientError) {
-            response = try await servers.send(request)
+            return try await servers.send(request)
         } catch {
             throw failure(error)
         }
+    }
+
+    /// Throws the refusal in a response, or shows its warnings.
+    private func accepted(_ response: HTTPClientResponse) throws -> HTTPClientResponse {
         guard (200..<300).contains(response.status) else {
             throw refusal(response.status, response.body)
         }
@@ -332,7 +358,9 @@ struct APIClient: Sendable {
         let query = parameters.map { "\($0.0)=\(PercentEncoding.encode($0.1))" }.joined(separator: "&")
         return HTTPClientRequest(
             method: method, path: prefix + path + (query.isEmpty ? "" : "?\(query)"),
-            headers: [(name: "Accept", value: accept.rawValue)], timeout: timeout)
+            headers: [
+                (name: "Accept", value: accept.rawValue), (name: OutdatedProgram.versionHeader, value: Version.current),
+            ], timeout: timeout)
     }
 
     private func refusal(_ status: Int, _ body: [UInt8]) -> APIError {
@@ -384,6 +412,7 @@ struct APIClient: Sendable {
             } catch {
                 throw failure(error)
             }
+            try await requireSupportedController(stream.head)
             guard stream.status == 200 else {
                 var body: [UInt8] = []
                 for try await chunk in stream { body += chunk }
@@ -399,10 +428,10 @@ extension APIClient {
         try await list(query).items.map { try Record(answer: $0) }
     }
 
-    /// The gateways of a namespace, or of all; none if the controller has no such kind or the user may not list it.
+    /// The gateways of a namespace, or of all; none if the user may not list it.
     func gateways(in namespace: String?) async throws -> [EtcdGateway] { try await visible(in: namespace) }
 
-    /// The records of a namespace, or of all; none if the controller has no such kind or the user may not list it.
+    /// The records of a namespace, or of all; none if the user may not list it.
     func visible<Record: Resource>(in namespace: String?) async throws -> [Record] {
         do {
             return try await records(RecordQuery(Record.kind, namespace: namespace))

@@ -8,6 +8,8 @@ enum APIError: Error, Sendable, Equatable, CustomStringConvertible {
     case unreachable(String)
     /// The server sent a response that no Lodestone controller sends.
     case unintelligible(String)
+    /// The controller is too old for this command.
+    case outdated(OutdatedProgram)
 
     /// The message, with a remedy where one is known.
     var description: String {
@@ -20,6 +22,7 @@ enum APIError: Error, Sendable, Equatable, CustomStringConvertible {
             "not allowed: \(status.message)\(Self.hint(for: status))"
         case .refused(let status): status.message
         case .unreachable(let sentence), .unintelligible(let sentence): sentence
+        case .outdated(let controller): controller.description
         }
     }
 
@@ -67,7 +70,7 @@ enum APIError: Error, Sendable, Equatable, CustomStringConvertible {
     var exitCode: ExitCode {
         switch self {
         case .unreachable: .unreachable
-        case .refused, .unintelligible: .failure
+        case .refused, .unintelligible, .outdated: .failure
         }
     }
 }

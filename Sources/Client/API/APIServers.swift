@@ -23,6 +23,8 @@ final class APIServers: Sendable {
     private let index: Atomic<Int> = Atomic(0)
     /// Whether that server has answered its last request.
     private let isProven: Atomic<Bool> = Atomic(false)
+    /// The URLs of the servers whose answers have shown that they are not too old.
+    private let supported: Mutex<Set<String>> = Mutex([])
 
     /// Creates the list.
     ///
@@ -46,10 +48,28 @@ final class APIServers: Sendable {
             request.method == "GET" || request.path.contains("/snapshot?")
             || ["/restore", "/manifests", "/manifests?reveal=true"].contains(where: request.path.hasSuffix)
         return try await perform { (client) throws(HTTPClientError) in
-            try await client.send(request)
+            try await send(request, to: client)
         } isFinal: { response in
             response.status != 503 || !mayRepeat
         }
+    }
+
+    /// Sends a change only to a server whose version is known, because an answer would show an old one too late.
+    ///
+    /// If no answer has shown the version yet, `/version` is read first. A bad answer to it replaces that to the change.
+    private func send(
+        _ request: HTTPClientRequest, to client: HTTPClient
+    ) async throws(HTTPClientError) -> HTTPClientResponse {
+        let url: String = client.endpoint.url
+        func isSupported() -> Bool { supported.withLock { $0.contains(url) } }
+        if request.method != "GET", !isSupported() {
+            let question: HTTPClientRequest = HTTPClientRequest(path: prefix + "/version", timeout: request.timeout)
+            let answer: HTTPClientResponse = try await send(question, to: client)
+            guard isSupported() else { return answer }
+        }
+        let response: HTTPClientResponse = try await client.send(request)
+        if response.status < 500, !response.head.isOfOutdatedController { supported.withLock { _ = $0.insert(url) } }
+        return response
     }
 
     /// Opens a response that the server sends in parts.
@@ -117,7 +137,7 @@ final class APIServers: Sendable {
     /// Asks a server whether it is ready; the request has no credentials.
     private func probe(_ position: Int) async -> Probe {
         let request = HTTPClientRequest(path: prefix + "/readyz", timeout: patience)
-        guard let response = try? await clients[position].send(request) else { return .failed }
+        guard let response = try? await send(request, to: clients[position]) else { return .failed }
         return response.status >= 500 ? .notReady(position) : .ready(position)
     }
 }

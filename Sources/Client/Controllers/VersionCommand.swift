@@ -21,9 +21,8 @@ struct VersionCommand: Command {
         if Version.isQuickBuild { versions["clientBuild"] = "quick" }
         if !isClientOnly {
             let controller = try await controllerVersion(in: session)
-            versions["controller"] = controller.map { .string(Self.own($0["gitVersion"]?.string ?? "")) } ?? .null
-            // Empty where the controller is older than this field.
-            versions["controllerCommit"] = controller?["gitCommit"].flatMap { $0.string == "" ? nil : $0 }
+            versions["controller"] = controller.map { .string($0.number) } ?? .null
+            if let commit = controller?.commit, !commit.isEmpty { versions["controllerCommit"] = .string(commit) }
         }
         if output.isDocument {
             try session.console.write(output.text(of: versions))
@@ -43,9 +42,9 @@ struct VersionCommand: Command {
     ///
     /// - Returns: its answer. It is nil if no controller is configured, and after a warning if the request failed: this
     ///   program can always show its own version.
-    private func controllerVersion(in session: Session) async throws -> Value? {
+    private func controllerVersion(in session: Session) async throws -> (number: String, commit: String)? {
         do {
-            return try Value(json: try await connection.connect(in: session).client.text("/version"))
+            return try await connection.connect(in: session).client.version()
         } catch let error as APIError where error == KubeconfigPlace.nothing(in: session) {
             return nil
         } catch {
@@ -53,12 +52,5 @@ struct VersionCommand: Command {
             try session.warnOnce("the version of the controller is unknown: \(error)")
             return nil
         }
-    }
-
-    /// Returns the version of Lodestone from the version that the controller reports to kubectl.
-    ///
-    /// That one begins with the version of the Kubernetes API.
-    private static func own(_ version: String) -> String {
-        version.firstRange(of: "lodestone-").map { String(version[$0.upperBound...]) } ?? version
     }
 }

@@ -45,7 +45,11 @@ struct NodeEvidence {
         }
         // The recovery needs no controller.
         if let name, let connection = try? await source.connection.connect(in: session) {
-            controller = try? await RecoveryRecord(of: name, connection)
+            do {
+                controller = try await RecoveryRecord(of: name, connection)
+            } catch {
+                if case APIError.outdated = error { try session.warnOnce("the controller is not used: \(error)") }
+            }
         }
         if let controller, let name {
             guard controller.record.spec.provider == .imported else {

@@ -5,6 +5,9 @@ public struct OutdatedProgram: Error, Sendable, Equatable, CustomStringConvertib
     /// The oldest version of a command, controller, agent or gateway that works with this build.
     public static let oldestSupported: EtcdVersion = EtcdVersion(2, 0, 0)
 
+    /// The HTTP header in which a program sends its version with each request or answer.
+    public static let versionHeader: String = "Lodestone-Version"
+
     /// The program as a message names it, such as `the agent of host "node-1"`.
     public let program: String
     /// The version that the program reported; nil if it reported none, or one that is not valid.

@@ -89,6 +89,6 @@ struct ServerProofTests {
     @Test("The server of a kubeconfig that the user names is not checked")
     func named() async throws {
         let ended = try await run("delete ec orders", version: Self.json("{}"), named: true)
-        #expect(ended.requests.count == 1 && ended.requests[0].hasPrefix("DELETE"))
+        #expect(ended.requests.count == 2 && ended.requests[1].hasPrefix("DELETE"))
     }
 }

@@ -42,6 +42,7 @@ package struct APIHandler: Sendable {
     private let restores: KeyRestores
     private let hosts: HostAdmission
     private let controllers: ControllerList
+    private let programVersion: String
     private let version: Value
     private let discovery: Discovery
     private let schemas: SchemaDocuments
@@ -83,6 +84,7 @@ package struct APIHandler: Sendable {
         restores = options.restores
         hosts = options.hosts
         controllers = options.controllers
+        programVersion = options.programVersion
         version = VersionDocument.value(programVersion: options.programVersion, commit: options.programCommit)
         discovery = Discovery(kinds: kinds)
         schemas = SchemaDocuments(kinds)
@@ -135,6 +137,7 @@ package struct APIHandler: Sendable {
             response = .refusal(error)
         }
         response.headers.append(HTTPServerField("Audit-Id", entry.id))
+        response.headers.append(HTTPServerField(OutdatedProgram.versionHeader, programVersion))
         entry.status = response.status
         entry.took = ContinuousClock.now - start
         await audit?.add(entry)
@@ -178,6 +181,7 @@ package struct APIHandler: Sendable {
         try access.limits.countRequest(of: requester.user)
         // Only authenticated users learn that a path does not exist.
         guard let route else { throw .unknownPath }
+        try request.requireSupportedCommand()
         try NodeEndpoint.confine(requester, to: route)
         if case .holders(let action)? = audience {
             try access.require(action, of: requester)

@@ -62,7 +62,7 @@ public final class APIServer: Sendable {
         public var recordsAge: @Sendable () -> Duration? = { .zero }
         /// Returns when the events that were recorded so far can be read.
         public var eventsWritten: @Sendable () async -> Void = {}
-        /// The version of the program, for `/version`.
+        /// The version of the program, for `/version` and the header of each answer.
         public var programVersion = "0.0.0"
         /// The commit the program was built from, for `/version`.
         public var programCommit = ""
