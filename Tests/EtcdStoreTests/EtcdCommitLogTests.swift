@@ -33,6 +33,38 @@ struct EtcdCommitLogTests {
         }
     }
 
+    @Test("Records of format 3 are converted and their leader loses its lease; a newer format is refused")
+    func formats() async throws {
+        let directory = try TemporaryDirectory("etcd-store")
+        try await EtcdCase.withLog { log, _ in
+            let client = log.endpoints.preferred
+            await (try await EtcdCase.open(directory.file("a"), log)).close()
+            let status = #"{"phase":"Restoring","restore":{"phase":"Following"},"readyMembers":1,"observedTime":"x"}"#
+            let record = #"{"kind":"EtcdCluster","status":\#(status)}"#
+            try await client.put("/lodestone/log/records/lodestone.dev/EtcdCluster/default/b", "2\n\(record)")
+            try await client.put("/lodestone/log/head", "2")
+            let lease = try await client.leaseGrant(timeToLive: .seconds(600))
+            try await client.put(PutRequest(log.keys.leader, [], lease: .id(lease.id)))
+            await #expect(throws: CommitLogError.unconverted) {
+                try await log.append(LoggedCommit(base: 2, revision: 3, changes: []))
+            }
+
+            let store = try await EtcdCase.open(directory.file("a"), log)
+            try await store.create(EtcdCase.secret("s"))
+            let cluster = try #require(try await log.page(after: nil).records.first { $0.name == "b" })
+            #expect(try Value(json: cluster.document ?? [])[path: "status", "phase"]?.string == "Standby")
+            #expect(cluster.revision == 2)
+            #expect(try await log.get(log.keys.head)?.valueText == "4 3")
+            #expect(try await log.get(log.keys.leader) == nil)
+
+            try await client.put("/lodestone/log/head", "5 3 converting")
+            await #expect(throws: StoreError.self) { try await store.create(EtcdCase.secret("t")) }
+            await store.close()
+            let error = await #expect(throws: StoreError.self) { try await EtcdCase.open(directory.file("a"), log) }
+            #expect(error?.description.contains("upgrade this controller") == true)
+        }
+    }
+
     @Test("Two controllers share records, also after a compaction and in large transactions")
     func sharing() async throws {
         let directory = try TemporaryDirectory("etcd-store")

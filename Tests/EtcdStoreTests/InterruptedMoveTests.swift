@@ -18,6 +18,7 @@ struct InterruptedMoveTests {
         func start(_ identity: LogIdentity) async throws(CommitLogError) -> LogIdentity {
             try await log.start(identity)
         }
+        func convert() {}
         func head() async throws(CommitLogError) -> Int64 { try await log.head() }
         func append(_ commit: LoggedCommit) async throws(CommitLogError) -> Int64 {
             guard commit.base == 0 else { throw .unreachable(reason: "the connection broke") }

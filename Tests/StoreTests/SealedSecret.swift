@@ -43,31 +43,4 @@ enum SealedSecret {
         }
         return found
     }
-
-    /// Converts a closed store to format 2, the format before encryption, with all records unencrypted.
-    static func unseal(_ options: StoreOptions) throws {
-        let keys = try options.keys.keys() ?? []
-        let vault = RecordVault(kinds: options.kinds, keys: keys, keyFile: options.keys.path)
-        let connection = try SQLiteConnection(path: options.path, mode: .write)
-        for (table, number) in [("records", "id"), ("changes", "revision")] {
-            var clear: [(Int64, [UInt8])] = []
-            try connection.query(
-                "SELECT \(number), namespace, name, revision, document FROM \(table) WHERE kind = 'Secret'", []
-            ) { columns in
-                let id = RecordID(kind, namespace: columns.text(1), name: columns.text(2))
-                let document = Result { () throws(StoreError) in
-                    try vault.opened(columns.bytes(4), of: id, at: columns.integer(3), path: options.path)
-                }
-                clear.append((columns.integer(0), (try? document.get()) ?? []))
-                return true
-            }
-            for (id, document) in clear {
-                #expect(!document.isEmpty)
-                try connection.run(
-                    "UPDATE \(table) SET document = ?2 WHERE \(number) = ?1", [.integer(id), .bytes(document)])
-            }
-        }
-        try connection.execute("PRAGMA user_version = 2; DELETE FROM meta WHERE name = 'sealing'")
-        unlink(options.keys.path)
-    }
 }

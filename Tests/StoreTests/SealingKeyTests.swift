@@ -109,13 +109,8 @@ struct SealingKeyTests {
     @Test("After a kill at any moment of the encryption pass, the next opening completes it without loss")
     func killed() async throws {
         let options = try await fill(150)
-        for round in 0..<Soak.rounds(2, long: 60) {
-            // Every second round starts with a file of an older version.
-            if round.isMultiple(of: 2) {
-                try SealedSecret.unseal(options)
-            } else {
-                _ = try options.keys.rotate(at: .now)
-            }
+        for _ in 0..<Soak.rounds(2, long: 60) {
+            _ = try options.keys.rotate(at: .now)
             for _ in 0..<2 {
                 let delay = UInt32(TestSeed.draw(0...60_000))
                 await #expect(processExitsWith: .signal(SIGKILL)) {

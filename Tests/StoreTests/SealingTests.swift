@@ -71,36 +71,16 @@ struct SealingTests {
         )
     }
 
-    @Test("A store of an older version is encrypted when it is opened, and its file keeps no unencrypted value")
-    func older() async throws {
-        let options = try scratch.options()
-        var store = try await scratch.open()
-        for (index, text) in texts.enumerated() { try await store.create(SealedSecret.record("s\(index)", text)) }
-        try await store.update(SealedSecret.record("s0", texts[1]))
-        try await store.delete(SealedSecret.record("s2", texts[2]))
-        try await store.create(Widget("w"))
-        await store.close()
-        try SealedSecret.unseal(options)
-        #expect(try SealedSecret.files(below: try scratch.path, holding: texts) == [options.path])
-        store = try await scratch.open()
-        // Two records; five changes of secrets.
-        #expect(store.sealing == SealingReport(rows: 7, isSwept: true))
-        #expect(try SealedSecret.files(below: try scratch.path, holding: texts) == [])
-        #expect(try await values(in: store) == ["s0": texts[1], "s1": texts[1]])
-        #expect(try await store.list(Widget.self).count == 1)
-        await store.close()
-        store = try await scratch.open()
-        #expect(store.sealing == SealingReport())
-        await store.close()
-    }
-
     @Test("If former data cannot be removed from the file, the next opening removes it")
     func sweptLater() async throws {
         let options = try scratch.options()
         var store = try await scratch.open()
         try await store.create(SealedSecret.record("a", texts[0]))
         await store.close()
-        try SealedSecret.unseal(options)
+        let former = try #require(
+            try SQLiteConnection(path: options.path, mode: .read)
+                .first("SELECT document FROM records WHERE name = 'a'") { $0.bytes(0) })
+        _ = try options.keys.rotate(at: .now)
         do {
             // A reader with an open transaction keeps the log from being emptied.
             let guest = try SQLiteConnection(path: options.path, mode: .read)
@@ -112,8 +92,8 @@ struct SealingTests {
         }
         store = try await scratch.open()
         #expect(store.sealing == SealingReport(rows: 0, isSwept: true))
-        #expect(try SealedSecret.files(below: try scratch.path, holding: texts) == [])
         await store.close()
+        #expect(try readBytes(options.path).ranges(of: former).isEmpty)
     }
 
     /// Changes made to the rows of a closed store from outside.

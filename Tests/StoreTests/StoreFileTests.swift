@@ -77,39 +77,38 @@ struct StoreFileTests {
         #expect(try await scratch.open().list(Widget.self).count == 200)
     }
 
-    @Test("A file of a newer version is refused")
-    func newer() async throws {
+    @Test(
+        "A file of a newer version or of no release is refused",
+        arguments: [(5, "a newer lodestone wrote it (format 5, this version supports up to 4)"), (2, "no release")])
+    func refused(format: Int, reason: String) async throws {
         await (try await scratch.open()).close()
-        let options = try scratch.options()
-        do {
-            let connection = try SQLiteConnection(path: options.path, mode: .write)
-            try connection.execute("PRAGMA user_version = \(StoreFile.schemaVersion + 1)")
-        }
+        try SQLiteConnection(path: scratch.options().path, mode: .write).execute("PRAGMA user_version = \(format)")
         let error = await #expect(throws: StoreError.self) { try await scratch.open() }
-        #expect(
-            error?.description.contains("a newer lodestone wrote it (format 4, this version supports up to 3)") == true)
+        #expect(error?.description.contains(reason) == true)
     }
 
-    @Test("A file of format 1 gets the table of labels, with the labels of its records")
-    func older() async throws {
-        do {
-            let store = try await scratch.open()
-            try await store.create(Widget("a", size: 1, labels: ["tier": "gold", "app": "x"]))
-            try await store.create(Widget("b", size: 2))
+    @Test("A file of format 3 is converted once, with its history; revisions and Secrets stay")
+    func converted() async throws {
+        var store = try await scratch.open()
+        let secret = try await store.create(SealedSecret.record("a", "hunter2"))
+        var record = try await store.create(
+            ["metadata": ["name": "b", "namespace": "default"]], kind: EtcdCluster.kind)
+        let status = try Value(
+            json: #"{"phase":"Restoring","restore":{"phase":"Following"},"readyMembers":1,"observedTime":"x"}"#)
+        record = try await store.updateStatus(
+            record.document.merging(patch: ["status": status]), kind: EtcdCluster.kind)
+        for (format, phase) in [(4, "Restoring"), (3, "Standby")] {
             await store.close()
+            try SQLiteConnection(path: scratch.options().path, mode: .write).execute("PRAGMA user_version = \(format)")
+            store = try await scratch.open()
+            let found = try await store.get(record.id)
+            #expect(found.document[path: "status", "phase"]?.string == phase && found.revision == record.revision)
+            #expect(try await store.list(Secret.self) == [secret])
         }
-        let options = try scratch.options()
-        do {
-            let connection = try SQLiteConnection(path: options.path, mode: .write)
-            try connection.execute("DROP TABLE labels; PRAGMA user_version = 1")
-        }
-        for _ in 0..<2 {
-            let store = try await scratch.open()
-            #expect(try await store.list(Widget.self, labels: ["tier": "gold"]).map(\.spec.size) == [1])
-            #expect(try await store.list(Widget.self, labels: ["app": "x", "tier": "gold"]).map(\.spec.size) == [1])
-            #expect(try await store.list(Widget.self, labels: ["tier": "x"]).isEmpty)
-            await store.close()
-        }
+        await store.close()
+        let file = try SQLiteConnection(path: scratch.options().path, mode: .read)
+        #expect(try file.first("PRAGMA user_version") { $0.integer(0) } == 4)
+        #expect(try file.first("SELECT count(*) FROM changes WHERE instr(document, 'Standby')") { $0.integer(0) } == 1)
     }
 
     @Test("An interrupted first start does not block the next one")

@@ -18,7 +18,6 @@ package struct ClusterDriver {
         self.stored = stored
         pass = ClusterPass(over: stored, at: now)
         cluster = stored
-        if stored.status.phase != stored.actualPhase { cluster.status.phase = stored.actualPhase }
         if stored.spec.autopilot != nil { cluster.spec = stored.appliedSpec }
         if stored.metadata.deletionTimestamp == nil, stored.spec.tls == nil, let tls = stored.appliedTLS {
             cluster.spec.tls = tls
@@ -47,7 +46,6 @@ package struct ClusterDriver {
         var record: EtcdCluster = stored
         if record.metadata != cluster.metadata { record.metadata = cluster.metadata }
         record.status = cluster.status
-        record.status.phase = cluster.storedPhase
         // Only these modes have planned work.
         if record.status.disruption != nil, ![.serving, .imported, .following].contains(ClusterMode(of: cluster)) {
             record.status.disruption = nil

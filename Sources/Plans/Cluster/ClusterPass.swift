@@ -43,7 +43,7 @@ package struct ClusterPass {
     let declaredSizes: AutopilotSettings
 
     package init(over stored: EtcdCluster, at now: Timestamp) {
-        formerPhase = stored.actualPhase
+        formerPhase = stored.status.phase
         formerMembers = stored.status.members
         declaredSizes = AutopilotSettings(of: stored.spec)
         observed = ClusterStatusBuilder(now: now)

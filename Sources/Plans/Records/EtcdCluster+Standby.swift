@@ -22,17 +22,6 @@ extension EtcdCluster {
         plannedMembers.contains(where: \.isJoining) || [.remove, .retire].contains(status.action?.type)
     }
 
-    /// The phase that decisions use: `Standby` for a standby whose members were all seen working.
-    var actualPhase: ClusterPhase { status.phase == .restoring && isWholeStandby ? .standby : status.phase }
-
-    /// The phase that the record has: clients of earlier versions recognise a good standby only by `Restoring`.
-    var storedPhase: ClusterPhase { status.phase == .standby && isWholeStandby ? .restoring : status.phase }
-
-    private var isWholeStandby: Bool {
-        status.isFollowing && status.observedTime != nil
-            && status.readyMembers >= max(1, status.members.count(where: \.isVoter))
-    }
-
     /// Sets the phase of a standby from the one that a cluster with clients would have.
     mutating func showStandby(as observed: ClusterPhase) {
         let phase: ClusterPhase =

@@ -29,7 +29,7 @@ struct WaveJudge {
                 "OtherRollout", "\(other.isEmpty ? "an older rollout" : "rollout \(other)") is changing it")
         }
         if cluster.spec.paused { return WaveReason(workOf: cluster) }
-        guard cluster.actualPhase.isWhole || subject.isStale else {
+        guard cluster.status.phase.isWhole || subject.isStale else {
             let message = cluster.status.conditions[.ready].map { ": \($0.message)" } ?? ""
             return WaveReason("NotRunning", "it is \(cluster.status.phase.rawValue)\(message)")
         }
@@ -57,7 +57,7 @@ struct WaveJudge {
             return .worse(reason, isCertain: false)
         }
         if let missing = missingEvidence(of: subject, since: entry.changedTime) { return .unknown(missing) }
-        if !subject.cluster.actualPhase.isWhole {
+        if !subject.cluster.status.phase.isWhole {
             return .unknown(WaveReason("NotRunning", "it is \(subject.cluster.status.phase.rawValue)"))
         }
         let opinions = [

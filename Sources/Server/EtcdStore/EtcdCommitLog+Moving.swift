@@ -9,6 +9,7 @@ extension EtcdCommitLog: MovableLog {
     /// Prepares the log for records from elsewhere.
     public func receive(_ number: Int64) async throws(CommitLogError) -> Int64? {
         let mark = Array(String(number).utf8)
+        let empty: [UInt8] = LogHead(revision: 0).value
         if let end = try await retirement() {
             guard end.number == number else {
                 throw .unusable(
@@ -25,7 +26,7 @@ extension EtcdCommitLog: MovableLog {
         }
         try await change(
             if: [.isAbsent(keys.identity), .isAbsent(keys.head)],
-            then: [.put(PutRequest(keys.head, Array("0".utf8))), .put(PutRequest(keys.moving, mark))])
+            then: [.put(PutRequest(keys.head, empty)), .put(PutRequest(keys.moving, mark))])
         if try await identity()?.number == number { return nil }
         guard try await get(keys.moving)?.value == mark else {
             throw .unusable(
@@ -33,11 +34,11 @@ extension EtcdCommitLog: MovableLog {
                     "it has other records below \(keys.prefix). Choose another --store-prefix, or start a controller "
                     + "with an empty --data-dir to use them")
         }
-        if let head = try await get(keys.head), head.valueText != "0" {
+        if let head = try await get(keys.head), head.value != empty {
             // Records that were deleted since the interruption must not stay here, so all records move again.
             try await change(
                 if: [.isUnchanged(keys.head, since: head.modRevision)],
-                then: [.deleteRange(DeleteRangeRequest(keys.records)), .put(PutRequest(keys.head, Array("0".utf8)))])
+                then: [.deleteRange(DeleteRangeRequest(keys.records)), .put(PutRequest(keys.head, empty))])
         }
         return try await head()
     }
@@ -55,7 +56,7 @@ extension EtcdCommitLog: MovableLog {
     public func retire(_ number: Int64, at revision: Int64) async throws(CommitLogError) {
         let value: Value = ["number": .integer(number), "retiredAt": .integer(revision)]
         try await change(
-            if: [Compare(.key(keys.head), .equal, .value(Array(String(revision).utf8)))],
+            if: [Compare(.key(keys.head), .equal, .value(LogHead(revision: revision).value))],
             then: [
                 .put(PutRequest(keys.identity, value.jsonBytes)), .deleteRange(DeleteRangeRequest(.key(keys.head))),
             ])

@@ -56,7 +56,8 @@ public struct EtcdCommitLog: CommitLog {
         let transaction = Transaction(
             if: [.isAbsent(keys.identity), .isAbsent(keys.head)],
             then: [
-                .put(PutRequest(keys.identity, Self.value(of: identity))), .put(PutRequest(keys.head, Array("0".utf8))),
+                .put(PutRequest(keys.identity, Self.value(of: identity))),
+                .put(PutRequest(keys.head, LogHead(revision: 0).value)),
             ])
         // A repetition finds the identity, which is read below.
         _ = try await asking { (client) throws(EtcdError) in
@@ -83,10 +84,15 @@ public struct EtcdCommitLog: CommitLog {
             outage.isPresent.store(true, ordering: .relaxed)
             throw .unreachable(reason: Self.text(error))
         }
-        guard let pair, let head = Int64(pair.valueText) else {
-            throw .unusable(reason: "its records below \(keys.prefix) were removed")
-        }
-        return head
+        return try revision(in: pair)
+    }
+
+    /// The error for a log without a head.
+    var removal: CommitLogError { .unusable(reason: "its records below \(keys.prefix) were removed") }
+
+    private func revision(in head: KeyValue?) throws(CommitLogError) -> Int64 {
+        guard let head = head.flatMap({ LogHead($0.value) }) else { throw removal }
+        return try head.currentRevision()
     }
 
     /// Reads some records, all pages at the position of the first one.
@@ -99,18 +105,20 @@ public struct EtcdCommitLog: CommitLog {
             let answer = try await asking { (client) throws(EtcdError) in
                 try await client.range(RangeRequest(.key(keys.head)), timeout: Self.callLimit)
             }
-            guard let head = answer.keyValues.first.flatMap({ Int64($0.valueText) }) else {
-                throw .unusable(reason: "it has no records below \(keys.prefix)")
-            }
-            (position, revision) = (answer.header.revision, head)
+            (position, revision) = (answer.header.revision, try self.revision(in: answer.keyValues.first))
         }
-        let rest: KeyRange = .range(start, before: keys.records.upperBound ?? start)
-        let answer = try await asking { (client) throws(EtcdError) in
-            try await PageLimit.firstKeys(of: rest, at: client, limit: Self.pageSize, revision: position)
-        }
+        let answer = try await records(from: start, at: position)
         return LogPage(
             records: answer.keyValues.compactMap(keys.record), revision: revision, position: position,
             next: answer.hasMore ? answer.keyValues.last.map { $0.key + [0] } : nil)
+    }
+
+    /// Reads the first records from a key on, at a position; 0 is the newest one.
+    func records(from start: [UInt8], at position: Int64) async throws(CommitLogError) -> RangeResponse {
+        let rest: KeyRange = .range(start, before: keys.records.upperBound ?? start)
+        return try await asking { (client) throws(EtcdError) in
+            try await PageLimit.firstKeys(of: rest, at: client, limit: Self.pageSize, revision: position)
+        }
     }
 
     // MARK: Appending
@@ -144,7 +152,7 @@ public struct EtcdCommitLog: CommitLog {
                 return answer.header.revision
             }
             // At an unchanged revision, there was no commit at all.
-            if isDoubtful, Self.head(in: answer) != commit.base,
+            if isDoubtful, Self.head(in: answer)?.value != LogHead(revision: commit.base).value,
                 let position = try await position(of: note, after: commit.position)
             {
                 return position
@@ -176,7 +184,7 @@ public struct EtcdCommitLog: CommitLog {
     private func transaction(
         of commit: LoggedCommit, _ note: CommitNote
     ) throws(CommitLogError) -> Transaction {
-        var conditions = [Compare(.key(keys.head), .equal, .value(Array(String(commit.base).utf8)))]
+        var conditions = [Compare(.key(keys.head), .equal, .value(LogHead(revision: commit.base).value))]
         if let term = commit.term { conditions.append(Compare(.key(keys.leader), .equal, .createRevision(term))) }
         // A record that was deleted and created again has two changes, and only the last one is its state.
         var last: [[UInt8]: Transaction.Operation] = [:]
@@ -198,7 +206,7 @@ public struct EtcdCommitLog: CommitLog {
         return Transaction(
             if: conditions,
             then: [
-                .put(PutRequest(keys.head, Array(String(commit.revision).utf8))),
+                .put(PutRequest(keys.head, LogHead(revision: commit.revision).value)),
                 .put(PutRequest(keys.commit, note.value)),
             ] + changes,
             otherwise: [.range(RangeRequest(.key(keys.head))), .range(RangeRequest(.key(keys.leader)))])
@@ -210,16 +218,13 @@ public struct EtcdCommitLog: CommitLog {
             guard case .range(let leader)? = answer.results.last, leader.keyValues.first?.createRevision == term
             else { return .termEnded }
         }
-        guard let head = Self.head(in: answer) else {
-            return .unusable(reason: "its records below \(keys.prefix) were removed")
-        }
-        return .overtaken(revision: head)
+        do { return .overtaken(revision: try revision(in: Self.head(in: answer))) } catch { return error }
     }
 
-    /// Returns the newest revision from the answer to a refused commit; nil if there is none.
-    private static func head(in answer: TransactionResponse) -> Int64? {
+    /// Returns the head from the answer to a refused commit; nil if there is none.
+    private static func head(in answer: TransactionResponse) -> KeyValue? {
         guard case .range(let range)? = answer.results.first else { return nil }
-        return range.keyValues.first.flatMap { Int64($0.valueText) }
+        return range.keyValues.first
     }
 
     /// Returns the position of a commit whose answer was lost; nil if another commit came first.
@@ -279,16 +284,16 @@ public struct EtcdCommitLog: CommitLog {
             let own = events[..<end]
             events = events[end...]
             func value(of key: [UInt8]) -> [UInt8]? { own.first { $0.keyValue.key == key }?.keyValue.value }
-            guard let head = value(of: keys.head).flatMap({ Int64(String(decoding: $0, as: UTF8.self)) }),
+            guard let head = value(of: keys.head).flatMap({ LogHead($0) }), head.isCurrent,
                 let note = value(of: keys.commit).flatMap(CommitNote.init)
             else {
-                // The records were moved or restored: reading all of them shows their state.
+                // The records were moved, restored or converted: reading all of them shows their state.
                 throw .compacted
             }
             let written = own.lazy.filter { $0.kind == .put }.compactMap { keys.record($0.keyValue) }
             commits.append(
                 LoggedCommit(
-                    base: note.base, revision: head,
+                    base: note.base, revision: head.revision,
                     changes: (note.deletions + written).sorted { $0.revision < $1.revision }, position: position))
         }
         return commits

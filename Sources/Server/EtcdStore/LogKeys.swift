@@ -8,7 +8,7 @@ import Store
 /// |---|---|
 /// | `identity` | the number of the log and the name of its key |
 /// | `moving` | the number of a move of records into this log that is not complete |
-/// | `log/head` | the newest revision of the store; each commit requires its former value |
+/// | `log/head` | the format and the newest revision of the store (`LogHead`); each commit requires its former value |
 /// | `log/commit` | the newest commit: its own number, its base, and the deleted records |
 /// | `log/records/GROUP/KIND/NAMESPACE/NAME` | the revision of the record, a line break, and its document |
 /// | `common/NAME` | a text that is the same for all controllers |

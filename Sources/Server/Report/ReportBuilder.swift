@@ -36,7 +36,7 @@ public struct ReportBuilder: Sendable {
         var report = StatusReport()
         report.time = now.wholeSeconds
         let isBehind: Bool = findings.contains { $0.code == .controllerBehind }
-        let reports: [ClusterReport] = clusters.map(StandbyReport.named).map { cluster in
+        let reports: [ClusterReport] = clusters.map { cluster in
             let name: Name = key(cluster.metadata, cluster.metadata.name)
             var plain = self.report(
                 cluster, inspections[name] ?? [], backups[name] ?? [], gateways[name] ?? [],

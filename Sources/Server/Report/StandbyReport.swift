@@ -4,18 +4,6 @@ import Model
 ///
 /// Its members are judged like those of any cluster. It is of use only while it is also equal to its source.
 enum StandbyReport {
-    /// The cluster with the phase `Standby` if all its members follow a source; its record says `Restoring` then.
-    static func named(_ stored: EtcdCluster) -> EtcdCluster {
-        guard stored.status.shownPhase == .standby else { return stored }
-        let status = stored.status
-        guard status.observedTime != nil,
-            status.readyMembers >= max(1, status.members.count(where: \.isVoter))
-        else { return stored }
-        var cluster = stored
-        cluster.status.phase = .standby
-        return cluster
-    }
-
     /// The report of a cluster; it is unchanged unless a migration still fills the cluster.
     static func correct(
         _ base: ClusterReport, of cluster: EtcdCluster, _ migrations: [EtcdMigration], at now: Timestamp

@@ -68,8 +68,6 @@ extension RecordStore {
         let head = try await mover.reaching { () async throws(CommitLogError) in try await log.receive(number) }
         let moved = try mover.movedRevision()
         guard head == nil, moved != revision else { return head }
-        // Earlier versions did not note the revision.
-        if moved == 0, try await mover.digestOfLog().0 == mover.digest() { return nil }
         let present = try await mover.reaching { () async throws(CommitLogError) in try await log.head() }
         guard present == moved else {
             throw .unavailable(

@@ -7,22 +7,10 @@ import System
 /// A new file gets its tables under a temporary name and is renamed last. So a file with the final name is complete or
 /// damaged, never half written, and an emptied file is not mistaken for a new one.
 struct StoreFile {
-    /// The format of the tables; a file with a higher number was written by a newer version of lodestone and is
-    /// refused.
-    static let schemaVersion: Int64 = 3
     /// The mark of a lodestone database (SQLite's `application_id`): "Lode".
     static let applicationID: Int64 = 0x4C6F_6465
 
-    /// The index of records by label; a label is written as in a selector: `tier=gold`.
-    private static let labels = """
-        CREATE TABLE labels (
-            label TEXT NOT NULL,
-            record INTEGER NOT NULL,
-            PRIMARY KEY (label, record)
-        ) WITHOUT ROWID;
-        CREATE INDEX labels_by_record ON labels (record);
-        """
-
+    /// The table `labels` has each label as in a selector: `tier=gold`.
     private static let tables = """
         CREATE TABLE meta (name TEXT PRIMARY KEY, value INTEGER NOT NULL) WITHOUT ROWID;
         INSERT INTO meta VALUES ('revision', 0), ('compacted', 0);
@@ -43,7 +31,12 @@ struct StoreFile {
             PRIMARY KEY (owner, record)
         ) WITHOUT ROWID;
         CREATE INDEX owners_by_record ON owners (record);
-        \(labels)
+        CREATE TABLE labels (
+            label TEXT NOT NULL,
+            record INTEGER NOT NULL,
+            PRIMARY KEY (label, record)
+        ) WITHOUT ROWID;
+        CREATE INDEX labels_by_record ON labels (record);
         CREATE TABLE changes (
             revision INTEGER PRIMARY KEY,
             type INTEGER NOT NULL,
@@ -56,7 +49,7 @@ struct StoreFile {
         );
         CREATE INDEX changes_by_previous ON changes (previous) WHERE previous IS NOT NULL;
         PRAGMA application_id = \(applicationID);
-        PRAGMA user_version = \(schemaVersion);
+        PRAGMA user_version = \(RecordFormat.current);
         """
 
     let path: String
@@ -79,8 +72,7 @@ struct StoreFile {
         // This comes before any change: a store whose keys are missing stays unchanged.
         let vault = try pass.vault(at: now)
         try translating { () throws(SQLiteError) in
-            if version < 2 { try addLabels(connection) }
-            if version < 3 { try expectClearRecords(connection) }
+            if version < RecordFormat.current { try convertRecords(connection) }
             try connection.execute("PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA temp_store = MEMORY")
             // The log is truncated to 16 MiB after a burst. It is checkpointed after 1000 pages of 4096 bytes, about 4
             // MB.
@@ -113,26 +105,18 @@ struct StoreFile {
         do { try File.rename(draft, to: path) } catch { throw unavailable(error.code) }
     }
 
-    /// Creates the table of labels, which files of format 1 lack.
-    private func addLabels(_ connection: SQLiteConnection) throws(SQLiteError) {
-        try connection.execute(
-            """
-            BEGIN IMMEDIATE;
-            \(Self.labels)
-            INSERT INTO labels SELECT label.key || '=' || label.value, records.id
-            FROM records, json_each(CAST(records.document AS TEXT), '$.metadata.labels') AS label;
-            PRAGMA user_version = 2;
-            COMMIT
-            """)
-    }
-
-    /// Marks confidential records as possibly unencrypted, as versions up to format 2 wrote them.
-    ///
-    /// The new format number keeps those versions from opening a file with encrypted records.
-    private func expectClearRecords(_ connection: SQLiteConnection) throws(SQLiteError) {
+    /// Converts the records and their history to today's format, in one transaction; they keep their revisions.
+    private func convertRecords(_ connection: SQLiteConnection) throws(SQLiteError) {
         try connection.execute("BEGIN IMMEDIATE")
-        try SealingPass.markClear(connection)
-        try connection.execute("PRAGMA user_version = 3; COMMIT")
+        for table in ["records", "changes"] {
+            try connection.query("SELECT rowid, document FROM \(table)", []) { (row) throws(SQLiteError) in
+                guard let document = RecordFormat.converted(json: row.bytes(1)) else { return true }
+                try connection.run(
+                    "UPDATE \(table) SET document = ?2 WHERE rowid = ?1", [.integer(row.integer(0)), .bytes(document)])
+                return true
+            }
+        }
+        try connection.execute("PRAGMA user_version = \(RecordFormat.current); COMMIT")
     }
 
     /// Rejects a damaged or foreign file before anything is written to it, and returns the file's format.
@@ -142,10 +126,14 @@ struct StoreFile {
             throw SQLiteError.damaged("lodestone did not create this file")
         }
         let version = try connection.first("PRAGMA user_version") { $0.integer(0) } ?? 0
-        guard version <= Self.schemaVersion else {
+        guard version <= RecordFormat.current else {
             throw SQLiteError.refused(
-                "a newer lodestone wrote it (format \(version), this version supports up to \(Self.schemaVersion)); "
+                "a newer lodestone wrote it (format \(version), this version supports up to \(RecordFormat.current)); "
                     + "use that newer version")
+        }
+        guard version >= RecordFormat.oldest else {
+            throw SQLiteError.refused(
+                "no release of lodestone wrote it (format \(version)); open it once with lodestone 1.3.0")
         }
         let verdict = try connection.first("PRAGMA quick_check(1)") { $0.text(0) } ?? "the check returned no result"
         guard verdict == "ok" else { throw SQLiteError.damaged(verdict) }

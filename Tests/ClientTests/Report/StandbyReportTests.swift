@@ -37,11 +37,5 @@ struct StandbyReportTests {
         #expect(report.clusters.map(\.backup.standbyOf) == ["a"])
         #expect(!report.clusters.flatMap(\.findings).contains { $0.finding.code.rawValue.contains("Backup") })
         #expect(report.hasFindings(from: .warning) == (state != .ok))
-        guard phase == .standby else { return }
-        // The controller stores a standby whose members all work in this way.
-        (cluster.status.phase, cluster.status.readyMembers) = (.restoring, 1)
-        let stored = ReportBuilder(at: Self.now).report(
-            [cluster], inspections: [], backups: [], migrations: [migration])
-        #expect(stored.clusters.map(\.state) == [state] && stored.clusters.map(\.phase) == report.clusters.map(\.phase))
     }
 }

@@ -62,19 +62,6 @@ struct StandbyStageTests {
         #expect(WaveReason(restOf: Self.standby()) == nil && WaveReason(standby: EtcdCluster(), lacking: change) == nil)
     }
 
-    @Test(
-        "The record of a good standby has the phase Restoring, which clients of earlier versions expect",
-        arguments: [
-            (ClusterPhase.standby, 3, ClusterPhase.restoring), (.restoring, 0, .restoring), (.degraded, 3, .degraded),
-        ])
-    func storedPhase(phase: ClusterPhase, ready: Int, stored: ClusterPhase) {
-        var cluster = Self.standby()
-        (cluster.status.phase, cluster.status.readyMembers, cluster.status.observedTime) = (stored, ready, Self.now)
-        let driver = ClusterDriver(over: cluster, at: Self.now)
-        #expect(driver.cluster.status.phase == phase && driver.pass.formerPhase == phase)
-        #expect(driver.result.status.phase == stored && driver.result.actualPhase == phase)
-    }
-
     @Test("A member that joins starts only at a private address")
     func joining() {
         var cluster = Self.standby()

@@ -52,6 +52,8 @@ final class MemoryLog: CommitLog {
 
     func identity() async throws(CommitLogError) -> LogIdentity? { try answer { $0.identity } }
 
+    func convert() {}
+
     func start(_ identity: LogIdentity) async throws(CommitLogError) -> LogIdentity {
         try answer { state in
             let present = state.identity ?? identity

@@ -28,14 +28,13 @@ final class RecordVault: Sendable {
     ///   - id: the record of the row.
     ///   - revision: the revision of the row.
     ///   - path: the database file, for messages.
-    ///   - allowsClear: whether a confidential document may be unencrypted, as in files of older versions.
     /// - Returns: the document as JSON.
     /// - Throws: `.corrupt` when the bytes were not encrypted for this row; `.keyMissing`.
     func opened(
-        _ bytes: [UInt8], of id: RecordID, at revision: Int64, path: String, allowsClear: Bool = false
+        _ bytes: [UInt8], of id: RecordID, at revision: Int64, path: String
     ) throws(StoreError) -> [UInt8] {
         guard let sealed = SealedDocument(bytes) else {
-            guard allowsClear || !kinds.contains(id.kind.tableName) else {
+            guard !kinds.contains(id.kind.tableName) else {
                 throw .corrupt(path: path, reason: "\(id) is not encrypted, so lodestone did not write it")
             }
             return bytes

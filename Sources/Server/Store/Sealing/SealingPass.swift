@@ -1,26 +1,13 @@
 internal import Model
 
-/// Encrypts every confidential row with the first key, when a store is opened.
-///
-/// Rows of older versions are unencrypted, and rows from before a key rotation use older keys. The pass encrypts these
-/// rows again in transactions of limited size. Then it rewrites the whole file, because free pages still contain old
-/// data. After a kill, the next opening continues: the remaining work is read from the file.
+/// Encrypts the confidential rows from before a key rotation with the first key, when a store is opened.
 ///
 /// Rows are encrypted in transactions of at most 256. Then the whole file is rewritten and the log emptied, because
 /// freed pages keep their content; memory and time grow with the database. After a kill, the next start continues. If
 /// the disk is full or another process reads the file, the controller serves, warns, and cleans up at its next start.
 struct SealingPass {
-    /// The state of the work, stored in the table `meta`.
-    private enum Progress: Int64 {
-        /// Every confidential row is encrypted, and free pages contain no older data.
-        case done = 0
-        /// Free pages may contain the former data of rows that were encrypted again.
-        case unswept = 1
-        /// Some rows may be unencrypted.
-        case clear = 2
-    }
-
-    private static let progressName = "sealing"
+    /// The entry of the table `meta` that is 1 while free pages may contain rows with older keys.
+    private static let unswept: String = "sealing"
     /// The limits of one transaction: rows, and bytes.
     private static let (rowLimit, byteLimit) = (256, 8 << 20)
 
@@ -73,12 +60,7 @@ struct SealingPass {
         return found
     }
 
-    /// Marks a file of an older format as possibly unencrypted; part of the transaction that upgrades the file.
-    static func markClear(_ connection: SQLiteConnection) throws(SQLiteError) {
-        try set(.clear, connection)
-    }
-
-    /// Encrypts rows that are unencrypted or use older keys, and removes their former data from the file.
+    /// Encrypts rows that use older keys, and removes their former data from the file.
     ///
     /// - Returns: the amount of work done. If the disk has no space to rewrite the file, this is no error: the next
     ///   opening
@@ -87,8 +69,6 @@ struct SealingPass {
     func run(_ vault: RecordVault) throws(StoreError) -> SealingReport {
         guard let key = vault.sealingKey, !confidential.isEmpty else { return SealingReport() }
         var report = SealingReport()
-        let progress: Progress = try translating { () throws(SQLiteError) in try self.progress() }
-        var isUnswept = progress != .done
         try translating { () throws(SQLiteError) in try connection.execute("PRAGMA secure_delete = ON") }
         for (table, rowID) in [("records", "id"), ("changes", "revision")] {
             for kind in confidential {
@@ -97,14 +77,14 @@ struct SealingPass {
                     let batch = try stale(kind, table, rowID, after: start, key)
                     position = batch.next
                     guard !batch.rows.isEmpty else { continue }
-                    try seal(batch.rows, table, rowID, vault, progress)
-                    isUnswept = true
+                    try seal(batch.rows, table, rowID, vault)
                     report.rows += batch.rows.count
                 }
             }
         }
-        guard isUnswept else { return report }
-        try translating { () throws(SQLiteError) in try Self.set(.unswept, connection) }
+        guard try translating({ () throws(SQLiteError) in try connection.meta(Self.unswept) }) != 0 else {
+            return report
+        }
         report.isSwept = try sweep()
         return report
     }
@@ -116,7 +96,7 @@ struct SealingPass {
                 try connection.execute("PRAGMA wal_checkpoint(TRUNCATE); VACUUM")
                 // The log cannot be emptied while another process reads the file.
                 let isBusy = try connection.first("PRAGMA wal_checkpoint(TRUNCATE)") { $0.integer(0) } != 0
-                if !isBusy { try Self.set(.done, connection) }
+                if !isBusy { try connection.setMeta(Self.unswept, 0) }
                 return !isBusy
             }
         } catch {
@@ -167,38 +147,22 @@ struct SealingPass {
     }
 
     private func seal(
-        _ rows: [StaleRow], _ table: String, _ rowID: String, _ vault: RecordVault, _ progress: Progress
+        _ rows: [StaleRow], _ table: String, _ rowID: String, _ vault: RecordVault
     ) throws(StoreError) {
         var sealed: [(Int64, [UInt8])] = []
         for row in rows {
-            let document = try vault.opened(
-                row.bytes, of: row.id, at: row.revision, path: path, allowsClear: progress == .clear)
+            let document = try vault.opened(row.bytes, of: row.id, at: row.revision, path: path)
             sealed.append((row.rowID, vault.stored(document, of: row.id, at: row.revision)))
         }
         try translating { () throws(SQLiteError) in
             try connection.run("BEGIN IMMEDIATE")
-            if progress == .done { try Self.set(.unswept, connection) }
+            try connection.setMeta(Self.unswept, 1)
             for (number, bytes) in sealed {
                 try connection.run(
                     "UPDATE \(table) SET document = ?2 WHERE \(rowID) = ?1", [.integer(number), .bytes(bytes)])
             }
             try connection.run("COMMIT")
         }
-    }
-
-    // MARK: Progress
-
-    private func progress() throws(SQLiteError) -> Progress {
-        let value = try connection.first(
-            "SELECT value FROM meta WHERE name = ?1", [.text(Self.progressName)]
-        ) { $0.integer(0) }
-        return value.flatMap(Progress.init(rawValue:)) ?? .done
-    }
-
-    private static func set(_ progress: Progress, _ connection: SQLiteConnection) throws(SQLiteError) {
-        try connection.run(
-            "INSERT OR REPLACE INTO meta (name, value) VALUES (?1, ?2)",
-            [.text(progressName), .integer(progress.rawValue)])
     }
 
     private func translating<Result>(_ body: () throws(SQLiteError) -> Result) throws(StoreError) -> Result {

@@ -15,6 +15,11 @@ public protocol CommitLog: Sendable {
     /// - Returns: the log's identity, which is another one if another controller has started the log first.
     func start(_ identity: LogIdentity) async throws(CommitLogError) -> LogIdentity
 
+    /// Converts the records if an earlier release has stored them.
+    ///
+    /// - Throws: `.unusable` for the records of a newer release.
+    func convert() async throws(CommitLogError)
+
     /// Returns the revision of the newest commit, which no older answer can replace.
     func head() async throws(CommitLogError) -> Int64
 
@@ -118,6 +123,8 @@ public enum CommitLogError: Error, Sendable, Equatable {
     case tooLarge(reason: String)
     /// The log no longer has the commits after this position; read all records again.
     case compacted
+    /// The records have a former format; see ``CommitLog/convert()``.
+    case unconverted
     /// The log answers, but no controller can use it now.
     case unusable(reason: String)
     /// The log does not answer or refuses; nothing was stored.
@@ -133,6 +140,7 @@ extension CommitLogError: CustomStringConvertible {
         case .overtaken(let revision): "another controller has changed records (revision \(revision))"
         case .termEnded: "another controller leads now"
         case .compacted: "the changes since the last contact are no longer available"
+        case .unconverted: "its records are not converted to the format of this version yet"
         case .unusable(let reason), .tooLarge(let reason), .unreachable(let reason), .unknown(let reason): reason
         }
     }

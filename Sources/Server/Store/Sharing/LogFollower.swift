@@ -74,6 +74,8 @@ struct LogFollower: Sendable {
                 }
             } catch {
                 progress.fail("\(error)")
+                // The log did not answer at the start, or was restored from a backup. The next round tries again.
+                if case .unconverted = error { try? await log.convert() }
             }
             // Ends early only when the store is closed.
             try? await Task.sleep(for: Self.interval)

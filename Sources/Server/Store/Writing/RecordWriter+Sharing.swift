@@ -51,6 +51,7 @@ extension RecordWriter {
     ///
     /// Without an answer of the log (`identity` is nil), a complete view serves reads.
     func openView(of identity: LogIdentity?, _ connection: SQLiteConnection) async throws(StoreError) {
+        guard let log = options.log else { return }
         let kinds = options.kindsNumber
         let (known, knownKinds) = try translating { () throws(SQLiteError) in
             // The log keeps the records; after a power cut the view continues from its last state on disk.
@@ -70,6 +71,7 @@ extension RecordWriter {
                 reason: "it is a view of other records than those in \(options.place). Check --store-endpoints and "
                     + "--store-prefix, or start this controller with an empty --data-dir")
         }
+        try await reaching { () async throws(CommitLogError) in try await log.convert() }
         // A version with other kinds has left out records that this one knows.
         if !isComplete { try await reload() }
         try translating { () throws(SQLiteError) in
@@ -197,7 +199,7 @@ extension RecordWriter {
         case .overtaken(let revision): .overtaken(revision)
         case .termEnded: .termEnded
         case .tooLarge(let reason): .tooLarge(reason)
-        case .compacted, .unusable, .unreachable:
+        case .compacted, .unconverted, .unusable, .unreachable:
             .failed(.unavailable(path: options.place, reason: "nothing was changed: \(error)"))
         case .unknown:
             .failed(

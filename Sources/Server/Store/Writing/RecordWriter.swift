@@ -114,7 +114,7 @@ actor RecordWriter {
         self.lock = lock
         self.vault = vault
         hub.start(at: revision)
-        if options.log != nil { try await openView(of: shared, connection) }
+        try await openView(of: shared, connection)
         return (vault, report)
     }
 

@@ -1,0 +1,30 @@
+import Testing
+
+@testable import Model
+
+struct RecordFormatTests {
+    /// Expects that the conversion of a record makes just the changes of a merge patch, and none when it is repeated.
+    static func expect(
+        _ kind: String, _ json: String, gets patch: String, sourceLocation: SourceLocation = #_sourceLocation
+    ) throws {
+        let stored = try Value(json: json).merging(patch: ["kind": .string(kind)])
+        let record = RecordFormat.converted(stored)
+        #expect(record == stored.merging(patch: try Value(json: patch)), sourceLocation: sourceLocation)
+        #expect(RecordFormat.converted(json: record.jsonBytes) == nil, sourceLocation: sourceLocation)
+    }
+
+    @Test(
+        "A standby has the phase Standby if all its voters were seen working",
+        arguments: [
+            ("Restoring", "Following", 2, "Standby"), ("Restoring", "Following", 1, "Restoring"),
+            ("Restoring", "Proving", 2, "Restoring"), ("Degraded", "Following", 2, "Degraded"),
+        ])
+    func standby(phase: String, restore: String, ready: Int, expected: String) throws {
+        try Self.expect(
+            "EtcdCluster",
+            """
+            {"status": {"phase": "\(phase)", "restore": {"phase": "\(restore)"}, "readyMembers": \(ready),
+             "observedTime": "2026-01-01T00:00:00Z", "members": [{}, {}, {"role": "Learner"}, {"joiningFor": "Repair"}]}}
+            """, gets: #"{"status": {"phase": "\#(expected)"}}"#)
+    }
+}
