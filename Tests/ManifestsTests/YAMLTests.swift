@@ -175,7 +175,7 @@ struct YAMLTests {
             ([[[1, 2], [3]]], "- - - 1\n    - 2\n  - - 3\n"),
             ("", "\"\"\n"), ("keeps\n\n", "|+\n  keeps\n\n"), (.double(1), "1.0\n"), ("#a", "\"#a\"\n"),
             ("a #b", "\"a #b\"\n"),
-            ("tab\there", "\"tab\\there\"\n"), ("\u{85}\u{2028}\u{1}", "\"\\x85\\u2028\\x01\"\n"),
+            ("tab\there", "\"tab\\there\"\n"), ("\u{85}\u{2028}\u{1}", "\"\\N\\L\\x01\"\n"),
         ] as [(Value, String)])
     func written(value: Value, expected: String) throws {
         #expect(value.yaml == expected)

@@ -1,6 +1,8 @@
+// The only file that uses libyaml.
 import CYAML
+public import Model
 
-/// Turns the bytes of YAML text into events; the only type that uses libyaml.
+/// Turns the bytes of YAML text into events.
 ///
 /// It is not `Sendable`, because it owns C memory; one reader uses it.
 final class LibYAMLParser {
@@ -99,5 +101,79 @@ final class LibYAMLParser {
         let rest = lines[mark.line].prefix { $0 != UInt8(ascii: "\n") }
         let scalars = String(decoding: rest, as: UTF8.self).unicodeScalars
         return scalars.dropFirst(mark.column).first.map(Character.init)
+    }
+}
+
+extension Value {
+    /// The value as YAML in the style of kubectl: blocks, quotes only where required, `|` for text with several lines.
+    public var yaml: String { LibYAMLEmitter().text(of: self) }
+}
+
+/// Writes one document.
+private final class LibYAMLEmitter {
+    private let emitter: UnsafeMutablePointer<yaml_emitter_t> = .allocate(capacity: 1)
+    private var output: [UInt8] = []
+
+    init() {
+        precondition(yaml_emitter_initialize(emitter) == 1, "libyaml fails here only if memory is exhausted")
+        yaml_emitter_set_unicode(emitter, 1)
+        yaml_emitter_set_width(emitter, -1)
+        yaml_emitter_set_output(
+            emitter,
+            { owner, bytes, count in
+                guard let owner else { return 0 }
+                Unmanaged<LibYAMLEmitter>.fromOpaque(owner).takeUnretainedValue().output +=
+                    UnsafeBufferPointer(start: bytes, count: count)
+                return 1
+            }, Unmanaged.passUnretained(self).toOpaque())
+    }
+
+    deinit {
+        yaml_emitter_delete(emitter)
+        emitter.deallocate()
+    }
+
+    /// The stream gets no end, because callers join documents.
+    func text(of value: Value) -> String {
+        emit { yaml_stream_start_event_initialize($0, YAML_UTF8_ENCODING) }
+        emit { yaml_document_start_event_initialize($0, nil, nil, nil, 1) }
+        write(value)
+        emit { yaml_document_end_event_initialize($0, 1) }
+        return String(decoding: output, as: UTF8.self)
+    }
+
+    private func write(_ value: Value) {
+        switch value {
+        case .object(let members):
+            emit { yaml_mapping_start_event_initialize($0, nil, nil, 1, YAML_BLOCK_MAPPING_STYLE) }
+            for member in members {
+                write(.string(member.key))
+                write(member.value)
+            }
+            emit(yaml_mapping_end_event_initialize)
+        case .array(let elements):
+            emit { yaml_sequence_start_event_initialize($0, nil, nil, 1, YAML_BLOCK_SEQUENCE_STYLE) }
+            elements.forEach(write)
+            emit(yaml_sequence_end_event_initialize)
+        case .string(let text): write(text, as: YAMLStyle(for: text))
+        // Numbers, booleans and null have the same form in JSON and YAML.
+        default: write(value.json, as: .plain)
+        }
+    }
+
+    private func write(_ text: String, as style: YAMLStyle) {
+        let form: yaml_scalar_style_t =
+            switch style {
+            case .plain: YAML_PLAIN_SCALAR_STYLE
+            case .quoted: YAML_DOUBLE_QUOTED_SCALAR_STYLE
+            case .block: YAML_LITERAL_SCALAR_STYLE
+            }
+        emit { yaml_scalar_event_initialize($0, nil, nil, text, Int32(text.utf8.count), 1, 1, form) }
+    }
+
+    private func emit(_ initialize: (UnsafeMutablePointer<yaml_event_t>?) -> Int32) {
+        var event: yaml_event_t = yaml_event_t()
+        let isWritten: Bool = initialize(&event) == 1 && yaml_emitter_emit(emitter, &event) == 1
+        precondition(isWritten, "libyaml fails here only if memory is exhausted")
     }
 }
