@@ -1,6 +1,7 @@
 import Model
 import Report
 import Testing
+import Threads
 import Transport
 
 @testable import Controller
@@ -274,19 +275,22 @@ struct NotificationTests {
     }
 
     @Test("Text of users stays text in an e-mail")
-    func mail() {
+    func mail() async throws {
+        let sink = try MailSink()
+        defer { sink.stop() }
         var receiver = EmailReceiver()
         (receiver.from, receiver.to) = ("etcd@example.com", ["ops@example.com", "boss@example.com"])
         let hostile = "größer\r\nBcc: x@example.com\r\n.\r\nQUIT"
         let mail = Self.message(["orders"], text: hostile).mail(for: receiver)
-        let text = String(decoding: mail.content, as: UTF8.self)
-        let header = text.firstRange(of: "\r\n\r\n").map { String(text[..<$0.lowerBound]) } ?? ""
+        let server = MailServer(url: sink.url, allowsPlainText: true)
+        try await BlockingTask.run { try mail.send(to: server, timeout: .seconds(60)) }
+        let header = sink.lines.prefix { !$0.isEmpty }.joined(separator: "\n")
         #expect(!header.contains("Bcc"), "\(header)")
         #expect(header.contains("Subject: =?utf-8?B?"))
         #expect(header.contains("Date: Sat, 21 Nov 2026 "), "\(header)")
-        #expect(text.contains("gr=C3=B6=C3=9Fer"))
-        #expect(text.utf8.allSatisfy { $0 < 0x80 })
-        #expect(text.split(separator: "\r\n").allSatisfy { $0.utf8.count <= 998 && !$0.contains("\n") })
+        #expect(sink.lines.contains { $0.contains("gr=C3=B6=C3=9Fer") })
+        #expect(sink.lines.allSatisfy { $0.utf8.count <= 998 && $0.allSatisfy(\.isASCII) })
+        #expect(sink.lines.count { $0 == "." } == 1)
         #expect(mail.recipients == receiver.to)
     }
 }

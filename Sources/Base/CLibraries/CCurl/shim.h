@@ -91,53 +91,28 @@ static inline void lodestone_curl_set_probe(CURL *easy) {
 
 // E-mail, which a thread of its own sends.
 
-/// The rest of an e-mail, and the last answer of the server that refused something.
-struct lodestone_curl_mail {
-    const char *bytes;
-    size_t size;
-    char *refusal;
-};
-
-static inline size_t lodestone_curl_read_mail(char *buffer, size_t size, size_t count, void *context) {
-    struct lodestone_curl_mail *mail = (struct lodestone_curl_mail *)context;
-    size_t part = size * count < mail->size ? size * count : mail->size;
-    memcpy(buffer, mail->bytes, part);
-    mail->bytes += part;
-    mail->size -= part;
-    return part;
-}
-
 /// Keeps a line such as "550 5.1.1 no such user", without its end.
-static inline size_t lodestone_curl_keep_refusal(char *line, size_t size, size_t count, void *context) {
-    struct lodestone_curl_mail *mail = (struct lodestone_curl_mail *)context;
+static inline size_t lodestone_curl_keep_refusal(char *line, size_t size, size_t count, char *refusal) {
     size_t length = size * count;
     if (length > 3 && (line[0] == '4' || line[0] == '5')) {
         size_t kept = length < CURL_ERROR_SIZE ? length : CURL_ERROR_SIZE - 1;
         while (kept > 0 && (unsigned char)line[kept - 1] <= ' ') kept--;
-        memcpy(mail->refusal, line, kept);
-        mail->refusal[kept] = 0;
+        memcpy(refusal, line, kept);
+        refusal[kept] = 0;
     }
     return length;
 }
 
-/// Sends an e-mail with lines that end with CR and LF, to addresses that are separated by LF.
+/// Sends an e-mail whose `body` is UTF-8 text with lines that end with CR and LF.
 ///
 /// `authority`, `system_file`, `user` and `password` may be NULL. `text` has room for CURL_ERROR_SIZE bytes and gets the
 /// server's refusal or the error of libcurl.
 static inline CURLcode lodestone_curl_send_mail(const char *url, int encrypts, const char *authority,
                                                 const char *system_file, const char *user, const char *password,
-                                                const char *sender, const char *recipients, const void *bytes,
-                                                size_t size, long milliseconds, char *text) {
-    char refusal[CURL_ERROR_SIZE] = "", address[256];
-    struct lodestone_curl_mail mail = {(const char *)bytes, size, refusal};
-    struct curl_slist *list = NULL;
-    for (const char *end; *recipients; recipients = *end ? end + 1 : end) {
-        end = recipients + strcspn(recipients, "\n");
-        if ((size_t)(end - recipients) >= sizeof address) return CURLE_BAD_FUNCTION_ARGUMENT;
-        memcpy(address, recipients, end - recipients);
-        address[end - recipients] = 0;
-        list = curl_slist_append(list, address);
-    }
+                                                const char *sender, const struct curl_slist *recipients,
+                                                const struct curl_slist *headers, const char *body, size_t size,
+                                                long milliseconds, char *text) {
+    char refusal[CURL_ERROR_SIZE] = "";
     CURL *easy = curl_global_init(CURL_GLOBAL_ALL) == CURLE_OK ? curl_easy_init() : NULL;
     if (!easy) return CURLE_OUT_OF_MEMORY;
     lodestone_curl_set_habits(easy);
@@ -148,18 +123,22 @@ static inline CURLcode lodestone_curl_send_mail(const char *url, int encrypts, c
     if (user) curl_easy_setopt(easy, CURLOPT_USERNAME, user);
     if (password) curl_easy_setopt(easy, CURLOPT_PASSWORD, password);
     curl_easy_setopt(easy, CURLOPT_MAIL_FROM, sender);
-    curl_easy_setopt(easy, CURLOPT_MAIL_RCPT, list);
-    curl_easy_setopt(easy, CURLOPT_UPLOAD, 1L);
-    curl_easy_setopt(easy, CURLOPT_READFUNCTION, lodestone_curl_read_mail);
-    curl_easy_setopt(easy, CURLOPT_READDATA, &mail);
+    curl_easy_setopt(easy, CURLOPT_MAIL_RCPT, recipients);
+    curl_easy_setopt(easy, CURLOPT_HTTPHEADER, headers);
+    curl_mime *mime = curl_mime_init(easy);
+    curl_mimepart *part = curl_mime_addpart(mime);
+    curl_mime_type(part, "text/plain; charset=utf-8");
+    curl_mime_encoder(part, "quoted-printable");
+    curl_easy_setopt(easy, CURLOPT_MIMEPOST, mime);
     curl_easy_setopt(easy, CURLOPT_HEADERFUNCTION, lodestone_curl_keep_refusal);
-    curl_easy_setopt(easy, CURLOPT_HEADERDATA, &mail);
+    curl_easy_setopt(easy, CURLOPT_HEADERDATA, refusal);
     curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, text);
     curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, milliseconds);
-    CURLcode code = curl_easy_perform(easy);
+    CURLcode code = curl_mime_data(part, body, size);
+    if (code == CURLE_OK) code = curl_easy_perform(easy);
     if (code != CURLE_OK && refusal[0]) strcpy(text, refusal);
     curl_easy_cleanup(easy);
-    curl_slist_free_all(list);
+    curl_mime_free(mime);
     return code;
 }
 

@@ -29,13 +29,15 @@ public struct MailServer: Sendable {
 public struct MailMessage: Sendable {
     public var sender: String
     public var recipients: [String]
-    /// Header and text (RFC 5322); lines end with CR and LF.
-    public var content: [UInt8]
+    /// The header fields (RFC 5322) in ASCII, without those of MIME, which libcurl adds.
+    public var headers: [String]
+    public var text: String
 
-    public init(sender: String, recipients: [String], content: [UInt8]) {
+    public init(sender: String, recipients: [String], headers: [String], text: String) {
         self.sender = sender
         self.recipients = recipients
-        self.content = content
+        self.headers = headers
+        self.text = text
     }
 
     /// Sends the e-mail, and blocks the thread until the server has accepted or refused it.

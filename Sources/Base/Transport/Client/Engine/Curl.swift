@@ -138,12 +138,16 @@ final class CurlEasy {
     private func set(_ option: CURLoption, _ value: String) { lodestone_curl_set_string(handle, option, value) }
 
     private func setList(_ option: CURLoption, _ lines: [String]) {
-        let list = lines.reduce(nil as UnsafeMutablePointer<curl_slist>?) { curl_slist_append($0, $1) ?? $0 }
-        if let list {
+        if let list = makeList(lines) {
             lists.append(list)
             lodestone_curl_set_list(handle, option, list)
         }
     }
+}
+
+/// A list of libcurl, which the caller frees; nil if it is empty.
+private func makeList(_ lines: [String]) -> UnsafeMutablePointer<curl_slist>? {
+    lines.reduce(nil) { curl_slist_append($0, $1) ?? $0 }
 }
 
 /// Sets the proxy, the trusted authorities and the client certificate of a handle.
@@ -163,11 +167,16 @@ private func setTLS(on handle: CurlHandle, _ endpoint: Endpoint) {
 
 /// Sends an e-mail, and blocks the thread until the server has accepted or refused it.
 func sendMail(_ mail: MailMessage, to server: MailServer, milliseconds: Int) throws(TransferFailure) {
+    let recipients: UnsafeMutablePointer<curl_slist>? = makeList(mail.recipients)
+    let headers: UnsafeMutablePointer<curl_slist>? = makeList(mail.headers)
+    defer { [recipients, headers].forEach(curl_slist_free_all) }
+    let body: String = mail.text.split(omittingEmptySubsequences: false) { $0 == "\n" || $0 == "\r\n" }
+        .joined(separator: "\r\n")
     try check { text in
         lodestone_curl_send_mail(
             server.url, server.requiresEncryption ? 1 : 0, server.certificateAuthority, SystemAuthorities.file,
-            server.login?.user, server.login?.password, mail.sender, mail.recipients.joined(separator: "\n"),
-            mail.content, mail.content.count, milliseconds, text)
+            server.login?.user, server.login?.password, mail.sender, recipients, headers, body, body.utf8.count,
+            milliseconds, text)
     }
 }
 
