@@ -72,6 +72,7 @@ let package = Package(
     targets: [
         // Layer 0: C libraries from Debian, one module map and one header each.
         cLibrary("CCurl", from: "libcurl4-openssl-dev"),
+        cLibrary("CExpat", from: "libexpat1-dev"),
         cLibrary("CLibSSL", from: "libssl-dev"),
         cLibrary("CMicroHTTPD", from: "libmicrohttpd-dev"),
         cLibrary("CNGHTTP2", from: "libnghttp2-dev"),
@@ -109,7 +110,7 @@ let package = Package(
 
         // Layer 3: what is done with clusters.
         library(
-            "Data/Archive", ["Model", "System", "Threads", "Transport", "Etcd", "Crypto", "CPlatform", "CZstd"]),
+            "Data/Archive", ["Model", "System", "Threads", "Transport", "Etcd", "Crypto", "CPlatform", "CExpat", "CZstd"]),
         library("Formats/Kubernetes", ["Model", "Etcd"]),
         library("Data/KeyRestore", ["Model", "Crypto", "Etcd", "Kubernetes"]),
         library("Formats/KeyText", ["Model", "Crypto", "Manifests", "Terminal", "KeyRestore"]),
@@ -132,7 +133,7 @@ let package = Package(
                 "CPlatform",
             ],
             hot),
-        library("Server/ControllerRuntime", ["Model", "Store", "Telemetry"]),
+        library("Server/ControllerRuntime", ["Model", "Threads", "Store", "Telemetry"]),
         library(
             "Fleet/Trends",
             ["Model", "System", "Threads", "Telemetry", "Store", "Etcd", "Inspectors", "ControllerRuntime"]),
