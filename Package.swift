@@ -110,7 +110,8 @@ let package = Package(
 
         // Layer 3: what is done with clusters.
         library(
-            "Data/Archive", ["Model", "System", "Threads", "Transport", "Etcd", "Crypto", "CPlatform", "CExpat", "CZstd"]),
+            "Data/Archive",
+            ["Model", "System", "Threads", "Transport", "Etcd", "Crypto", "CPlatform", "CExpat", "CZstd"]),
         library("Formats/Kubernetes", ["Model", "Etcd"]),
         library("Data/KeyRestore", ["Model", "Crypto", "Etcd", "Kubernetes"]),
         library("Formats/KeyText", ["Model", "Crypto", "Manifests", "Terminal", "KeyRestore"]),

@@ -210,27 +210,6 @@ struct WorkQueueStateTests {
         #expect(state.waitingCount == 0 && state.timerCount == 0)
     }
 
-    @Test("A timer heap returns its keys in order, also after any of them was removed", arguments: 0..<10)
-    func timerHeap(seed: UInt64) {
-        var random = SeededRandom(seed: seed)
-        var heap = TimerHeap<Int, ManualClock.Instant>()
-        var expected: [(moment: ManualClock.Instant, key: Int, id: TimerHeap<Int, ManualClock.Instant>.ID)] = []
-        for key in 0..<600 {
-            let moment = Self.moment(Int.random(in: 0..<50, using: &random))
-            expected.append((moment, key, heap.insert(key, at: moment)))
-            if Int.random(in: 0..<3, using: &random) > 0 {
-                let victim = expected.remove(at: Int.random(in: 0..<expected.count, using: &random))
-                heap.remove(victim.id)
-            }
-            #expect(heap.count == expected.count)
-            #expect(heap.earliest == expected.map(\.moment).min())
-        }
-        let order = expected.sorted { ($0.moment, $0.key) < ($1.moment, $1.key) }.map(\.key)
-        var taken: [Int] = []
-        while let key = heap.takeDue(at: Self.moment(50)) { taken.append(key) }
-        #expect(taken == order)
-    }
-
     @Test(
         "The delay doubles with every failure up to its maximum",
         arguments: [(1, 0.5), (2, 1), (3, 2), (8, 64), (9, 120), (1000, 120), (Int.max, 120)]

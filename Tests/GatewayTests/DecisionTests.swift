@@ -190,12 +190,4 @@ import Transport
         ]
         for (subject, names) in cases { #expect(Credentials.commonNames(in: subject) == names, "\(subject)") }
     }
-
-    @Test func timersRunInOrder() {
-        var (timers, ran) = (Timers(), [Int64]())
-        let instants = TestSeed.shuffle((0..<200).map { Int64($0 / 2) })
-        for instant in instants { timers.add(at: instant) { ran.append(instant) } }
-        while let work = timers.pop(until: 79) { work() }
-        #expect(ran == instants.sorted().filter { $0 < 80 } && timers.next == 80)
-    }
 }

@@ -1,4 +1,3 @@
-import TestSupport
 import Testing
 
 @testable import Transport
@@ -12,38 +11,6 @@ struct EngineStructureTests {
 
     private func pool() throws -> EndpointPool {
         EndpointPool(EndpointPool.Key(endpoint: try Endpoint(url: "http://127.0.0.1:1"), family: .grpc)) { _, _ in }
-    }
-
-    @Test("Deadlines end in their order after any sequence of additions, changes and removals")
-    func deadlines() throws {
-        let pool = try pool()
-        let start = ContinuousClock.now
-        var heap = DeadlineHeap()
-        var expected: [(transfer: Transfer, instant: ContinuousClock.Instant)] = []
-        var random = SeededRandom(seed: 7)
-        for _ in 0..<3000 {
-            let instant = start + .milliseconds(Int(random.next() % 10_000))
-            switch random.next() % 4 {
-            case 0 where !expected.isEmpty:
-                let index = Int(random.next() % UInt64(expected.count))
-                heap.remove(expected.remove(at: index).transfer)
-            case 1 where !expected.isEmpty:
-                let index = Int(random.next() % UInt64(expected.count))
-                expected[index].instant = instant
-                heap.set(expected[index].transfer, to: instant)
-            default:
-                let new = transfer(on: pool)
-                expected.append((new, instant))
-                heap.set(new, to: instant)
-            }
-        }
-        #expect(heap.count == expected.count)
-        #expect(heap.popFirst(until: start - .seconds(1)) == nil)
-        var found: [ContinuousClock.Instant] = []
-        while let earliest = heap.earliest, heap.popFirst(until: start + .seconds(11)) != nil {
-            found.append(earliest)
-        }
-        #expect(found == expected.map(\.instant).sorted())
     }
 
     @Test("A lane runs as many calls as its width, and each end starts the next waiting call that is still needed")

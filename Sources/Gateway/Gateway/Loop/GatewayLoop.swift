@@ -45,7 +45,7 @@ final class GatewayLoop {
     /// The connections, by their descriptors.
     private var links: [Link?] = []
     private var awake: [Link] = []
-    private var timers: Timers = Timers()
+    private var timers: TimerHeap<() -> Void, Int64> = TimerHeap()
     /// What follows the work of other threads.
     private var continuations: [UInt64: () -> Void] = [:]
     private var isRunning: Bool = true
@@ -89,7 +89,7 @@ final class GatewayLoop {
     }
 
     /// Runs `work` in the first turn after `instant`.
-    func at(_ instant: Int64, _ work: @escaping () -> Void) { timers.add(at: instant, work) }
+    func at(_ instant: Int64, _ work: @escaping () -> Void) { timers.insert(work, at: instant) }
 
     /// Runs work that may block on another thread, and gives its result to `use` on this one.
     func elsewhere<Value: Sendable>(_ work: @escaping @Sendable () -> Value, then use: @escaping (Value) -> Void) {
@@ -182,7 +182,7 @@ final class GatewayLoop {
 
     /// The milliseconds until the next timer.
     private var timeout: Int32 {
-        let next = min(timers.next ?? .max, limiter.nextDeadline() ?? .max, now + .second)
+        let next = min(timers.earliest ?? .max, limiter.nextDeadline() ?? .max, now + .second)
         return Int32((max(next - now, 0) + .millisecond - 1) / .millisecond)
     }
 
@@ -196,7 +196,7 @@ final class GatewayLoop {
     }
 
     private func finishTurn() {
-        while let work = timers.pop(until: now) { work() }
+        while let work = timers.takeDue(at: now) { work() }
         repeat {
             dispatcher.finishTurn()
             if calls.bufferedBytes > bounds.bufferedBytes { calls.shed(to: bounds.bufferedBytes * 3 / 4, loop: self) }

@@ -1,4 +1,5 @@
 import Store
+import Threads
 
 /// The state of a work queue as a pure value: which keys are waiting, running and timed.
 ///
@@ -97,7 +98,7 @@ struct WorkQueueState<Key: Hashable & Sendable, Instant: InstantProtocol>: Senda
     mutating func add(_ key: Key, at moment: Instant) {
         var entry = entries[key] ?? Entry()
         if let timer = entry.timer {
-            guard moment < timer.moment else { return }
+            guard moment < timer.instant else { return }
             timers.remove(timer)
         }
         entry.timer = timers.insert(key, at: moment)
@@ -157,7 +158,7 @@ struct WorkQueueState<Key: Hashable & Sendable, Instant: InstantProtocol>: Senda
     private mutating func addDue(at now: Instant) {
         while let key = timers.takeDue(at: now) {
             if var entry = entries[key] {
-                if entry.waiting == nil { entry.due = entry.timer?.moment }
+                if entry.waiting == nil { entry.due = entry.timer?.instant }
                 entry.timer = nil
                 entries[key] = entry
             }
@@ -202,7 +203,7 @@ struct WorkQueueState<Key: Hashable & Sendable, Instant: InstantProtocol>: Senda
     /// A timer that was set during the pass stays if it is due earlier.
     private mutating func replaceTimer(of entry: inout Entry, _ key: Key, _ moment: Instant) {
         if let timer = entry.timer {
-            guard moment < timer.moment else { return }
+            guard moment < timer.instant else { return }
             timers.remove(timer)
         }
         entry.timer = timers.insert(key, at: moment)

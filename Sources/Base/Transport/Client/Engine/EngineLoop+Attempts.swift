@@ -11,7 +11,7 @@ extension EngineLoop {
             transfer.finish(TransferOutcome(failure: failure, wasStarted: false))
             return
         }
-        deadlines.set(transfer, to: transfer.request.deadline)
+        setDeadline(of: transfer, to: transfer.request.deadline)
         if transfer.pool.family == .grpc {
             grpc.start(transfer)
         } else if transfer.pool.admit(transfer) {
@@ -28,7 +28,7 @@ extension EngineLoop {
             // A cancelled task may report this before its transfer has started.
             transfer.failureBeforeStart = failure
         case .waiting:
-            deadlines.remove(transfer)
+            setDeadline(of: transfer, to: nil)
             transfer.finish(TransferOutcome(failure: failure, wasStarted: transfer.wasStarted))
         case .running(let easy):
             var outcome = easy.outcome(code: 0)
@@ -78,7 +78,7 @@ extension EngineLoop {
             if let grace = transfer.request.serverGrace, transfer.attemptWasStarted,
                 now < transfer.request.deadline.advanced(by: grace)
             {
-                deadlines.set(transfer, to: transfer.request.deadline.advanced(by: grace))
+                setDeadline(of: transfer, to: transfer.request.deadline.advanced(by: grace))
                 return
             }
             guard let allowed = transfer.request.idleTimeout, transfer.hasBegun else {
@@ -92,7 +92,7 @@ extension EngineLoop {
             }
             let due = (transfer.isHeldUp ? now : transfer.lastSign).advanced(by: allowed)
             if due > now {
-                deadlines.set(transfer, to: due)
+                setDeadline(of: transfer, to: due)
             } else {
                 abandon(transfer, .silence(allowed))
             }
@@ -114,9 +114,9 @@ extension EngineLoop {
         }
         transfer.hasBegun = true
         if let allowed = transfer.request.idleTimeout {
-            deadlines.set(transfer, to: transfer.lastSign.advanced(by: allowed))
+            setDeadline(of: transfer, to: transfer.lastSign.advanced(by: allowed))
         } else {
-            deadlines.remove(transfer)
+            setDeadline(of: transfer, to: nil)
         }
     }
 
@@ -162,7 +162,7 @@ extension EngineLoop {
     }
 
     private func end(_ transfer: Transfer, _ outcome: TransferOutcome) {
-        deadlines.remove(transfer)
+        setDeadline(of: transfer, to: nil)
         var outcome = outcome
         outcome.wasStarted = transfer.wasStarted
         transfer.finish(outcome)

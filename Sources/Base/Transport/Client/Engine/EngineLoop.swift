@@ -63,7 +63,7 @@ final class EngineLoop: TaskExecutor, @unchecked Sendable {
     private var mayHaveFinished: Set<Int> = []
     /// By the number of the set.
     var timers: [Int: ContinuousClock.Instant] = [:]
-    var deadlines = DeadlineHeap()
+    private var deadlines: TimerHeap<Transfer, ContinuousClock.Instant> = TimerHeap()
     var running: [ObjectIdentifier: Transfer] = [:]
     /// The open sockets of libcurl with their pools.
     var sockets: [Int32: OpenSocket] = [:]
@@ -239,6 +239,12 @@ final class EngineLoop: TaskExecutor, @unchecked Sendable {
         return !commands.isEmpty
     }
 
+    /// Replaces the deadline of a transfer; nil for none.
+    func setDeadline(of transfer: Transfer, to instant: ContinuousClock.Instant?) {
+        if let timer = transfer.timer { deadlines.remove(timer) }
+        transfer.timer = instant.map { deadlines.insert(transfer, at: $0) }
+    }
+
     private func timeUntilNextTimer() -> Int32? {
         var next = deadlines.earliest
         if let timer = grpc.nextTimer { next = min(next ?? timer, timer) }
@@ -266,7 +272,7 @@ final class EngineLoop: TaskExecutor, @unchecked Sendable {
             multis[index]?.timeOut()
             if now.duration(to: .now) >= Self.openingTime { break }
         }
-        while let transfer = deadlines.popFirst(until: now) {
+        while let transfer = deadlines.takeDue(at: now) {
             deadlinePassed(of: transfer, now: now)
         }
     }

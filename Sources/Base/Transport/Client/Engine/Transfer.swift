@@ -1,3 +1,5 @@
+import Threads
+
 /// One request and its answer in the engine.
 ///
 /// `@unchecked Sendable` is correct because other threads only pass on the reference and read the constants `request`
@@ -22,8 +24,8 @@ final class Transfer: @unchecked Sendable {
     var phase = Phase.created
     /// Why the transfer ended before its start.
     var failureBeforeStart: TransferFailure?
-    /// The position in the heap of deadlines.
-    var heapIndex: Int?
+    /// The timer of the present deadline.
+    var timer: TimerHeap<Transfer, ContinuousClock.Instant>.ID?
     /// Whether the server may have got the request in any attempt.
     var wasStarted = false
     /// Whether sending began in the current attempt.

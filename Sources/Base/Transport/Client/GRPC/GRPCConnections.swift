@@ -205,7 +205,7 @@ final class GRPCConnections {
             transfer.observer?.restarted()
             return attempt(transfer, isRepeated: true)
         }
-        loop.deadlines.remove(transfer)
+        loop.setDeadline(of: transfer, to: nil)
         let certificates: [String] = transfer.request.readsCertificates ? connection.link.certificates : []
         transfer.finish(TransferOutcome(failure: failure, wasStarted: transfer.wasStarted, certificates: certificates))
         if !transfer.request.isShared, let next = transfer.pool.release(transfer) { attempt(next) }
