@@ -27,10 +27,9 @@ struct ReplacedDataTests {
             manifest.content.revision = revision
             manifest.finished = Timestamp(secondsSinceEpoch: second)
             manifest.replaced = stored.newer(than: revision)
-            // Only then the manifest has a member that earlier releases do not know.
             let isOld = revision < stored.backups ?? 0
             #expect(String(decoding: manifest.bytes, as: UTF8.self).contains("replaced") == isOld)
-            #expect(try BackupManifest(bytes: manifest.bytes, subject: "b") == manifest)
+            #expect(try ManifestDocument(bytes: manifest.bytes, subject: "b").manifest == manifest)
             backups.append(manifest)
             #expect(TestSeed.shuffle(backups).max { $0.isEarlier(than: $1) }?.name == manifest.name)
         }

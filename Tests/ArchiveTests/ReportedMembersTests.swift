@@ -8,27 +8,21 @@ import Testing
 /// The member lists in manifests and in the change log.
 @Suite(.timeLimit(.minutes(5)))
 struct ReportedMembersTests {
-    @Test("A manifest keeps the list among its settings, and a list that cannot be read whole counts as missing")
+    @Test("A manifest keeps the list; in format 2, a list that cannot be read whole counts as missing")
     func manifest() throws {
         let members = [
             EtcdMember(id: 2, name: "näme \"2\"", peerURLs: ["http://a:1", "http://a:2"], clientURLs: ["http://a:3"]),
             EtcdMember(id: MemberID(.max), peerURLs: ["http://b:1"], isLearner: true),
         ]
         var manifest = BackupManifest()
-        manifest.settings = ["labels": ["team": "shop"]]
-        #expect(manifest.members == nil)
-        let fields = manifest.encoded
         manifest.members = members.reversed()
-        var stored = try Value(json: manifest.bytes)
-        manifest.settings = stored["settings"]
-        #expect(manifest.members == members)
-        #expect(manifest.settings.map(SourceSettings.init(document:))?.labels == ["team": "shop"])
-        // Earlier releases reject any other new member.
-        stored["settings"] = fields["settings"]
-        #expect(stored == fields)
+        #expect(try ManifestDocument(bytes: manifest.bytes, subject: "b1").manifest.members == members)
+        var stored = manifest.encoded
+        stored["formatVersion"] = 2
         for broken: Value in [[], "a", [["id": "2"], ["id": "no number"]]] {
-            manifest.settings = ["members": broken]
-            #expect(manifest.members == nil)
+            stored["settings"] = ["members": broken, "labels": ["team": "shop"]]
+            let read = try ManifestDocument(bytes: stored.jsonBytes, subject: "b1").manifest
+            #expect(read.members == nil && read.settings == ["labels": ["team": "shop"]])
         }
     }
 

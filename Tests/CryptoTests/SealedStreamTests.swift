@@ -129,6 +129,15 @@ struct SealedStreamTests {
         #expect(throws: SealingError.notSealed) { try open([]) }
     }
 
+    @Test("A stream cannot pass for one of an earlier format, and a later format is no damage")
+    func formats() throws {
+        var sealed = try seal([1, 2, 3])
+        sealed[7] = UInt8(ascii: "1")
+        #expect(throws: SealingError.damagedSegment(0)) { try open(sealed) }
+        sealed[7] = UInt8(ascii: "3")
+        #expect(throws: SealingError.laterFormat(3)) { try open(sealed) }
+    }
+
     @Test("The search for a key gets the key name and the identity of the stream")
     func header() throws {
         var seen: SealedHeader?

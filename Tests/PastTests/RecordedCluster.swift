@@ -69,7 +69,7 @@ struct RecordedCluster: Sendable {
         let time = Self.time(of: manifest.content.revision)
         (manifest.started, manifest.finished) = (time, time)
         edit(&manifest)
-        if let key = form.key { try ManifestAuthentication(of: manifest)?.sign(&manifest, with: key) }
+        if let key = form.key, let stated = manifest.authentication { try stated.sign(&manifest, with: key) }
         try writeTextFile("\(stored)/\(name)/manifest.json", manifest.encoded.json)
         return manifest.content.revision
     }

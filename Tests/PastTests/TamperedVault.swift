@@ -158,17 +158,17 @@ struct TamperedVault {
         guard var document = try? Value(json: bytes ?? []) else { return "nothing" }
         let revision = Int64.random(in: 1...50, using: &random)
         let time = Value.string(RecordedCluster.time(of: revision).description)
-        let change = ["replaced", "revision", "times", "doubt", "key", "settings"].randomElement(using: &random) ?? ""
+        let change = ["replaced", "revision", "times", "doubt", "key", "members"].randomElement(using: &random) ?? ""
         switch change {
         case "replaced": document["replaced"] = ["log": .integer(revision)]
         case "revision": document["content"]?["revision"] = .integer(revision)
         case "times": for member in ["started", "finished"] { document[member] = time }
         case "doubt": document["doubt"] = "wrong"
         case "key": document["stored"]?["encryption"]?["keyID"] = "lost"
-        default: document["settings"]?["members"] = []
+        default: document["members"] = []
         }
         let strips = Bool.random(using: &random)
-        if strips { document["settings"]?["authentication"] = nil }
+        if strips { document["authentication"] = nil }
         bytes = document.jsonBytes
         return "change \(change) to \(revision)" + (strips ? ", and remove the authentication" : "")
     }

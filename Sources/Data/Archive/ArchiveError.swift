@@ -1,3 +1,4 @@
+import Crypto
 import Etcd
 import Glibc
 public import Model
@@ -47,6 +48,8 @@ public struct ArchiveError: RetryAdvice, Sendable, Equatable, CustomStringConver
         case fenced
         /// The file is in a form that cannot be read. It may be valid.
         case unsupportedForm
+        /// A newer version of Lodestone has written the object in a format that this one cannot read.
+        case laterFormat
     }
 
     public let code: Code
@@ -85,15 +88,18 @@ public struct ArchiveError: RetryAdvice, Sendable, Equatable, CustomStringConver
         switch code {
         case .incomplete, .stalled, .storageUnavailable, .storageFull, .damaged: true
         case .exists, .notFound, .invalidName, .accessDenied, .misconfigured, .locked, .hashMismatch, .invalidManifest,
-            .contradiction, .keyMissing, .wrongKey, .invalidKey, .fenced, .unsupportedForm:
+            .contradiction, .keyMissing, .wrongKey, .invalidKey, .fenced, .unsupportedForm, .laterFormat:
             false
         }
     }
 
     /// Whether other objects of the same storage may be readable.
     package var mayBeOfOneObject: Bool {
-        [.contradiction, .notFound, .accessDenied, .storageUnavailable, .invalidManifest, .unsupportedForm].contains(
-            code)
+        [
+            .contradiction, .notFound, .accessDenied, .storageUnavailable, .invalidManifest, .unsupportedForm,
+            .laterFormat,
+        ]
+        .contains(code)
     }
 
     /// Why the object cannot be restored, if this is the error of reading it.
@@ -126,6 +132,7 @@ public struct ArchiveError: RetryAdvice, Sendable, Equatable, CustomStringConver
         case .wrongKey: "use the key that had this name when the backup was made"
         case .invalidKey: "create keys with `lodestone backup key new`; the entry `current` names the key to use"
         case .unsupportedForm: "use a file written by `etcdctl snapshot save`"
+        case .laterFormat: "upgrade Lodestone on this machine"
         case .fenced: "set another location for this cluster's backups; the backups at this location are not changed"
         }
     }
@@ -142,6 +149,22 @@ public struct ArchiveError: RetryAdvice, Sendable, Equatable, CustomStringConver
                 .damaged
             }
         self.init(code, subject, place + error.detail)
+    }
+
+    /// Converts the error of an encrypted stream.
+    init(_ error: SealingError, _ subject: String) {
+        let code: Code =
+            switch error {
+            case .wrongKey: .wrongKey
+            case .laterFormat: .laterFormat
+            case .notSealed, .damagedHeader, .damagedSegment, .truncated: .contradiction
+            }
+        self.init(code, subject, error.description)
+    }
+
+    /// The error for an object, such as "the manifest", whose format is later than those that this version reads.
+    static func laterFormat(_ format: some BinaryInteger, of object: String, _ subject: String) -> ArchiveError {
+        ArchiveError(.laterFormat, subject, "\(object) has format \(format), which needs a newer version of Lodestone")
     }
 
     /// Converts the error of a system call on a path.

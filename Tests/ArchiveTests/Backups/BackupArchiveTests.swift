@@ -106,7 +106,7 @@ struct BackupArchiveTests {
         try await storage.delete(try id("dataless").key(of: "snapshot.db"))
         storage.plant([1], at: try id("short").key(of: "snapshot.db"))
         var newer = good.encoded
-        newer["formatVersion"] = 3
+        newer["formatVersion"] = 4
         storage.plant(newer.jsonBytes, at: try id("newer").key(of: "manifest.json"))
         storage.plant(good.bytes, at: try id("foreign").key(of: "manifest.json"))
         storage.plant(Array("{".utf8), at: try id("broken").key(of: "manifest.json"))
@@ -122,6 +122,8 @@ struct BackupArchiveTests {
         }
         let plan = try await archive.prune(orders, of: clusterID, keeping: RetentionPolicy(keepLast: 1))
         #expect(plan.removed.isEmpty)
+        let kept = await #expect(throws: ArchiveError.self) { try await archive.delete(id("newer")) }
+        #expect(kept?.gapCause == .unreadable && kept?.description.contains("upgrade Lodestone") == true)
         #expect(try await storage.list(below: try orders.key()).count == 14)
         let missing = await #expect(throws: ArchiveError.self) { try await archive.manifest(of: id("unfinished")) }
         #expect(missing?.code == .notFound)
@@ -176,19 +178,22 @@ struct BackupArchiveTests {
         manifest.stored.sha256 = "bb"
         manifest.started = try #require(Timestamp("2026-11-21T08:00:00.250Z"))
         manifest.finished = try #require(Timestamp("2026-11-21T08:00:04Z"))
-        #expect(try BackupManifest(bytes: manifest.bytes, subject: "b1") == manifest)
+        #expect(try ManifestDocument(bytes: manifest.bytes, subject: "b1").manifest == manifest)
         let text = String(decoding: manifest.bytes, as: UTF8.self)
         #expect(text.contains(#""started": "2026-11-21T08:00:00.250Z""#))
         #expect(text.contains(#""revision": 9007199254740993"#))
         #expect(text.hasSuffix("}\n"))
 
         var document = manifest.encoded
-        document["content"] = nil
         document["shoeSize"] = 43
-        let error = #expect(throws: ArchiveError.self) {
-            try BackupManifest(bytes: document.jsonBytes, subject: "backup b1")
+        #expect(try ManifestDocument(bytes: document.jsonBytes, subject: "b1").manifest == manifest)
+        for (field, value) in [("content", .null), ("formatVersion", 1), ("stamp", "x")] as [(String, Value)] {
+            var changed = document
+            changed[field] = value
+            let error = #expect(throws: ArchiveError.self) {
+                try ManifestDocument(bytes: changed.jsonBytes, subject: "b1")
+            }
+            #expect(error?.code == .invalidManifest && error?.description.contains(field) == true)
         }
-        #expect(error?.code == .invalidManifest)
-        #expect(error?.description.contains("content") == true && error?.description.contains("shoeSize") == true)
     }
 }

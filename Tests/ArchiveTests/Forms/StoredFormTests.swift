@@ -84,7 +84,7 @@ struct StoredFormTests {
                 // match, and no authentication shows the change.
                 let swapped = try readFile(path.replacing("/b1/", with: "/b2/"))
                 var manifest = try await setting.archive.manifest(of: setting.id)
-                manifest.settings = nil
+                manifest.authentication = nil
                 manifest.stored.size = Int64(swapped.count)
                 manifest.stored.sha256 = Hex.encode(SHA256.hash(swapped))
                 try writeFile(swapped, to: path)

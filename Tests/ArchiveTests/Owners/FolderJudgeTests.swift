@@ -76,7 +76,7 @@ struct FolderJudgeTests {
         }
     }
 
-    @Test("Of two records that find a folder empty, one stores its backup; released versions accept its claim")
+    @Test("Of two records that find a folder empty, one stores its backup, and the claim names it")
     func race() async throws {
         try await withLogSource { source in
             try await Self.backUp(source, "b1", into: source, as: Self.first, isFirst: true)
@@ -85,9 +85,7 @@ struct FolderJudgeTests {
             }
             #expect(error?.isRetryable == true)
             #expect(try await Self.folder(of: source).names == ["b1"])
-            let claim = try Value(
-                json: try readFile("\(source.backups)/default/orders/\(orders.incarnation)/owner.json"))
-            #expect(claim["formatVersion"] == 1 && claim.members?.count == 4)
+            #expect(try await BackupClaim.read(of: orders, in: source.storage)?.record == Self.first.writer)
         }
     }
 

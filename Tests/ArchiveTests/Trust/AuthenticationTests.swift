@@ -16,8 +16,8 @@ struct AuthenticationTests {
         "A changed manifest is not used, and is not authenticated later",
         arguments: [
             ("replaced", ["log": 1000]), ("content.revision", 34), ("finished", "2020-01-01T00:00:00Z"),
-            ("doubt", "wrong"), ("settings.members", []), ("settings.authentication.marks", ["b0/withdrawn"]),
-            ("settings.authentication.precedesUnencrypted", true), ("settings.authentication.mac", nil),
+            ("doubt", "wrong"), ("members", []), ("unknown", 1), ("authentication.marks", ["b0/withdrawn"]),
+            ("authentication.precedesUnencrypted", true), ("authentication.mac", nil),
         ] as [(String, Value?)])
     func edited(path: String, value: Value?) async throws {
         try await withVault { vault in
@@ -36,8 +36,7 @@ struct AuthenticationTests {
     @Test(
         "The data shows that its manifest has lost its authentication",
         arguments: [
-            ("settings", nil), ("settings.authentication", nil), ("settings.authentication", 1),
-            ("settings.authentication.keyCheck", "00"),
+            ("authentication", nil), ("authentication.keyCheck", "00"), ("formatVersion", 2),
         ] as [(String, Value?)])
     func stripped(path: String, value: Value?) async throws {
         try await withVault { vault in
@@ -86,7 +85,7 @@ struct AuthenticationTests {
                 try await vault.archive.verify(backup.id)
                 #expect(try await vault.seal().sealed == (isSealed ? 0 : 2))
             }
-            try await vault.edit("b1") { $0["settings"] = nil }
+            try await vault.edit("b1") { $0["authentication"] = nil }
             await #expect(throws: ArchiveError.self) { try await vault.archive.verify(vault.id("b1")) }
         }
     }

@@ -59,7 +59,7 @@ struct KubeadmTests {
             }
             return objects.reduce(into: [:]) { keys, path in
                 guard let bytes = try? readFile(path) else { return }
-                let isSealed = bytes.starts(with: "LODESEA1".utf8)
+                let isSealed = bytes.starts(with: "LODESEA2".utf8)
                 keys.updateValue(isSealed ? String(decoding: bytes[78..<80], as: UTF8.self) : nil, forKey: path)
             }
         }

@@ -16,54 +16,57 @@ public struct SealedHeader: Sendable, Equatable {
     let salt: [UInt8]
     /// Identifies the key, so that a wrong key is detected without decrypting data.
     let commitment: [UInt8]
+    /// Whether the stream says that an authenticated manifest describes it.
+    package let announcesManifest: Bool
 
-    /// The header in its stored form.
+    /// The header in the current format.
     var bytes: [UInt8] {
-        var bytes = Self.magic + Self.bigEndian(UInt32(segmentSize)) + salt + commitment
+        var bytes: [UInt8] = Self.magic + [Self.currentFormat, announcesManifest ? Self.manifestFlag : 0]
+        bytes += Self.bigEndian(UInt32(segmentSize)).dropFirst()
+        bytes += salt + commitment
         for text in [keyID, identity] { bytes += Self.bigEndian(UInt16(text.utf8.count)) + Array(text.utf8) }
         return bytes
     }
 
-    /// The first 8 bytes of every encrypted stream.
-    public static let magic = Array("LODESEA1".utf8)
+    /// The first bytes of every encrypted stream; the digit of its format follows them.
+    public static let magic: [UInt8] = Array("LODESEA".utf8)
+    private static let currentFormat: UInt8 = UInt8(ascii: "2")
+    private static let manifestFlag: UInt8 = 1
     static let saltByteCount = 32
-    /// How the salt of a stream begins that announces a manifest; the other 24 bytes are random.
-    private static let announcement: [UInt8] = Array("MANIFEST".utf8)
-    /// The bytes before the two texts.
-    static let fixedByteCount = 8 + 4 + saltByteCount + SHA256.byteCount
+    /// The bytes before the two texts; all formats have as many, so an object has the same size in each.
+    static let fixedByteCount = 12 + saltByteCount + SHA256.byteCount
     /// The maximum length of a text in the header in bytes.
     static let longestText = 1024
     /// The maximum length of a header in bytes.
     package static let longest: Int = fixedByteCount + 2 * (2 + longestText)
-    /// The maximum segment size in bytes.
-    ///
-    /// The limit prevents a damaged header from causing a large memory allocation.
-    static let largestSegment = 16 << 20
-
-    /// Whether the stream says that an authenticated manifest describes it.
-    ///
-    /// The salt has this statement, because earlier releases accept any salt, and each tag covers it.
-    package var announcesManifest: Bool { salt.starts(with: Self.announcement) }
+    /// The maximum segment size in bytes, which the header stores in three bytes.
+    static let largestSegment: Int = 0xFF_FFFF
 
     init(key: SealingKey, identity: String, segmentSize: Int, announcesManifest: Bool = false) {
         precondition(identity.utf8.count <= Self.longestText && (1...Self.largestSegment).contains(segmentSize))
         keyID = key.id
         self.identity = identity
         self.segmentSize = segmentSize
-        let start: [UInt8] = announcesManifest ? Self.announcement : []
-        salt = start + RandomBytes.make(count: Self.saltByteCount - start.count)
+        self.announcesManifest = announcesManifest
+        salt = RandomBytes.make(count: Self.saltByteCount)
         commitment = Self.derive(key, salt).commitment
     }
 
-    /// Reads the header from the first bytes of a stream; nil if more bytes are needed.
+    /// Reads the header of any released format from the first bytes of a stream; nil if more bytes are needed.
     ///
     /// - Throws: `SealingError` if the bytes are not the header of an encrypted stream.
     package init?(_ bytes: [UInt8]) throws(SealingError) {
         guard Self.magic.starts(with: bytes.prefix(Self.magic.count)) else { throw .notSealed }
         guard bytes.count >= Self.fixedByteCount else { return nil }
-        segmentSize = Self.number(bytes[8..<12])
+        segmentSize = Self.number(bytes[9..<12])
         salt = Array(bytes[12..<44])
         commitment = Array(bytes[44..<76])
+        switch bytes[7] {
+        case UInt8(ascii: "1"): announcesManifest = salt.starts(with: "MANIFEST".utf8)
+        case Self.currentFormat: announcesManifest = bytes[8] & Self.manifestFlag != 0
+        case (Self.currentFormat + 1)...UInt8(ascii: "9"): throw .laterFormat(Int(bytes[7] - UInt8(ascii: "0")))
+        default: throw .notSealed
+        }
         guard (1...Self.largestSegment).contains(segmentSize) else {
             throw .damagedHeader("segment size of \(segmentSize) bytes")
         }

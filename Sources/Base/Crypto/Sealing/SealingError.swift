@@ -2,6 +2,8 @@
 public enum SealingError: Error, Sendable, Equatable, CustomStringConvertible {
     /// The data does not begin like an encrypted stream.
     case notSealed
+    /// The stream has a format that a newer version writes.
+    case laterFormat(Int)
     /// The header contains invalid values.
     case damagedHeader(String)
     /// The stream was encrypted with another key of the same name, or its header was changed.
@@ -15,6 +17,8 @@ public enum SealingError: Error, Sendable, Equatable, CustomStringConvertible {
     public var description: String {
         switch self {
         case .notSealed: "the data is not an encrypted stream"
+        case .laterFormat(let format):
+            "the encrypted stream has format \(format), which needs a newer version of Lodestone"
         case .damagedHeader(let detail): "the header of the encrypted stream is damaged: \(detail)"
         case .wrongKey(let id):
             "the data was encrypted with another key than the given key \"\(id)\", or its header was changed"

@@ -306,7 +306,7 @@ public struct BackupArchive: Sendable {
     /// cluster even if nothing else is left, which saves a listing.
     ///
     /// - Throws: `ArchiveError` with the code `notFound` if the backup does not exist, `fenced` if the location belongs
-    ///   to another cluster.
+    ///   to another cluster, `laterFormat` if a newer version has written it.
     public func delete(_ id: BackupID, of clusterID: String? = nil, endsLog: Bool = false, keepsClaim: Bool = false)
         async throws
     {
@@ -315,7 +315,7 @@ public struct BackupArchive: Sendable {
             if let clusterID { try await BackupClaim.require(clusterID, of: id.cluster, in: storage) }
             var missing: ArchiveError?
             do {
-                try await Self.delete(id, in: storage)
+                try await deleteObjects(of: id)
             } catch let error as ArchiveError where error.code == .notFound {
                 // An interrupted deletion may have left the rest.
                 missing = error
@@ -411,12 +411,18 @@ public struct BackupArchive: Sendable {
         }
     }
 
-    private static func delete(_ id: BackupID, in storage: any BackupStorage) async throws {
+    private func deleteObjects(of id: BackupID) async throws {
         let objects = try await storage.list(below: try id.key())
         guard !objects.isEmpty else {
             throw ArchiveError(.notFound, id.description, "it does not exist in \(storage.location)")
         }
         let manifest = objects.filter { BackupID.isManifest($0.key) }
+        do throws(ArchiveError) {
+            if let listed = manifest.first { _ = try await manifests.reading(of: id, listedAs: listed) }
+        } catch {
+            // A damaged backup can be deleted, but not one that only a newer version can judge.
+            if error.code == .laterFormat { throw error }
+        }
         for object in manifest + objects.filter({ !BackupID.isManifest($0.key) }) {
             try await storage.delete(object.key)
         }

@@ -6,35 +6,33 @@ import Model
 /// contains another cluster ID, nothing is written or deleted at the location. Clusters with the same ID differ
 /// in their `WriterStamp`; of two that find the folder empty, the claim decides which one gets it.
 struct BackupClaim: Structure {
-    var formatVersion = 1
-    var cluster = BackupManifest.Cluster()
-    var claimed = Timestamp(secondsSinceEpoch: 0)
-    var writer = ""
+    var formatVersion: Int = Self.currentFormat
+    var cluster: BackupManifest.Cluster = BackupManifest.Cluster()
+    var claimed: Timestamp = Timestamp(secondsSinceEpoch: 0)
+    var writer: String = ""
+    /// Two places never have equal claims, even from the same second; `BackupCopier` relies on that.
+    var location: String = ""
+    /// The `WriterStamp.writer` of the first backup; nil if it had no stamp.
+    var record: String?
 
     init() {}
 
-    static let objectName = "owner.json"
-    private static let limit = 1 << 16
-    /// Stands before the token at the end of `writer`, because earlier releases reject unknown members.
-    private static let tokenPrefix: String = "record:"
-
-    /// The writer of the first backup; nil if it had no stamp.
-    var token: String? {
-        writer.split(separator: " ").last.flatMap {
-            $0.hasPrefix(Self.tokenPrefix) ? String($0.dropFirst(Self.tokenPrefix.count)) : nil
-        }
-    }
+    static let objectName: String = "owner.json"
+    private static let currentFormat: Int = 2
+    private static let limit: Int = 1 << 16
 
     static let fields: [Field<BackupClaim>] = [
-        Field("formatVersion", \.formatVersion, "The format of this document.", required: true, .range(1...1)),
+        Field("formatVersion", \.formatVersion, "The format of this document.", required: true),
         Field("cluster", \.cluster, "The cluster whose backups are stored here.", required: true),
         Field("claimed", \.claimed, "When the first backup was stored here.", required: true),
-        Field("writer", \.writer, "The program that wrote it, with its version, and the storage."),
+        Field("writer", \.writer, "The program that wrote it, with its version."),
+        Field("location", \.location, "The storage to which it was written."),
+        Field("record", \.record, "The record that has stored the first backup."),
     ]
 
-    /// Reads the claim of an incarnation; nil if it has none.
+    /// Reads the claim of an incarnation, in any released format; nil if it has none.
     ///
-    /// - Throws: `ArchiveError`, with the code `fenced` if the document is no claim.
+    /// - Throws: `ArchiveError`, with the code `laterFormat`, or `fenced` if the document is no claim.
     static func read(of cluster: ClusterIncarnation, in storage: any BackupStorage) async throws -> BackupClaim? {
         let bytes: [UInt8]
         do {
@@ -42,10 +40,18 @@ struct BackupClaim: Structure {
         } catch let error as ArchiveError where error.code == .notFound {
             return nil
         }
-        var decoding = Decoding()
-        guard let document = try? Value(json: bytes), let claim = BackupClaim.decode(document, &decoding) else {
+        let document: Value = (try? Value(json: bytes)) ?? .null
+        if let format = document["formatVersion"]?.integer, format > currentFormat {
+            throw ArchiveError.laterFormat(format, of: objectName, subject(cluster, storage))
+        }
+        var decoding: Decoding = .ignoringUnknownFields
+        guard var claim = BackupClaim.decode(document, &decoding) else {
             throw ArchiveError(
                 .fenced, subject(cluster, storage), "\(objectName) cannot be read, so it may belong to another cluster")
+        }
+        // In format 1, `writer` ends with the record.
+        if claim.formatVersion == 1, let word = claim.writer.split(separator: " ").last, word.hasPrefix("record:") {
+            claim.record = String(word.dropFirst("record:".count))
         }
         return claim
     }
@@ -83,8 +89,9 @@ struct BackupClaim: Structure {
         claim.cluster.incarnation = cluster.incarnation
         claim.cluster.id = clusterID
         claim.claimed = Timestamp.now.wholeSeconds
-        // Two places never have equal claims, even from the same second; `BackupCopier` relies on that.
-        claim.writer = "\(writer), to \(storage.location)" + (stamp.map { ", by \(tokenPrefix)\($0.writer)" } ?? "")
+        claim.writer = writer
+        claim.location = storage.location
+        claim.record = stamp?.writer
         do {
             let file = try await storage.stage(try key(of: cluster))
             defer { file.discard() }

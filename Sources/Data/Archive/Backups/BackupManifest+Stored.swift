@@ -34,8 +34,8 @@ extension BackupManifest {
         /// The name of the key, never the key itself.
         public var keyID = ""
 
-        /// The only supported format.
-        public static let sealedStream = "AES-256-GCM sealed stream 1"
+        /// The only supported algorithm; each stream names its format in its header.
+        public static let sealedStream = "AES-256-GCM sealed stream"
 
         /// Creates a description without a key.
         public init() {}

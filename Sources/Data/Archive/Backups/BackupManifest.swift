@@ -10,9 +10,7 @@ public struct BackupManifest: Structure {
     /// The largest size in bytes; it has room for the labels and flags of the largest record that the API accepts.
     static let sizeLimit: Int = 16 << 20
 
-    /// The format of this document.
-    ///
-    /// A reader rejects a format that it does not support.
+    /// Always the current format, to which `ManifestDocument` converts a stored one.
     public var formatVersion = Self.currentFormat
     public var name = ""
     public var cluster = Cluster()
@@ -34,14 +32,23 @@ public struct BackupManifest: Structure {
     public var replaced: Replaced?
     /// What the cluster passes on to a restore, as `SourceSettings` writes it; nil if it has only defaults.
     public var settings: Value?
+    var listedMembers: [ListedMember] = []
+    /// The record that has stored the backup; nil for a Local cluster, and in backups of earlier releases.
+    package var stamp: WriterStamp?
+    /// The note about node files; nil if the cluster did not ask for them.
+    package var nodeFileNote: NodeFileNote?
+    /// What the manifest states about itself; only a key proves it.
+    var authentication: ManifestAuthentication?
 
     /// The format that this release writes.
-    public static let currentFormat = 2
+    public static let currentFormat: Int = 3
 
     public init() {}
 
     public static let fields: [Field<BackupManifest>] = [
-        Field("formatVersion", \.formatVersion, "The format of this document.", required: true),
+        Field(
+            "formatVersion", \.formatVersion, "The format of this document.", required: true,
+            .range(currentFormat...currentFormat)),
         Field("name", \.name, "The name of the backup.", required: true),
         Field("cluster", \.cluster, "The cluster that was backed up.", required: true),
         Field("member", \.member, "The member that sent the snapshot."),
@@ -58,7 +65,17 @@ public struct BackupManifest: Structure {
             "replaced", \.replaced,
             "The later revisions that were stored before the cluster's data was replaced by an older state."),
         Field("settings", \.settings, "What the cluster passes on to a restore, without passwords and keys."),
+        Field("members", \.listedMembers, "The members that the cluster reported after it had sent the database."),
+        Field("stamp", \.stamp, "The record that has stored the backup, and those whose data it continues."),
+        Field("nodeFiles", \.nodeFileNote, "The object with the files of the control-plane nodes."),
+        Field("authentication", \.authentication, "The proof that the writer had the key of the data."),
     ]
+
+    /// The stored document: indented JSON with a line break at its end.
+    var bytes: [UInt8] { Array("\(encoded.prettyJSON)\n".utf8) }
+
+    /// The object with the node files; nil if the backup has none.
+    package var nodeFiles: NodeFileNote? { nodeFileNote.flatMap { $0.name.isEmpty ? nil : $0 } }
 
     /// The identity of the backup.
     public var id: BackupID {

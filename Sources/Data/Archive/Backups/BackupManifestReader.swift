@@ -92,13 +92,12 @@ struct BackupManifestReader: Sendable {
     }
 
     private func reading(_ bytes: [UInt8], of id: BackupID) throws(ArchiveError) -> Reading {
-        let manifest: BackupManifest = try BackupManifest(bytes: bytes, subject: id.description)
+        let document: ManifestDocument = try ManifestDocument(bytes: bytes, subject: id.description)
+        let manifest: BackupManifest = document.manifest
         guard manifest.id == id else {
             throw ArchiveError(.invalidManifest, id.description, "the manifest belongs to \(manifest.id)")
         }
-        let isProven: Bool = try ManifestAuthentication.proves(
-            manifest, storedAs: bytes, keys: trust.keys, subject: id.description)
-        return (manifest, isProven)
+        return (manifest, try ManifestAuthentication.proves(document, keys: trust.keys, subject: id.description))
     }
 
     private func bytes(of id: BackupID) async throws -> [UInt8] {

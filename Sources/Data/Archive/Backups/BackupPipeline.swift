@@ -156,7 +156,7 @@ public struct BackupPipeline: Sendable {
         manifest.stored.encryption = form.key.map { BackupManifest.Encryption(keyID: $0.id) }
         describe(&manifest, id, origin)
         // A list from before the transfer could be older than the database.
-        if let members = await origin.members?() { manifest.members = members }
+        manifest.members = await origin.members?()
         if let witness = origin.witness, manifest.doubt.isEmpty,
             let difference = witness(outline, summary),
             manifest.replaced == nil
@@ -224,14 +224,14 @@ public struct BackupPipeline: Sendable {
         manifest.replaced = origin.doubt.isEmpty ? origin.stored.newer(than: manifest.content.revision) : nil
         manifest.writer = writer
         manifest.settings = origin.settings
-        if let stamp = origin.stamp { manifest.stamp = stamp }
+        manifest.stamp = origin.stamp
     }
 
     /// Claims the folder; of two clusters that have found it empty, only one gets it.
     private func claim(_ cluster: ClusterIncarnation, for origin: Origin) async throws {
         let claim: BackupClaim? = try await BackupClaim.take(
             origin.clusterID.text, of: cluster, in: storage, writer: writer, stamp: origin.stamp)
-        if origin.isFirst, claim?.token != origin.stamp?.writer { throw BackupClaim.contested(cluster, storage) }
+        if origin.isFirst, claim?.record != origin.stamp?.writer { throw BackupClaim.contested(cluster, storage) }
     }
 
     /// Fails if another record has stored a backup since this one has found none.

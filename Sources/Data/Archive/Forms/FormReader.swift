@@ -144,11 +144,7 @@ final class FormReader {
         do {
             try body()
         } catch let error as SealingError {
-            if case .wrongKey = error {
-                failure = ArchiveError(.wrongKey, subject, error.description)
-            } else {
-                failure = contradiction(error.description)
-            }
+            failure = ArchiveError(error, subject)
         } catch let error as ZstdDecompressor.Failure {
             failure = contradiction(error.description)
         } catch let error as ArchiveError where [.contradiction, .keyMissing].contains(error.code) {

@@ -108,9 +108,9 @@ public struct SnapshotFile: Sendable {
         let bytes = try FileReader.bytes(of: place, upTo: BackupManifest.sizeLimit)
         // Other programs use this name too, for files that say nothing about the snapshot.
         if let document = try? Value(json: bytes), document["formatVersion"] == nil { return nil }
-        let manifest = try BackupManifest(bytes: bytes, subject: place)
-        guard manifest.stored.name == path[path.index(after: slash)...] else { return nil }
-        _ = try ManifestAuthentication.proves(manifest, storedAs: bytes, keys: keys, subject: place)
-        return manifest
+        let stored: ManifestDocument = try ManifestDocument(bytes: bytes, subject: place)
+        guard stored.manifest.stored.name == path[path.index(after: slash)...] else { return nil }
+        _ = try ManifestAuthentication.proves(stored, keys: keys, subject: place)
+        return stored.manifest
     }
 }

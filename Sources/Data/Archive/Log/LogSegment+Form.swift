@@ -13,7 +13,7 @@ extension LogSegment {
     /// Its name shows its compression and encryption. Content above `limit` counts as damaged; without a limit,
     /// `SegmentMemory` decides.
     ///
-    /// - Throws: `ArchiveError` with the code `contradiction`, `keyMissing`, `wrongKey` or `unsupportedForm`.
+    /// - Throws: `ArchiveError` with the code `contradiction`, `keyMissing`, `wrongKey`, `laterFormat` or `unsupportedForm`.
     static func plain(
         _ stored: [UInt8], of key: ObjectKey, keys: BackupKeyring?, limit: Int?, subject: String? = nil
     ) throws -> [UInt8] {
@@ -51,9 +51,7 @@ extension LogSegment {
                 }
             return (plain, StoredForm(compression: .zstd, key: used))
         } catch let error as SealingError {
-            var code = ArchiveError.Code.contradiction
-            if case .wrongKey = error { code = .wrongKey }
-            throw ArchiveError(code, subject, error.description)
+            throw ArchiveError(error, subject)
         } catch let error as ZstdDecompressor.Failure {
             throw ArchiveError(.contradiction, subject, error.description)
         }

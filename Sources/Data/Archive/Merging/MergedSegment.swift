@@ -5,7 +5,7 @@ import Model
 /// Joins consecutive segments into one, from which each of them can be recovered byte for byte.
 ///
 /// The result is an ordinary segment of format 1. It has all messages of its parts; their headers and footers get other
-/// field numbers, which released readers skip.
+/// field numbers.
 struct MergedSegment {
     /// The fields of a part's header and footer.
     static let partHeader: Int = 5

@@ -2,7 +2,7 @@ package import Model
 
 /// A segment of a change log as a listing shows it.
 package struct StoredSegment: Sendable {
-    /// What follows `.log` in the name of a merged segment; released readers ignore it.
+    /// What follows `.log` in the name of a merged segment.
     static let mergedMark: String = ".merged"
 
     package let object: StoredObject

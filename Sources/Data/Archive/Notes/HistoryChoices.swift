@@ -137,9 +137,8 @@ package struct HistoryChoices: Sendable {
             do {
                 let (choice, used): (HistoryChoice, SealingKey?) = try await folder.read(HistoryChoice.self, at: key)
                 guard choice.formatVersion == 1 else {
-                    throw ArchiveError(
-                        .unsupportedForm, folder.storage.address(of: key),
-                        "its format \(choice.formatVersion) needs a newer release")
+                    throw ArchiveError.laterFormat(
+                        choice.formatVersion, of: "the choice", folder.storage.address(of: key))
                 }
                 found = Found(stem: stem, choice: choice, hasCurrentKey: used == (try? folder.keys?.current()))
             } catch let error as ArchiveError where !error.isRetryable {

@@ -99,7 +99,7 @@ package struct FolderJudge: Sendable {
         let claim: BackupClaim? = try await BlockingTask.run {
             try await BackupClaim.read(of: folder.cluster, in: storage)
         }
-        if let claim, claim.token != applicant.stamp.writer { throw BackupClaim.contested(folder.cluster, storage) }
+        if let claim, claim.record != applicant.stamp.writer { throw BackupClaim.contested(folder.cluster, storage) }
     }
 
     // MARK: A record that has written here

@@ -48,7 +48,7 @@ package struct FolderWriters: Sendable {
         let backups: [BackupManifest] = listing.manifests.filter { $0.id.cluster == cluster }
         var owners: [String] = record.map { [WriterStamp(record: $0).writer] } ?? []
         // Without the claim, the oldest backup decides.
-        if Self.lines(of: backups).count > 1, let writer = try? await BackupClaim.read(of: cluster, in: storage)?.token
+        if Self.lines(of: backups).count > 1, let writer = try? await BackupClaim.read(of: cluster, in: storage)?.record
         {
             owners.append(writer)
         }

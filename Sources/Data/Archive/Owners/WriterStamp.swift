@@ -1,5 +1,5 @@
 import Crypto
-import Model
+package import Model
 
 /// Says which record has stored a backup or a segment, and whose data that record continues.
 ///
@@ -64,4 +64,17 @@ package struct WriterStamp: Sendable, Hashable, CustomStringConvertible {
         stamp.provenThrough = stamp.predecessors.isEmpty ? 0 : max(provenThrough, revision)
         return stamp
     }
+}
+
+extension WriterStamp: FieldValue {
+    package static var schema: Schema { String.schema }
+
+    /// Decodes the text that segments have too.
+    package static func decode(_ value: Value, _ decoding: inout Decoding) -> WriterStamp? {
+        if let text = value.string, let stamp = WriterStamp(text: text) { return stamp }
+        decoding.problem(.invalid, "is not the stamp of a record")
+        return nil
+    }
+
+    package var encoded: Value { .string(description) }
 }

@@ -98,9 +98,7 @@ struct BackupSealer: Sendable {
             next.nodeFileNote = note
         }
         var stated: ManifestAuthentication = authentication
-        if let present, try await isAuthenticated(by: present) {
-            stated = ManifestAuthentication(of: manifest) ?? stated
-        }
+        if let present, try await isAuthenticated(by: present) { stated = manifest.authentication ?? stated }
         try stated.sign(&next, with: wanted)
         // A backup that was deleted meanwhile must not return.
         _ = try await BackupArchive(storage: storage).manifest(of: id)

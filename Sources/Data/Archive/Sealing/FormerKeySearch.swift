@@ -36,9 +36,9 @@ struct FormerKeySearch {
             + ends.sorted(by: { $0.key < $1.key }).flatMap(\.value)
         {
             do {
-                guard try await sealer.hasFormerKey(read(item)) else { continue }
-                exposure.withFormerKey =
-                    (item.version == nil ? "" : "a deleted version of ") + objects.storage.address(of: item.object.key)
+                let address: String = objects.storage.address(of: item.object.key)
+                guard try await sealer.hasFormerKey(read(item), at: address) else { continue }
+                exposure.withFormerKey = (item.version == nil ? "" : "a deleted version of ") + address
                 return
             } catch let error as ArchiveError {
                 // Retention may have removed it.

@@ -63,10 +63,11 @@ package struct ObjectSealer: Sendable {
     /// Whether an encrypted stream has another key than the current one; only its first bytes are read.
     ///
     /// The header's commitment decides, because two Secrets can have keys of the same name.
-    func hasFormerKey(_ bytes: ByteStream) async throws -> Bool {
+    func hasFormerKey(_ bytes: ByteStream, at address: String) async throws -> Bool {
         guard let current = try keys?.current() else { return false }
         // No key opens a stream without a header.
-        return try await Self.header(of: bytes).map { $0.keyID != current.id || !$0.isOpened(by: current) } ?? false
+        guard let header = try await Self.header(of: bytes, address) else { return false }
+        return header.keyID != current.id || !header.isOpened(by: current)
     }
 
     /// The key that opens an encrypted object; only its first bytes are read.
@@ -74,7 +75,7 @@ package struct ObjectSealer: Sendable {
     /// - Throws: `ArchiveError` with the code `keyMissing` if no Secret has it, `contradiction` if it has no header.
     func key(of object: ObjectKey, in storage: any BackupStorage) async throws -> SealingKey {
         let subject: String = storage.address(of: object)
-        guard let header = try await Self.header(of: storage.read(object)) else {
+        guard let header = try await Self.header(of: storage.read(object), subject) else {
             throw ArchiveError(.contradiction, subject, "it does not begin like an encrypted object")
         }
         let all: [SealingKey] = ([keys].compactMap(\.self) + former).flatMap(\.all)
@@ -84,15 +85,16 @@ package struct ObjectSealer: Sendable {
         return key
     }
 
-    private static func header(of bytes: ByteStream) async throws -> SealedHeader? {
+    private static func header(of bytes: ByteStream, _ subject: String) async throws -> SealedHeader? {
         var head: [UInt8] = []
         do {
             for try await piece in bytes {
                 head += piece.prefix(SealedHeader.longest - head.count)
                 if let header = try SealedHeader(head) { return header }
             }
-        } catch is SealingError {
-            // The bytes are no encrypted stream.
+        } catch let error as SealingError {
+            // Otherwise the bytes are no encrypted stream.
+            if case .laterFormat = error { throw ArchiveError(error, subject) }
         }
         return nil
     }
@@ -127,7 +129,9 @@ package struct ObjectSealer: Sendable {
             }
             if let found, sha256 == nil { return sealed(next, found) }
             let original: Reading = try await read(key, in: source, expecting: sha256)
-            if let found, found.content == original.content, try await !hasFormerKey(target.read(next)) {
+            if let found, found.content == original.content,
+                try await !hasFormerKey(target.read(next), at: target.address(of: next))
+            {
                 return sealed(next, found)
             }
             try await target.clear(next)

@@ -239,7 +239,11 @@ package struct StorageSealer: Sendable {
         var result: Result = Result()
         for key in keys {
             do {
-                if ObjectSealer.isSealed(key), try await !sealer.hasFormerKey(storage.read(key)) { continue }
+                if ObjectSealer.isSealed(key),
+                    try await !sealer.hasFormerKey(storage.read(key), at: storage.address(of: key))
+                {
+                    continue
+                }
                 try ObjectSealer.requireUnlocked(key, in: storage, until: await storage.keptUntil(key))
                 try await sealer.seal(key, in: storage, to: storage)
                 try await storage.delete(key)
@@ -281,7 +285,9 @@ package struct StorageSealer: Sendable {
             let key: ObjectKey = version.object.key
             var result: Result = Result()
             do {
-                if ObjectSealer.isSealed(key), try await !sealer.hasFormerKey(bucket.beginning(of: version)) {
+                if ObjectSealer.isSealed(key),
+                    try await !sealer.hasFormerKey(bucket.beginning(of: version), at: storage.address(of: key))
+                {
                     return result
                 }
                 guard !missed.contains(key) else {

@@ -58,7 +58,7 @@ package struct BackupLocation: Sendable {
             do {
                 let subject = place.address(of: key)
                 let bytes = try await place.read(key).collect(upTo: BackupManifest.sizeLimit, of: subject)
-                return try BackupManifest(bytes: bytes, subject: subject).id
+                return try ManifestDocument(bytes: bytes, subject: subject).manifest.id
             } catch let error as ArchiveError {
                 failure = failure ?? error
             }

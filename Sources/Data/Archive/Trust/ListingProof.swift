@@ -62,7 +62,7 @@ package struct ListingProof: Sendable, Equatable {
         let proven: [BackupManifest] = manifests.filter { $0.id.cluster == cluster && authenticated.contains($0.id) }
         let found: WithdrawalMarks = WithdrawalMarks(
             among: objects + (log?.marks.map(\.object.key) ?? []),
-            listed: Set(proven.flatMap { ManifestAuthentication(of: $0)?.marks ?? [] }), keys: keys)
+            listed: Set(proven.flatMap { $0.authentication?.marks ?? [] }), keys: keys)
         var counting: Set<String> = []
         var ignored: Set<String> = []
         func judge(_ path: String, needsProof: Bool) -> Bool {

@@ -3,8 +3,7 @@ import Model
 
 /// Proves that the manifest of an encrypted backup was written by someone who has its key.
 ///
-/// It is a member of `settings`, the only place in which earlier releases accept unknown members. The encrypted data
-/// announces it, so it cannot be removed unnoticed.
+/// The encrypted data announces it, so it cannot be removed unnoticed.
 struct ManifestAuthentication: Structure {
     /// Distinguishes another key of the same name from a changed manifest.
     var keyCheck: String = ""
@@ -14,7 +13,6 @@ struct ManifestAuthentication: Structure {
     /// The marks that counted when the manifest was written, by their paths below the incarnation.
     var marks: [String] = []
 
-    private static let member: String = "authentication"
     /// How many marks a manifest lists, so that it stays far below its limit.
     private static let mostMarks: Int = 5000
 
@@ -27,39 +25,24 @@ struct ManifestAuthentication: Structure {
 
     init() {}
 
-    /// Reads it from a manifest, which proves nothing yet; nil if that has none.
-    init?(of manifest: BackupManifest) {
-        var decoding: Decoding = Decoding.ignoringUnknownFields
-        guard let document = manifest.settings?[Self.member], let found = Self.decode(document, &decoding) else {
-            return nil
-        }
-        self = found
-    }
-
     /// Adds it to a manifest whose other members are final.
     func sign(_ manifest: inout BackupManifest, with key: SealingKey) throws {
         var signed: ManifestAuthentication = self
-        func attach() {
-            var settings: Value = manifest.settings ?? [:]
-            settings[Self.member] = signed.encoded
-            manifest.settings = settings
-        }
         signed.keyCheck = Self.check(of: key)
         signed.marks = Array(marks.sorted().suffix(Self.mostMarks))
-        attach()
+        manifest.authentication = signed
         // The code covers the values that a reader gets from the text.
-        signed.mac = Self.mac(of: try Value(json: manifest.bytes), with: key)
-        attach()
+        let document: ManifestDocument = try ManifestDocument(bytes: manifest.bytes, subject: manifest.id.description)
+        manifest.authentication?.mac = Self.mac(of: document, with: key)
     }
 
-    /// Whether the stored bytes of a manifest are proven; false without an authentication or without its key.
+    /// Whether a stored manifest is proven; false without an authentication or without its key.
     ///
-    /// - Throws: `ArchiveError` with the code `invalidManifest` if they were changed.
-    static func proves(_ manifest: BackupManifest, storedAs bytes: [UInt8], keys: BackupKeyring?, subject: String)
-        throws(ArchiveError) -> Bool
+    /// - Throws: `ArchiveError` with the code `invalidManifest` if it was changed.
+    static func proves(_ document: ManifestDocument, keys: BackupKeyring?, subject: String) throws(ArchiveError) -> Bool
     {
-        guard let own = ManifestAuthentication(of: manifest), let key = keys?.key(of: manifest),
-            own.keyCheck == check(of: key), let document = try? Value(json: bytes)
+        guard let own = document.manifest.authentication, let key = keys?.key(of: document.manifest),
+            own.keyCheck == check(of: key)
         else { return false }
         guard ConstantTime.areEqual(Array(own.mac.utf8), Array(mac(of: document, with: key).utf8)) else {
             throw ArchiveError(
@@ -79,7 +62,7 @@ struct ManifestAuthentication: Structure {
     )
         throws(ArchiveError)
     {
-        let keyCheck: String? = ManifestAuthentication(of: manifest)?.keyCheck
+        let keyCheck: String? = manifest.authentication?.keyCheck
         let namesOtherKey: Bool = key.map { header.isOpened(by: $0) && check(of: $0) != keyCheck } ?? false
         guard header.announcesManifest, keyCheck == nil || namesOtherKey else { return }
         throw ArchiveError(.contradiction, subject, "the authentication of its manifest was removed or replaced")
@@ -87,14 +70,8 @@ struct ManifestAuthentication: Structure {
 
     private static func check(of key: SealingKey) -> String { String(key.code(of: [], for: "key check 1").prefix(16)) }
 
-    private static func mac(of document: Value, with key: SealingKey) -> String {
-        var covered: Value = document
-        var settings: Value = document["settings"] ?? [:]
-        var own: Value = settings[member] ?? [:]
-        own["mac"] = nil
-        settings[member] = own
-        covered["settings"] = settings
-        return key.code(of: canonical(covered), for: "manifest 1")
+    private static func mac(of document: ManifestDocument, with key: SealingKey) -> String {
+        key.code(of: canonical(document.authenticated), for: "manifest 1")
     }
 
     /// One form for all texts of a document, whatever their spacing and order: bencode, with three further types.

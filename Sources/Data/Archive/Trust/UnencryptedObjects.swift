@@ -19,9 +19,7 @@ struct UnencryptedObjects {
             let isAfterPause: Bool = since.map { manifest.finished >= $0 } ?? true
             return manifest.stored.encryption != nil && manifest.doubt.isEmpty && isAfterPause
         }
-        closing = encrypted.filter {
-            authenticated.contains($0.id) && ManifestAuthentication(of: $0)?.precedesUnencrypted == false
-        }
+        closing = encrypted.filter { authenticated.contains($0.id) && $0.authentication?.precedesUnencrypted == false }
         expectsEncryption = trust.expectsEncryption
     }
 
