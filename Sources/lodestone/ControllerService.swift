@@ -137,7 +137,8 @@ struct ControllerService {
         let others = election.map { FormerLeaders(election: $0, credentials: credentials, engine: engine) }
         var basis = Basis(
             store: store, data: data, metrics: metrics, engine: engine, host: host,
-            hosts: RemoteHosts(engine: engine) { [election] in election?.term ?? formerTerm }, election: election,
+            hosts: RemoteHosts(engine: engine, version: Version.current) { [election] in election?.term ?? formerTerm },
+            election: election,
             formerLeaders: others,
             releases: ReleaseShelf(in: data + "/releases", store: store, logger: logger) {
                 await others?.shelves() ?? []

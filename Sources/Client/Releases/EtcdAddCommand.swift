@@ -125,14 +125,12 @@ struct EtcdAddCommand: Command {
     /// Which machines cannot use a release.
     static func warnings(about release: EtcdReleaseSpec, on hosts: [EtcdHost]) -> [String] {
         let lacking = hosts.filter {
-            $0.status.observedTime != nil && !$0.status.usableVersions.contains(release.version)
+            !$0.status.architecture.isEmpty && !$0.status.usableVersions.contains(release.version)
         }
         let groups = Dictionary(grouping: lacking, by: \.status.architecture).filter { $0.key != release.architecture }
         return groups.sorted { $0.key < $1.key }.map { architecture, hosts in
             let names = hosts.map(\.metadata.name).listed(atMost: 5)
-            return architecture.isEmpty
-                ? "these machines cannot fetch releases, because their agent is too old; upgrade lodestone there: \(names)"
-                : "these machines need the archive for \(architecture.inert): \(names)"
+            return "these machines need the archive for \(architecture.inert): \(names)"
         }
     }
 }

@@ -97,8 +97,8 @@ public final class SharedDirectories: Sendable {
     /// The names of the controllers that do not report this controller's mark of a directory.
     static func lacking(_ path: String, _ mark: String?, _ others: [ControllerState]) -> [String] {
         others.filter { other in
-            // A missing controller cannot look, and an earlier version does not.
-            guard let found = other.directories[path] else { return other.role != .missing && !other.version.isEmpty }
+            // A missing controller cannot look.
+            guard let found = other.directories[path] else { return other.role != .missing }
             return found.isEmpty || found != mark
         }.map(\.name)
     }

@@ -11,6 +11,7 @@ extension RestoreFailure {
         case let error as ArchiveError: self.init(error)
         case let error as NodeError: self.init(error)
         case let error as AccessProblem: self.init(error.reason, error.description, .again)
+        case let error as OutdatedProgram: self.init(EtcdHostStatus.outdatedReason, error.description, .again)
         default: self.init(delayedBy: error)
         }
     }

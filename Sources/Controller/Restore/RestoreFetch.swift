@@ -99,12 +99,7 @@ struct RestoreFetch {
     /// - Throws: `RestoreFailure` if the latest state could have a right that was taken away.
     private func rights(of look: RestoreLook, _ staged: StagedSnapshot) async throws -> StateRights.Outcome? {
         let dropped: Set<String> = try await droppedUsers(of: look.choice.backup.id.cluster)
-        guard look.rights != nil || !dropped.isEmpty else { return nil }
-        guard let stored = staged.rights else {
-            throw RestoreFailure(
-                "AgentTooOld",
-                "the agent of a machine cannot restore the present users and roles; upgrade Lodestone there", .again)
-        }
+        guard let stored = staged.rights, look.rights != nil || !dropped.isEmpty else { return nil }
         let outcome: StateRights.Outcome = (look.rights ?? StateRights()).outcome(for: stored, dropped: dropped)
         // A recovery must not fail for this, and applies the users of its spec before it opens.
         guard let obstacle = outcome.obstacle, cluster.recoveredChoice == nil, cluster.spec.restore?.latest == true
@@ -177,7 +172,7 @@ struct RestoreFetch {
     /// By how much to raise a restored revision if the record does not say it; nil to keep it.
     ///
     /// The source can have served later revisions at any time since. A trial restore has no clients, and a recovery makes
-    /// the decision itself. An agent of an earlier release does not say whether the data is that of Kubernetes.
+    /// the decision itself.
     private func defaultBump(of owner: ClusterIncarnation, at revision: Int64, isKubernetes: Bool?) async -> Int64? {
         guard cluster.spec.restore?.revisionBump == nil, !cluster.isDrill, cluster.recoveredChoice == nil else {
             return nil

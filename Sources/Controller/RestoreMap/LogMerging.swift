@@ -71,7 +71,7 @@ struct LogMerging: Job {
             return .merged(count: count, proof: proof)
         case .release(let parts, let name, let digest):
             try await giveWay(clock)
-            // The agent of an earlier release does not find a part that has moved. A later merge deletes the parts.
+            // A restore sends the parts of its plan to other machines by their names. A later merge deletes them.
             guard BackupsInUse(of: cluster, by: try await keeper.store.list(EtcdCluster.self)).isEmpty else {
                 return nil
             }

@@ -105,7 +105,6 @@ public struct EtcdHostStatus: Structure {
     public var sourceAddresses: [String] = []
     public var version = ""
     public var etcdVersions: [String] = []
-    /// The architecture of the machine's processors; empty if its agent is too old to fetch releases.
     public var architecture: String = ""
     /// The versions of the added releases for that architecture.
     public var fetchableVersions: [String] = []
@@ -121,11 +120,10 @@ public struct EtcdHostStatus: Structure {
     /// How much the disk of that file system works.
     public var diskLoad: HostDiskLoad?
     public var memory: HostCapacity?
-    /// The file system in memory, `/dev/shm`; agents of earlier versions do not report it.
+    /// The file system in memory, `/dev/shm`; nil if it has no limit.
     public var sharedMemory: HostCapacity?
-    /// The processor cores; agents of earlier versions do not report them.
     public var cpu: CPUCount?
-    /// `Enforced`, or why the machine does not enforce `spec.resources`; agents of earlier versions report nothing.
+    /// `Enforced`, or why the machine does not enforce `spec.resources`.
     public var limits: String?
     public var reserved: ClusterResources?
     public var transparentHugePages: String?
@@ -224,6 +222,8 @@ public struct ClusterPlacement: Structure {
 extension EtcdHostStatus {
     /// The reason with which Ready is False while members still have to leave a machine that answers.
     package static let drainingReason: String = "Draining"
+    /// The reason with which AgentSupported is False, and with which a restore waits for the upgrade of an agent.
+    package static let outdatedReason: String = "AgentTooOld"
 
     /// Whether the machine answered the last call.
     package var answers: Bool {

@@ -224,6 +224,8 @@ public struct FindingCode: OpenName {
 
     /// A machine that runs members does not answer.
     public static let hostSilent: FindingCode = "HostSilent"
+    /// The agent of a machine is too old for the controller: its members and gateways run, but it restores no data.
+    public static let agentTooOld: FindingCode = "AgentTooOld"
     /// Kubernetes does not answer or refuses what a pool needs, so Pods that end may not return.
     public static let poolProblem: FindingCode = "PoolProblem"
     /// The controller cannot read custom resources, followed Secrets or their records, so their changes do not arrive.

@@ -69,6 +69,8 @@ public struct ConditionType: OpenName {
     public static let slow: ConditionType = "Slow"
     /// The controller makes no changes, because `spec.paused` is set.
     public static let paused: ConditionType = "Paused"
+    /// The agent of a machine is new enough for the controller; present only while it is false.
+    package static let agentSupported: ConditionType = "AgentSupported"
 }
 
 /// Whether a condition is met; `Unknown` is a status of its own.

@@ -85,6 +85,7 @@ package enum HostStep: TimedStage {
             status.fetchableVersions = facts.releases.versions(for: status.architecture)
             pod?.ending = status.pod?.ending ?? false
             step.record.status = status
+            if !facts.isOwn { OutdatedAgents.mark(&step.record, at: now) }
             ready = readiness(isDrained: record.spec.drained, members)
             step.effects.append(.publish())
         case .silence(let error):

@@ -21,7 +21,7 @@ package struct HostView: Equatable, Sendable {
     package var isExpected = false
     /// The etcd versions that it has or can fetch.
     package var versions: [String] = []
-    /// Its architecture: empty if its agent is too old to fetch releases, nil if it has never answered.
+    /// Its architecture; nil if it has never answered.
     package var architecture: String?
     package var members = 0
     /// Whether only its answer shows that it has no members beside those of the records.
@@ -85,10 +85,10 @@ extension HostView {
             let since = ready?.status == .unknown ? ready?.lastTransitionTime ?? now : now
             (silentSince, isExpected) = (since, now - since < Self.patience)
         }
-        architecture = status.observedTime == nil ? nil : status.architecture
+        architecture = status.architecture.isEmpty ? nil : status.architecture
         (versions, members, freeDisk) = (status.usableVersions, Int(status.members), status.disk?.available.bytes)
         capacity = ClusterResources(cpu: status.cpu, memory: status.memory?.total)
-        // For an agent that does not report the file system, the memory is the only known bound.
+        // The memory is the only bound of a file system without a limit.
         sharedMemory = [status.sharedMemory, status.memory].compactMap { $0?.total.bytes }.min()
         freeTenths =
             [status.disk, status.memory].compactMap { $0 }.filter { $0.total.bytes > 0 }

@@ -23,10 +23,10 @@ package struct ProcessView: Equatable, Sendable {
     package var isRestarting: Bool = false
     /// Why other members reject the connections of the process; nil if their logs show nothing.
     package var rejection: String?
-    /// Whether the kernel enforces the limits of the process; nil if it has none, or if its agent ignores them.
+    /// Whether the kernel enforces the limits of the process; nil if it has none.
     package var resources: MemberResourceStatus?
-    /// Whether the data is where the stored settings want it; nil if no process runs, or if its agent ignores them.
-    package var hasStorage: Bool?
+    /// Whether a process runs with its data where the stored settings want it.
+    package var hasStorage: Bool = false
     /// How often the kernel has killed the member for lack of memory, as its host has counted.
     package var memoryKills: MemoryKills?
 

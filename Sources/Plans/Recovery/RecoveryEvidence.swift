@@ -163,8 +163,7 @@ package struct RecoveryEvidence: Equatable, Sendable {
         var notes = [place, damage, doubt]
         if let learner = learner(survivor.name) {
             let copy = learner.lag?.syncedTime.map { " that had every write up to \($0)" } ?? ""
-            // The agent of an earlier release cannot apply the log of a learner.
-            (choice.isLearner, notes[1]) = (true, damage.map { _ in "its write-ahead log could not be used" })
+            choice.isLearner = true
             notes.insert("a learner\(copy)", at: 0)
         }
         choice.message = notes.compactMap(\.self).joined(separator: "; ")

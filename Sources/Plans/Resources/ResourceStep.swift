@@ -47,7 +47,7 @@ enum ResourceStep {
     ) {
         let member = step.record.status[keyPath: path]
         let isLimited = member.settings?.resources != nil && process.pid != nil
-        step.record.status[keyPath: path].resources = isLimited ? process.resources ?? .ignored : nil
+        step.record.status[keyPath: path].resources = isLimited ? process.resources : nil
         guard !process.isUnknown, let kills = process.memoryKills, kills != member.memoryKills else { return }
         step.record.status[keyPath: path].memoryKills = kills
         // A home that was created again counts from 1.
@@ -100,10 +100,4 @@ enum ResourceStep {
         }
         return isChanged
     }
-}
-
-extension MemberResourceStatus {
-    /// The status of a member whose agent says nothing about limits.
-    fileprivate static let ignored: MemberResourceStatus = MemberResourceStatus(
-        unenforced: ResourceVerdicts.oldAgent, "its agent ignores spec.resources; upgrade lodestone there")
 }

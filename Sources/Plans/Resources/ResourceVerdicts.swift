@@ -6,8 +6,6 @@ import Model
 struct ResourceVerdicts {
     /// The reason while the members get their settings one after the other.
     static let pending: String = "RestartPending"
-    /// The reason if an agent is of a version that ignores the field.
-    static let oldAgent: String = "AgentTooOld"
 
     let spec: EtcdClusterSpec
     /// The members, with what their hosts have confirmed about their limits.
@@ -45,12 +43,6 @@ struct ResourceVerdicts {
     var storage: Condition? {
         guard spec.storage.walPath != nil || spec.storage.isInMemory else { return nil }
         let (type, wanted) = (ConditionType.storageApplied, MemberSettings(of: spec))
-        if let member = running.first(where: { processes[$0.name]?.hasStorage == nil }) {
-            return Condition(
-                type, .false, reason: Self.oldAgent,
-                message: "the agent of machine \(member.hostName) ignores spec.storage.walPath and medium, so all data "
-                    + "of \(member.name) is in its data directory; upgrade lodestone there")
-        }
         let waiting = running.filter {
             processes[$0.name]?.hasStorage != true || $0.settings?.hasStorage(of: wanted) != true
         }

@@ -6,7 +6,7 @@ package struct HostVersions: Equatable, Sendable {
     package var byHost: [String: [String]]
     /// The versions of the hosts that run only learners; a version that is missing there holds up no voting member.
     package var ofLearners: [String: [String]] = [:]
-    /// The architecture of each host that has answered; empty if its agent is too old to fetch releases.
+    /// The architecture of each host that has answered.
     package var architectures: [String: String] = [:]
 
     /// The pool of each host that is a Pod.
@@ -38,9 +38,7 @@ package struct HostVersions: Equatable, Sendable {
 
     /// How a host gets a version that it lacks.
     package static func remedy(forArchitecture architecture: String) -> String {
-        architecture.isEmpty
-            ? "its agent is too old to fetch releases from the controller: upgrade lodestone there, or install etcd there"
-            : "an administrator can add the archive for \(architecture) with `lodestone etcd add`"
+        "an administrator can add the archive for \(architecture) with `lodestone etcd add`"
     }
 }
 

@@ -11,7 +11,7 @@ struct RemedyCommandTests {
     private static let elsewhere: Set<String> = [
         "OrphanMembers", "CertificateFilesUnusable", "ServingCertificateExpires", "KubeconfigOutdated",
         "AuditLogIncomplete", "HostSilent", "ControllerMissing", "ControllerUnfit", "RecordsFull", "RecordsNearlyFull",
-        "DisruptionStuck", "SelfBackupFailing", "SelfBackupOverdue", "RecordHeld", "ControllerBehind",
+        "DisruptionStuck", "SelfBackupFailing", "SelfBackupOverdue", "RecordHeld", "ControllerBehind", "AgentTooOld",
     ]
 
     @Test("Each finding about a Local cluster names only commands of Lodestone that are valid")

@@ -31,7 +31,7 @@ struct StoppedWorkTests {
             ("UsersReady", .false, "SecretInvalid", 299, false), ("UsersReady", .false, "SecretInvalid", 300, true),
             ("Placed", .false, "NoMachineFits", 300, true), ("Placed", .false, "MachineShared", 9000, false),
             ("BackupReady", .false, "RightsNotStored", 0, true), ("BackupReady", .false, "BackupOverdue", 300, false),
-            ("StorageApplied", .false, "AgentTooOld", 300, true), ("AnyNewCondition", .false, "Any", 300, true),
+            ("AnyNewCondition", .false, "Any", 300, true),
         ] as [(String, ConditionStatus, String, Int, Bool)])
     func rule(type: String, status: ConditionStatus, reason: String, seconds: Int, isFound: Bool) {
         let condition = Condition(ConditionType(rawValue: type), status, reason: reason, message: "why")

@@ -19,7 +19,7 @@ enum FleetFields {
                 // The connection of the former URL exists.
                 var former = record
                 former.spec.url = "https://10.0.0.1:2378"
-                let hosts = RemoteHosts(engine: parts.services.engine)
+                let hosts = RemoteHosts(engine: parts.services.engine, version: "9.9.9")
                 return try [former, record].map { try hosts.remote($0).address }
             },
             host.decided(["zone": nil, "unschedulable": nil, "drained": nil]) { record, _ in

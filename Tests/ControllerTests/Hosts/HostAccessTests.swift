@@ -17,7 +17,7 @@ struct HostAccessTests {
     private struct Fixture {
         let store: RecordStore
         let access: HostAccess
-        let hosts = RemoteHosts(engine: HTTPEngine(name: "hosts"))
+        let hosts = RemoteHosts(engine: HTTPEngine(name: "hosts"), version: "9.9.9")
         let time = Clock()
         private let directory: TemporaryDirectory
 

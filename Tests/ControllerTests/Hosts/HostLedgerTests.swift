@@ -53,7 +53,7 @@ struct HostLedgerTests {
         let directory = try TemporaryDirectory("host-ledger")
         let store = try await RecordStore.open(StoreOptions(directory: directory.path))
         let access = HostAccess(
-            store: store, hosts: RemoteHosts(engine: HTTPEngine(name: "hosts")), logger: .silent)
+            store: store, hosts: RemoteHosts(engine: HTTPEngine(name: "hosts"), version: "9.9.9"), logger: .silent)
         let stranger = try CertificateAuthority(commonName: "machines", lifetime: .seconds(3600))
         let foreign = (certificate: stranger.certificatePEM, authority: stranger.certificatePEM)
         await #expect(throws: HostAccessProblem.self, "no machine was ever invited") {

@@ -39,7 +39,6 @@ struct ReleaseTests {
         }
         #expect(objection("arm64") == nil)
         #expect(objection("amd64")?.contains("add the archive for amd64") == true)
-        #expect(objection("")?.contains("its agent is too old") == true)
 
         let removal = HostEffect.removeRelease("3.5.30")
         let effects = step("arm64", [Self.release]).effects

@@ -35,7 +35,7 @@ struct ConnectionCounterTests {
         let own = "the member does not listen at its client port 1"
         #expect(await counter.connections(of: cluster).map(\.message) == ["machine \"b\" does not answer", own])
 
-        // The call fails at a machine that answers otherwise, as with an older agent.
+        // The call fails at a machine that answers otherwise.
         board.put(host, silence: nil)
         machine.isSilent = true
         let found = await counter.connections(of: cluster)

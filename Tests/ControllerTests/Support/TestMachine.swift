@@ -174,7 +174,7 @@ struct TestMachines: HostConnector {
                 try LocalHost(
                     LocalHost.Options(
                         root: "\(directory)/\(name)", ports: FreePort.range(of: 40), address: "127.0.0.\(index + 2)",
-                        name: name),
+                        name: name, version: "9.9.9"),
                     engine: engine), at: "\(directory)/\(name)")
         }
         self.machines = machines

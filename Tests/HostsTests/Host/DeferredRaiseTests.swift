@@ -38,11 +38,13 @@ struct DeferredRaiseTests {
             }
             return try await client.latestRevision()
         }
-        var changes = SnapshotChanges(
+        let changes = SnapshotChanges(
             of: ClusterIncarnation(namespace: "default", name: "orders", incarnation: "i"), in: .directory(root.path),
             keys: nil, through: revision, etcdVersion: version, revisionBump: 1000)
-        let content = try await host.replay(changes, for: "rewritten") { _ in }.content
-        changes.defersRaise = true
+        let log = Archive.ChangeLog(of: changes.cluster, in: try changes.place.open(staging: root.path, engine: engine))
+        let content = try await log.replay(
+            through: revision, onto: host.snapshot(of: "rewritten"), etcdVersion: version, bumpedBy: 1000
+        ).content
         let deferred = try await host.replay(changes, for: "deferred") { _ in }.content
         #expect(deferred.hashKV == content.hashKV && deferred.revision == content.revision)
         #expect(deferred.compactRevision == content.compactRevision && deferred.leases == content.leases)

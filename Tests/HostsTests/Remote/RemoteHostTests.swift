@@ -140,6 +140,28 @@ struct RemoteHostTests {
         }
     }
 
+    @Test("During an upgrade, members stay supervised, and the newer program refuses to create data")
+    func upgrade() async throws {
+        let (old, new) = (try RemoteMachine(engine, version: "1.3.0"), try RemoteMachine(engine))
+        for (machine, host, program) in [
+            (old, try old.connect(), #"the agent of machine "rack2""#),
+            (new, try new.connect(version: "1.3.0"), "the controller"),
+        ] {
+            try await machine.serving {
+                let error = await #expect(throws: (any Error).self) { try await host.requireRestoreTool(for: "3.4") }
+                let text = error.map { "\($0)" } ?? ""
+                #expect(text.contains("\(program) has version 1.3.0, which is too old; upgrade it"))
+                #expect(try await host.facts().members == 0)
+                let member = try await machine.member(on: host)
+                #expect(try await host.observe([member]).map(\.state) == [.stopped])
+            }
+        }
+        let ancient = try RemoteMachine(engine, version: "1.2.0")
+        try await ancient.serving {
+            await #expect(throws: OutdatedProgram.self) { try await ancient.connect().facts() }
+        }
+    }
+
     @Test("A machine that does not answer delays only the first call")
     func silence() async throws {
         let machine = try RemoteMachine(engine)

@@ -15,7 +15,7 @@ struct RemoteMachine {
     private let root: TemporaryDirectory
     private let port: Int
 
-    init(_ engine: HTTPEngine) throws {
+    init(_ engine: HTTPEngine, version: String = "9.9.9") throws {
         self.engine = engine
         root = try TemporaryDirectory("agent")
         port = try FreePort.next()
@@ -29,7 +29,7 @@ struct RemoteMachine {
             Self.certificate(of: authority, for: record), name: "rack2", address: "127.0.0.1", port: UInt16(port),
             path: root.file("identity.json"))
         var options = LocalHost.Options(
-            root: root.file("members"), ports: try FreePort.range(of: 20), name: "rack2", version: "9.9.9")
+            root: root.file("members"), ports: try FreePort.range(of: 20), name: "rack2", version: version)
         options.keepsOrders = true
         self.options = options
     }
@@ -55,9 +55,9 @@ struct RemoteMachine {
 
     /// A connection to the agent.
     func connect(
-        as credentials: HostCredentials? = nil, term: Int64 = 0, _ record: EtcdHost? = nil
+        as credentials: HostCredentials? = nil, term: Int64 = 0, version: String = "9.9.9", _ record: EtcdHost? = nil
     ) throws -> RemoteHost {
-        let hosts = RemoteHosts(engine: engine, term: { term })
+        let hosts = RemoteHosts(engine: engine, version: version, term: { term })
         hosts.credentials = try credentials ?? client()
         return try hosts.remote(record ?? self.record)
     }

@@ -35,6 +35,22 @@ struct HostStepTests {
         #expect(pass.record.status.conditions[.ready]?.reason == "NoAnswer")
     }
 
+    @Test("An outdated agent is shown until its upgrade, and its host stays ready")
+    func outdatedAgent() {
+        var record = EtcdHost()
+        record.metadata.name = "b"
+        for version in ["1.3.0", "2.0.0"] {
+            var status = EtcdHostStatus()
+            status.version = version
+            record = HostStep.step(record, HostFacts(answer: .status(status, clockOffset: 0)), now: .now).record
+            let isOld = version == "1.3.0"
+            let refusal = "the agent on b has version 1.3.0, which is too old; upgrade it to Lodestone 2.0.0 or later"
+            #expect(record.status.answers)
+            #expect(record.status.conditions[.agentSupported]?.reason == (isOld ? "AgentTooOld" : nil))
+            #expect(OutdatedAgents.finding(among: [record])?.message == (isOld ? refusal : nil))
+        }
+    }
+
     @Test("Events and wake-ups follow only from changes")
     func changes() {
         var record = EtcdHost()

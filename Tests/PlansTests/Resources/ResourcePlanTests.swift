@@ -123,11 +123,10 @@ struct ResourcePlanTests {
 
     @Test(
         "The condition is true only for what all hosts confirm",
-        arguments: ["Enforced", "AgentTooOld", "CgroupV1", "RestartPending", "HostSilent", "NoRoom"])
+        arguments: ["Enforced", "CgroupV1", "RestartPending", "HostSilent", "NoRoom"])
     func condition(reason: String) {
         var scene = Scene()
         switch reason {
-        case "AgentTooOld": scene.processes["m-1"]?.resources = nil
         case "CgroupV1": scene.processes["m-1"]?.resources = MemberResourceStatus(unenforced: reason, "")
         case "RestartPending": scene.cluster.spec.resources = Self.memory(2)
         case "HostSilent": scene.processes["m-1"] = ProcessView(newRestarts: 0, message: "", isUnknown: true)
@@ -138,7 +137,7 @@ struct ResourcePlanTests {
         let conditions = scene.cluster.status.conditions
         #expect(conditions[.resourcesEnforced]?.reason == reason && scene.limits == [1, 1, 1])
         #expect((conditions[.resourcesEnforced]?.status == .true) == (reason == "Enforced"))
-        #expect(conditions[.storageApplied]?.reason == (reason == "Enforced" ? "AgentTooOld" : nil))
+        #expect(conditions[.storageApplied]?.reason == (reason == "Enforced" ? "RestartPending" : nil))
         #expect(scene.follow() == [], "an event is not repeated")
     }
 

@@ -197,7 +197,7 @@ struct MemberModel {
                 (view.newRestarts, view.lastExit) = (home.newExits, home.newExits > 0 ? "it ended" : "")
                 view.memoryKills = home.memoryKills
                 view.hasNewerData = home.hasNewerData && view.trouble == .settingsRefused
-                view.hasStorage = home.process.map { $0.launch.settings.medium == member.settings?.medium }
+                view.hasStorage = home.process.map { $0.launch.settings.medium == member.settings?.medium } ?? false
                 view.resources = home.process?.launch.settings.resources.map { MemberResourceStatus(enforcing: $0) }
                 home.newExits = 0
             }

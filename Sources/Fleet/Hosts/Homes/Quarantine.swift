@@ -26,7 +26,7 @@ public struct Quarantine: Sendable {
         public var copy: Copy?
         /// The record of the cluster as JSON, if the home was moved because the cluster was deleted.
         public var record: String?
-        /// The size of all files in bytes, which a ``MemberHost`` adds; earlier versions do not.
+        /// The size of all files in bytes, which a ``MemberHost`` adds.
         public var size: Int64?
         /// When the database was last written, which a ``MemberHost`` adds; nil if the home contains none.
         public var lastWrite: Timestamp?

@@ -8,10 +8,10 @@ public struct HostedMemberReport: Sendable, Equatable {
         public var version: String?
         /// Whether it has the limits, the storage and the flags of the spec, except for those that only place it.
         public var hasFlagsOfSpec: Bool
-        /// Whether the kernel enforces its limits; nil if the spec has none, and from agents of earlier versions.
+        /// Whether the kernel enforces its limits; nil if the spec has none.
         public var resources: MemberResourceStatus?
-        /// Whether its data is where the spec wants it; nil from agents of earlier versions.
-        public var hasStorageOfSpec: Bool?
+        /// Whether its data is where the spec wants it.
+        public var hasStorageOfSpec: Bool
     }
 
     public var state: MemberState

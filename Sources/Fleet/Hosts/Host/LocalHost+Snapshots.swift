@@ -53,7 +53,7 @@ extension LocalHost {
         case .sent(let file):
             let figures = try await sentSnapshot(of: cluster, named: file.name).prepare(
                 at: path, sha256: file.sha256, etcdVersion: file.etcdVersion, bumpedBy: file.revisionBump,
-                quota: file.quota, defersRaise: file.defersRaise ?? false)
+                quota: file.quota, defersRaise: file.defersRaise)
             (staged.figures, staged.bumped) = (figures.original, figures.bumped)
             staged.clusterVersion = figures.clusterVersion
         }

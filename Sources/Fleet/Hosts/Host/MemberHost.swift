@@ -55,7 +55,7 @@ public protocol MemberHost: Sendable {
 
     /// The open connections to client URLs of members, in the order of `urls` and without the members' names.
     ///
-    /// - Throws: `NodeError` if the kernel's list cannot be read; `HostError` (`unsupported`) from an older agent.
+    /// - Throws: `NodeError` if the kernel's list cannot be read.
     func connections(to urls: [String]) async throws -> [MemberConnections]
 
     // MARK: Processes
@@ -102,7 +102,7 @@ public protocol MemberHost: Sendable {
 
     /// Starts an instance of a gateway if its process does not run, keeps it running, and gives it the configuration.
     ///
-    /// - Throws: an error that says why no process answers; `HostError` (`unsupported`) from an older agent.
+    /// - Throws: an error that says why no process answers.
     func runGateway(_ configuration: GatewayConfiguration) async throws -> GatewayReport
 
     /// Gives an order to an instance, without starting it.
@@ -223,7 +223,7 @@ public protocol MemberHost: Sendable {
     /// Starts another etcd version on a copy of a member's files, without a network; the member can be running.
     ///
     /// - Returns: why the version does not serve the same data; nil if it does.
-    /// - Throws: why the rehearsal could not be made; `HostError` (`unsupported`) from an older agent.
+    /// - Throws: why the rehearsal could not be made.
     func rehearse(_ order: RehearsalOrder) async throws -> String?
 
     // MARK: Data that is left

@@ -22,8 +22,10 @@ public enum SnapshotSource: Sendable {
         public var revisionBump: Int64
         /// The quota of the new members; nil sets no limit.
         public var quota: ByteCount?
-        /// See `SnapshotChanges.defersRaise`.
-        public var defersRaise: Bool?
+        /// Whether the staged file may keep its revision, which `MemberHost.createData` then raises.
+        ///
+        /// That saves a copy of the file and its SHA-256. Only the host of the controller gets this.
+        public var defersRaise: Bool = false
 
         /// Describes a sent snapshot.
         public init(name: String, sha256: String, etcdVersion: String, revisionBump: Int64) {
@@ -47,7 +49,7 @@ public struct StagedSnapshot: Sendable {
     public var clusterVersion: String?
     /// The users, if requests to the source need one.
     public var users: [StoredUser] = []
-    /// The users and roles of a backup; nil if it is none, and from an agent of an earlier release.
+    /// The users and roles of a backup; nil if it is none.
     public var rights: AuthState?
     /// Whether a backup has keys of Kubernetes; nil if that was not checked.
     public var isKubernetes: Bool?
@@ -62,6 +64,8 @@ public struct StagedPiece: Sendable {
 }
 
 /// The changes that a host replays onto a staged backup.
+///
+/// If they only raise the revision, the staged file keeps its own, and `MemberHost.createData` makes the raise.
 public struct SnapshotChanges: Sendable {
     /// The backed-up cluster.
     public var cluster: ClusterIncarnation
@@ -77,15 +81,9 @@ public struct SnapshotChanges: Sendable {
     public var revisionBump: Int64
     /// The quota of the new members; nil sets no limit.
     public var quota: ByteCount?
-    /// Whether the staged file may keep its revision, which `MemberHost.createData` then raises.
-    ///
-    /// That saves a copy of the file and its SHA-256. An agent of an earlier release ignores this and makes the copy.
-    public var defersRaise: Bool?
     /// The sizes of the objects that the plan reads, by their names in the log; nil lets the host list the log.
-    ///
-    /// An agent of an earlier release ignores this and lists the log.
     public var segments: [String: Int]?
-    /// The staged backup, whose writer the segments must have; an agent of an earlier release does not check that.
+    /// The staged backup, whose writer the segments must have.
     public var backup: BackupManifest?
     /// The users and roles that replace those of the backup; nil keeps them.
     public var rights: AuthState?

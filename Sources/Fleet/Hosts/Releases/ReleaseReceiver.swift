@@ -5,7 +5,6 @@ public protocol ReleaseReceiver: Sendable {
     /// Stores a piece of an archive if it continues the earlier ones.
     ///
     /// - Returns: the number of bytes that have arrived, also from an interrupted attempt.
-    /// - Throws: `HostError` (`unsupported`) from an older agent.
     func receive(_ bytes: [UInt8], at offset: Int64, named sha256: String) async throws -> Int64
 
     /// Checks the checksum, the content and the architecture of the archive that has arrived, and installs its programs.

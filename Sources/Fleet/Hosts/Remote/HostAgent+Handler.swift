@@ -69,7 +69,7 @@ extension HostAgent {
                     }
                 }
             case ("v1", "calls", 3): return await call(request.path[2], message)
-            default: return failed(.unsupported, "this version has no \(request.rawPath)", status: 404)
+            default: return failed(.failed, "this version has no \(request.rawPath)", status: 404)
             }
         }
 
@@ -86,9 +86,12 @@ extension HostAgent {
 
         private func call(_ name: String, _ message: Value) async -> HTTPServerResponse {
             guard let route = HostCalls.routes[name] else {
-                return failed(
-                    .unsupported, "its version of lodestone does not know the call \"\(name)\"; install a newer one",
-                    status: 404)
+                return failed(.failed, "its agent does not know the call \"\(name)\"", status: 404)
+            }
+            if HostCalls.needingSupportedVersion.contains(name),
+                let outdated = OutdatedProgram("the controller", version: message["version"]?.string)
+            {
+                return failed(.failed, outdated.description, status: 400)
             }
             let (arguments, staging) = (message["arguments"]?.array ?? [], message["staging"]?.string)
             guard route.isLong else {

@@ -2,8 +2,8 @@ import Model
 
 /// One call of `MemberHost`, with its name in requests and the types of its arguments, progress reports and result.
 ///
-/// The controller and the agent use the same declaration (`HostCalls`), so both always agree. A later version may add
-/// optional arguments at the end; an older agent ignores them.
+/// The controller and the agent use the same declaration (`HostCalls`), so both always agree. Arguments beyond the
+/// declared ones are ignored.
 struct HostCall<Result: WireValue, Progress: WireValue, each Argument: WireValue>: Sendable {
     typealias Report = @Sendable (Progress) -> Void
 

@@ -191,6 +191,14 @@ enum HostCalls {
         try await host.extract(member, in: entry, version: version)
     }
 
+    /// The names of the calls that are refused if the controller or the agent is an `OutdatedProgram`.
+    ///
+    /// These calls create the data of members. Version 1.3.0 cannot read every backup, and would ignore the quota and
+    /// the rights of a restore. The other calls are the same in 1.3.0, so members and gateways stay supervised
+    /// during an upgrade, in whichever order the programs are replaced.
+    static let needingSupportedVersion: Set<String> = Set(
+        [requireRestoreTool.route, stage.route, replay.route, extract.route, createData.route].map(\.name))
+
     static let routes: [String: HostRoute] = {
         let all = [
             facts.route, installedVersions.route, installedVersion.route, objection.route, space.route,

@@ -13,8 +13,6 @@ public struct HostError: Error, Sendable, Equatable, CustomStringConvertible {
         case refused
         /// Another controller has taken over since this one was elected.
         case outdated
-        /// The agent is too old for this call.
-        case unsupported
         /// The agent reported an error that has no kind of its own.
         case failed
     }

@@ -4,9 +4,6 @@ public import Model
 extension RemoteHost: MemberHost {
     // MARK: The machine
 
-    /// What the machine reports about itself.
-    public func facts() async throws -> EtcdHostStatus { try await perform(HostCalls.facts) }
-
     public func installedVersions() async throws -> [String] { try await perform(HostCalls.installedVersions) }
 
     /// The installed version that `wanted` names.

@@ -26,6 +26,7 @@ extension RemoteHost {
         only listed: [StoredObject]? = nil, progress: (Int, Int) -> Void = { _, _ in }
     ) async throws -> StoragePlace {
         guard let storage = try place.openIfPrivate() else { return place }
+        try await requireSupportedAgent()
         let prefix = try ObjectKey(key)
         let objects: [StoredObject] =
             if let listed { listed } else { try await BlockingTask.run { try await storage.list(below: prefix) } }

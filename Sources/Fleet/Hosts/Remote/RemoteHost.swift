@@ -29,20 +29,24 @@ public final class RemoteHost: Sendable {
 
     private let url: String
     private let serverName: String
+    private let ownVersion: String
     private let engine: HTTPEngine
     private let term: @Sendable () -> Int64
     private let credentials: @Sendable () -> HostCredentials?
     private let line = Mutex<Line?>(nil)
     private let failure = Mutex<(at: ContinuousClock.Instant, error: HostError)?>(nil)
+    /// The version that the agent reported last; nil before its first answer.
+    let agentVersion: Mutex<String?> = Mutex(nil)
     let news: AsyncStream<MemberChange>.Continuation
 
     /// Creates a connection, which opens with the first call.
     init(
-        name: String, address: String, url: String, serverName: String, engine: HTTPEngine,
+        name: String, address: String, url: String, serverName: String, engine: HTTPEngine, ownVersion: String,
         term: @escaping @Sendable () -> Int64, credentials: @escaping @Sendable () -> HostCredentials?
     ) {
         (self.name, self.address, self.url, self.serverName) = (name, address, url, serverName)
         (self.engine, self.term, self.credentials) = (engine, term, credentials)
+        self.ownVersion = ownVersion
         (changes, news) = AsyncStream.makeStream(bufferingPolicy: .bufferingNewest(1_024))
     }
 
@@ -58,11 +62,13 @@ public final class RemoteHost: Sendable {
     ///   - cluster: the uid of the cluster whose staged snapshot it uses; calls for the same one wait for each other.
     ///   - progress: receives progress reports.
     /// - Returns: the result.
-    /// - Throws: the error on the machine; `HostError` if the machine does not answer.
+    /// - Throws: the error on the machine; `HostError` if the machine does not answer; `OutdatedProgram` if its agent is
+    ///   too old for the call.
     func perform<Result: WireValue, Progress: WireValue, each Argument: WireValue>(
         _ call: HostCall<Result, Progress, repeat each Argument>, _ arguments: repeat each Argument,
         staging cluster: String? = nil, progress: @escaping @Sendable (Progress) -> Void = { (_: Progress) in }
     ) async throws -> Result {
+        if HostCalls.needingSupportedVersion.contains(call.route.name) { try await requireSupportedAgent() }
         var message = order(["arguments": .array(call.write(repeat each arguments))])
         if let cluster { message["staging"] = .string(cluster) }
         let path = "/v1/calls/\(call.route.name)"
@@ -78,10 +84,11 @@ public final class RemoteHost: Sendable {
         return try read(answer)
     }
 
-    /// An order of this controller, with its term.
+    /// An order of this controller, with its term and its version.
     func order(_ fields: Value.Members) -> Value {
         var order = Value.object(fields)
         order["term"] = .integer(term())
+        order["version"] = .string(ownVersion)
         return order
     }
 

@@ -12,6 +12,7 @@ public final class RemoteHosts: HostConnector {
     }
 
     private let engine: HTTPEngine
+    private let version: String
     private let term: @Sendable () -> Int64
     private let current = Current()
     private let hosts = Mutex<[String: (key: Key, host: RemoteHost)]>([:])
@@ -33,9 +34,11 @@ public final class RemoteHosts: HostConnector {
     ///
     /// - Parameters:
     ///   - engine: the connections.
+    ///   - version: the version of this controller, which agents judge.
     ///   - term: returns the term of this controller; a machine refuses orders of an older one than it has seen.
-    public init(engine: HTTPEngine, term: @escaping @Sendable () -> Int64 = { 0 }) {
+    public init(engine: HTTPEngine, version: String, term: @escaping @Sendable () -> Int64 = { 0 }) {
         (self.engine, self.term) = (engine, term)
+        self.version = version
     }
 
     /// The machine that a record describes; always the same object for an unchanged record.
@@ -56,7 +59,7 @@ public final class RemoteHosts: HostConnector {
             if let known = hosts[name], known.key == key { return known.host }
             let host = RemoteHost(
                 name: name, address: address, url: key.url, serverName: HostCredentials.serverName(of: record.metadata),
-                engine: engine, term: term
+                engine: engine, ownVersion: version, term: term
             ) { [current] in current.credentials.withLock(\.self) }
             hosts[name] = (key, host)
             return host

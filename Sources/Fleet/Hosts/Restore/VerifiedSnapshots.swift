@@ -32,7 +32,7 @@ final class VerifiedSnapshots: Sendable {
 
     /// The figures that members will have if the changes only raise the revision; nil if the file must be rewritten.
     func deferredRaise(_ changes: SnapshotChanges, of path: String) async throws -> SnapshotFigures? {
-        guard changes.defersRaise == true, changes.revisionBump > 0, changes.rights == nil else { return nil }
+        guard changes.revisionBump > 0, changes.rights == nil else { return nil }
         let known: DatabaseSummary? = summary(of: path)
         let fitting: DatabaseFitting = DatabaseFitting(
             bump: changes.revisionBump, quota: changes.quota.map(DatabaseQuota.init))

@@ -200,7 +200,7 @@ package struct MemberExecutor: Sendable {
         try await quarantineCopies(of: cluster)
         for (host, entry) in homes where entry.record == nil {
             guard let owner = entry.owner else { continue }
-            // Agents of all releases write a note only with a move. It also begins the time in quarantine again.
+            // A host writes a note only with a move, which also begins the time in quarantine again.
             try await host.takeBack(entry.name, for: owner)
             try await host.quarantine(owner, reason: reason, copy: nil, record: former.document.json)
         }

@@ -104,17 +104,12 @@ package struct GatewayInstances: Sendable {
 
     // MARK: Hosts
 
-    /// Why a host cannot start an instance at a port, or at any; nil if it can.
+    /// Why a host cannot start an instance at a port; nil if it can, or if any port will do.
     package func objection(of name: String, toPort port: Int?) async -> String? {
-        guard let host = hosts[name], !hosts.isSilent(name) else { return nil }
+        guard let port, let host = hosts[name], !hosts.isSilent(name) else { return nil }
         do {
-            return try await Self.within(Self.margin) {
-                _ = try await host.gateways()
-                guard let port, try await !host.portsInUse(among: [port]).isEmpty else { return nil }
-                return "has another process at port \(port)"
-            }
-        } catch let error as HostError where error.code == .unsupported {
-            return "runs a `lodestone host` that is too old for gateways; upgrade it"
+            let used: [Int] = try await Self.within(Self.margin) { try await host.portsInUse(among: [port]) }
+            return used.isEmpty ? nil : "has another process at port \(port)"
         } catch {
             return "cannot be asked (\(Self.text(of: error)))"
         }
@@ -150,8 +145,6 @@ package struct GatewayInstances: Sendable {
         guard !hosts.isSilent(name) || hosts.expectsAnswers else { return .silent("the last heartbeat got no answer") }
         do {
             return try await Self.within(limit) { try await work(host) }
-        } catch let error as HostError where error.code == .unsupported {
-            return .failed("`lodestone host` on machine \(name) is too old for gateways; upgrade it")
         } catch let error as HostError where error.code != .failed {
             return .silent(error.detail)
         } catch  where error is Overdue || error is CancellationError {

@@ -24,7 +24,7 @@ package struct ConnectionCounter: Sendable {
     private func connections(of members: [MemberStatus], on name: String) async -> [MemberConnections] {
         var (found, unknown) = ([MemberConnections](), MemberConnections())
         unknown.message = "machine \"\(name)\" does not answer"
-        // An error does not mark the host as silent: an older agent lacks only this call.
+        // An error does not mark the host as silent: it may only be unable to read the kernel's list of sockets.
         if let host = hosts[name], !hosts.isSilent(name) {
             do {
                 found = try await host.connections(to: members.map(\.endpoint))

@@ -262,8 +262,13 @@ package final class HostBoard: Sendable {
 
     // MARK: Reports
 
-    /// A finding for each silent host.
-    package func findings(at now: Timestamp = .now) -> [Finding] {
+    /// A finding for each silent host, and one for all outdated agents.
+    package func findings() -> [Finding] {
+        let outdated: Finding? = OutdatedAgents.finding(among: entries.withLock { $0.values.map(\.record) })
+        return silenceFindings + [outdated].compactMap(\.self)
+    }
+
+    private var silenceFindings: [Finding] {
         let silent = entries.withLock {
             $0.filter { $0.value.silence != nil && $0.value.isAsked }.sorted { $0.key < $1.key }
         }

@@ -65,10 +65,6 @@ package struct InstalledEtcd: Sendable {
             do {
                 let obstacle: String? = try await board.host(of: member).rehearse(order)
                 if let obstacle { return .failed(member: member.name, obstacle) }
-            } catch let error as HostError where error.code == .unsupported {
-                return .notMade(
-                    member: member.name,
-                    "the agent of machine \"\(error.host)\" is too old for rehearsals; upgrade lodestone there")
             } catch let error as HostError where error.code != .failed {
                 throw error
             } catch {

@@ -81,7 +81,8 @@ package final class MemberProcesses: Sendable {
                 var view = view(of: report.state, restarts: exits?.count ?? 0)
                 view.lastExit = exits?.last.description ?? ""
                 view.isOutdated = Self.isOutdated(report, member)
-                (view.resources, view.hasStorage) = (report.process?.resources, report.process?.hasStorageOfSpec)
+                view.resources = report.process?.resources
+                view.hasStorage = report.process?.hasStorageOfSpec == true
                 view.memoryKills = report.memoryKills
                 // Kubernetes limits the whole container, and kills the agent too.
                 if let pod = hosts.pod(of: name) {

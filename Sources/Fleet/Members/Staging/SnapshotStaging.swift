@@ -39,22 +39,13 @@ package struct SnapshotStaging: Sendable {
         }
         switch source {
         case .backup:
-            do {
-                return try await everywhere(places) { host, isFirst in
-                    try await host.stage(source, for: uid) { if isFirst { progress($0, $1) } }
-                }
-            } catch let error as ArchiveError
-                where error.code == .invalidManifest && places.contains(where: { $0.name != hosts.own.name })
-            {
-                // An agent of an earlier version rejects newer members of a manifest.
-                return try await onOwnHost()
+            return try await everywhere(places) { host, isFirst in
+                try await host.stage(source, for: uid) { if isFirst { progress($0, $1) } }
             }
         case .member(let endpoint, _, _, _):
             guard let first = places.first, first.name != hosts.own.name,
                 Self.isSamePlace(endpoint.host, forHostAt: first.address)
             else { return try await onOwnHost() }
-            // An agent of an earlier version cannot pass it on.
-            if places.count > 1, try await stagedSize(of: uid, on: first) == nil { return try await onOwnHost() }
             try await removeStaging(of: cluster, besides: first)
             do {
                 return try await first.stage(source, for: uid, progress: progress)
@@ -98,10 +89,8 @@ package struct SnapshotStaging: Sendable {
         for (host, _) in try hosts.placed(cluster) where try await stagedSize(of: uid, on: host) != 0 {
             holders.append(host)
         }
-        var deferring: SnapshotChanges = changes
-        deferring.defersRaise = true
-        return try await everywhere(holders) { [deferring] host, isFirst in
-            try await host.replay(deferring, for: uid) { if isFirst { progress($0) } }
+        return try await everywhere(holders) { host, isFirst in
+            try await host.replay(changes, for: uid) { if isFirst { progress($0) } }
         }
     }
 
@@ -122,23 +111,18 @@ package struct SnapshotStaging: Sendable {
     /// Sends the staged snapshot of a cluster to a host that has none.
     ///
     /// - Throws: `ArchiveError` if the sent bytes differ from the snapshot.
-    private func passOn(to host: any MemberHost, for cluster: EtcdCluster, raisedTo revision: Int64?) async throws {
+    private func passOn(to host: any MemberHost, for cluster: EtcdCluster) async throws {
         let uid = cluster.metadata.uid
-        guard try await stagedSize(of: uid, on: host) ?? 0 == 0 else { return }
+        guard try await stagedSize(of: uid, on: host) == 0 else { return }
         for origin in hosts.all(for: cluster) where origin.name != host.name {
             // A host that does not answer may have the snapshot, but another one can too.
-            guard let size = try await hosts.reach(origin.name, { try await stagedSize(of: uid, on: $0) }) ?? nil,
-                size > 0
+            guard let size = try await hosts.reach(origin.name, { try await stagedSize(of: uid, on: $0) }), size > 0
             else { continue }
             try await host.removeStaged(for: uid)
             let digest = try await send(stagedOf: uid, size: size, from: origin, to: host)
-            var file: SnapshotSource.SentFile = SnapshotSource.SentFile(
+            let file: SnapshotSource.SentFile = SnapshotSource.SentFile(
                 name: "the snapshot from \(origin.name)", sha256: digest,
                 etcdVersion: cluster.plannedMembers.first?.settings?.version ?? "", revisionBump: 0)
-            let staged: StagedSnapshot = try await host.stage(.sent(file), for: uid) { _, _ in }
-            guard let revision, let own = staged.figures?.content.revision, own < revision else { return }
-            // The origin has deferred the raise, which an agent of an earlier release makes only in this call.
-            (file.revisionBump, file.defersRaise) = (revision - own, true)
             _ = try await host.stage(.sent(file), for: uid) { _, _ in }
             return
         }
@@ -152,7 +136,8 @@ package struct SnapshotStaging: Sendable {
     {
         let uid = cluster.metadata.uid
         for host in try holder.map({ [$0] }) ?? hosts.placed(cluster).map(\.host) + [hosts.own] {
-            guard let size = try await stagedSize(of: uid, on: host), size > 0 else { continue }
+            let size: Int64 = try await stagedSize(of: uid, on: host)
+            guard size > 0 else { continue }
             var file = SnapshotSource.SentFile(
                 name: "the snapshot", sha256: try await send(stagedOf: uid, size: size, from: host, to: host),
                 etcdVersion: etcdVersion, revisionBump: bump)
@@ -180,13 +165,9 @@ package struct SnapshotStaging: Sendable {
         return Hex.encode(digest.finalize())
     }
 
-    /// The size of the staged snapshot on a host; 0 if there is none, nil if its agent is of an earlier version.
-    private func stagedSize(of cluster: String, on host: any MemberHost) async throws -> Int64? {
-        do {
-            return try await host.staged(for: cluster, from: 0, limit: 0).size
-        } catch let error as HostError where error.code == .unsupported {
-            return nil
-        }
+    /// The size of the staged snapshot on a host; 0 if there is none.
+    private func stagedSize(of cluster: String, on host: any MemberHost) async throws -> Int64 {
+        try await host.staged(for: cluster, from: 0, limit: 0).size
     }
 
     /// Removes the staged snapshot from all hosts, or from all but one.
@@ -239,7 +220,7 @@ package struct SnapshotStaging: Sendable {
             for (host, members) in try hosts.placed(cluster) {
                 let specs = members.map { processes.spec(of: $0, in: cluster) }
                 group.addTask {
-                    try await passOn(to: host, for: cluster, raisedTo: figures.raisedRevision)
+                    try await passOn(to: host, for: cluster)
                     try await host.createData(of: specs, matching: figures) { count in
                         progress(finished.note(count, on: host.name))
                     }

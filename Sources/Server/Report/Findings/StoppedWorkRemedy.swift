@@ -135,7 +135,6 @@ struct StoppedWorkRemedy {
             switch reason {
             case "NotAService": "install the package of Lodestone and use its systemd service"
             case "CgroupV1": "boot with the kernel option systemd.unified_cgroup_hierarchy=1"
-            case "AgentTooOld": "upgrade lodestone and restart its agent"
             default: "set Delegate=cpu memory in the unit of Lodestone and restart the service"
             }
         return "On \(names.isEmpty ? "that machine" : "machine \(names)"), \(step)."

@@ -13,7 +13,7 @@ public struct SnapshotFigures: Sendable {
     /// Why replayed changes may be those of another cluster; nil if they are not.
     public var doubt: String?
     /// What the file lacks or guesses, compared with its source.
-    public var warnings: [String]?
+    public var warnings: [String] = []
     /// All that was read from the file; nil if another host has read it.
     package private(set) var summary: DatabaseSummary?
 

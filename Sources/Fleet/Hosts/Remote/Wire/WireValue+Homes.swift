@@ -42,7 +42,7 @@ extension StoredMembers: WireRecord {
         .init("isInDoubt", \.sentDoubt),
     ]
 
-    /// Agents of earlier versions send neither this nor the doubt.
+    /// An empty list is left out, and so is a doubt that does not exist.
     private var sentLeftovers: [EtcdMember]? {
         get { leftovers.isEmpty ? nil : leftovers }
         set { leftovers = newValue ?? [] }
@@ -67,14 +67,8 @@ extension SurvivingData: WireRecord {
     static let fields: [WireField<Self>] = [
         .init("term", \.term), .init("index", \.index), .init("revision", \.revision),
         .init("compactRevision", \.compactRevision), .init("keys", \.keys), .init("hashKV", \.hashKV),
-        .init("isLogDamaged", \.sentDamage),
+        .init("isLogDamaged", \.isLogDamaged),
     ]
-
-    /// Agents of earlier versions do not send it.
-    private var sentDamage: Bool? {
-        get { isLogDamaged }
-        set { isLogDamaged = newValue ?? false }
-    }
 }
 
 extension Quarantine.Copy: WireValue {}

@@ -112,7 +112,7 @@ extension MemberChange: WireRecord {
 }
 
 extension HostedMemberReport.Process: WireRecord {
-    static let blank = HostedMemberReport.Process(hasFlagsOfSpec: false)
+    static let blank = HostedMemberReport.Process(hasFlagsOfSpec: false, hasStorageOfSpec: false)
     static let fields: [WireField<Self>] = [
         .init("version", \.version), .init("hasFlagsOfSpec", \.hasFlagsOfSpec), .init("resources", \.resources),
         .init("hasStorageOfSpec", \.hasStorageOfSpec),

@@ -20,19 +20,6 @@ extension BackupID: WireValue {
     var written: Value { WireParts.write("backup", cluster, name) }
 }
 
-/// The revision at which a replay ends; released agents read it as one of several kinds of a point in time.
-private struct WirePoint: WireValue {
-    let revision: Int64
-
-    static func read(_ value: Value?) throws(WireError) -> WirePoint {
-        var parts = try WireParts(value)
-        guard parts.name == "revision" else { throw WireError("the point in time \"\(parts.name)\" is unknown") }
-        return WirePoint(revision: try parts.next())
-    }
-
-    var written: Value { WireParts.write("revision", revision) }
-}
-
 extension ByteCount: WireValue {
     static func read(_ value: Value?) throws(WireError) -> ByteCount { ByteCount(try Int64.read(value)) }
 
@@ -44,23 +31,17 @@ extension SnapshotChanges: WireRecord {
         of: ClusterIncarnation(namespace: "", name: "", incarnation: ""), in: .directory(""), keys: nil, through: 0,
         etcdVersion: "")
     static let fields: [WireField<Self>] = [
-        .init("cluster", \.cluster), .init("place", \.place), .init("keys", \.keys), .init("point", \.sentPoint),
+        .init("cluster", \.cluster), .init("place", \.place), .init("keys", \.keys), .init("revision", \.revision),
         .init("etcdVersion", \.etcdVersion), .init("revisionBump", \.revisionBump),
-        .init("defersRaise", \.defersRaise), .init("segments", \.segments), .init("backup", \.backup),
-        .init("rights", \.rights), .init("quota", \.quota),
+        .init("segments", \.segments), .init("backup", \.backup), .init("rights", \.rights), .init("quota", \.quota),
     ]
-
-    private var sentPoint: WirePoint {
-        get { WirePoint(revision: revision) }
-        set { revision = newValue.revision }
-    }
 }
 
 extension SnapshotSource.SentFile: WireRecord {
     static let blank = SnapshotSource.SentFile(name: "", sha256: "", etcdVersion: "", revisionBump: 0)
     static let fields: [WireField<Self>] = [
         .init("name", \.name), .init("sha256", \.sha256), .init("etcdVersion", \.etcdVersion),
-        .init("revisionBump", \.revisionBump), .init("defersRaise", \.defersRaise), .init("quota", \.quota),
+        .init("revisionBump", \.revisionBump), .init("quota", \.quota),
     ]
 }
 
@@ -73,7 +54,7 @@ extension SnapshotSource: WireValue {
             .member(
                 try parts.next(), try parts.next(), etcdVersion: try parts.next(), subject: try parts.next())
         case "sent": .sent(try parts.next())
-        default: throw WireError("the source \"\(parts.name)\" is unknown; install the newest version on all machines")
+        default: throw WireError("the source \"\(parts.name)\" is unknown")
         }
     }
 

@@ -35,21 +35,13 @@ extension Endpoint.Proxy: WireValue {
 extension Endpoint: WireValue {
     static func read(_ value: Value?) throws(WireError) -> Endpoint {
         var parts = try WireParts(value)
-        let (url, tls): (String, TLSOptions?) = (try parts.next(), try parts.next())
+        let (url, tls, proxy): (String, TLSOptions?, Proxy) = (try parts.next(), try parts.next(), try parts.next())
         do throws(EndpointError) {
             var endpoint = try Endpoint(url: url, tls: tls)
-            endpoint.proxy = try Self.proxy(&parts)
+            endpoint.proxy = proxy
             return endpoint
         } catch {
             throw WireError("\(error)")
-        }
-    }
-
-    private static func proxy(_ parts: inout WireParts) throws(EndpointError) -> Proxy {
-        do throws(WireError) {
-            return try parts.next()
-        } catch {
-            return .never
         }
     }
 
@@ -102,7 +94,7 @@ extension StoragePlace: WireValue {
         return switch parts.name {
         case "directory": .directory(try parts.next())
         case "s3": .s3(try parts.next())
-        default: throw WireError("the storage \"\(parts.name)\" is unknown; install the newest version on all machines")
+        default: throw WireError("the storage \"\(parts.name)\" is unknown")
         }
     }
 

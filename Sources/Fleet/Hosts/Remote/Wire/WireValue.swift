@@ -2,8 +2,7 @@ import Model
 
 /// A value that the controller and the agent of a machine exchange as JSON.
 ///
-/// Both may have different versions, so a reader ignores unknown fields, and a field that a later version adds must be
-/// optional.
+/// A reader ignores unknown fields. A call whose meaning changes belongs in `HostCalls.needingSupportedVersion`.
 protocol WireValue: Sendable {
     /// Reads a value; nil stands for a missing one.
     ///
@@ -60,7 +59,10 @@ extension WireRecord {
 
 /// A field of a ``WireRecord``.
 ///
-/// The fields of `Model` would give other bytes: they leave out empty values, write times as text and limit numbers.
+/// This is no `Field` of a `Structure`, because an upgrade needs the bytes that running agents read and write, and that
+/// the homes of members store (`MemberOrder`). Those bytes have times in nanoseconds and IDs of 64 bits, both beyond
+/// the numbers that a `Field` accepts, and states as lists. A missing field is an error here, and never a default. A type
+/// that is a `Structure` keeps its own list (`WireStructure`).
 struct WireField<Root>: Sendable {
     let name: String
     let read: @Sendable (Value?, inout Root) throws -> Void
