@@ -46,8 +46,8 @@ extension RestoreProgressLine {
             case .completed, .failed, .cancelled, .rolledBack: 100
             }
         let message = status.message.isEmpty ? "waiting for the controller" : status.presentWork
-        let needsLag: Bool = !status.phase.isOver && !message.contains("revisions behind")
-        let lag: String = status.lagRevisions.map { needsLag ? "; \($0.counted("revision")) behind" : "" } ?? ""
-        try show(status.phase.rawValue, percent, message + lag)
+        let lag: String = status.lagRevisions.map { "\($0.counted("revision")) behind" } ?? ""
+        let needsLag: Bool = !status.phase.isOver && !lag.isEmpty && !message.hasPrefix(lag)
+        try show(status.phase.rawValue, percent, needsLag ? "\(message); \(lag)" : message)
     }
 }

@@ -40,6 +40,7 @@ public struct ClusterOperation: Structure {
     public var all: Bool?
     /// By how much a recovery increases the revision; 0 keeps it.
     public var revisionBump: Int64?
+    public var automatic: Bool?
     public var state = State.running
     public var message = ""
     public var startTime: Timestamp?
@@ -58,6 +59,7 @@ public struct ClusterOperation: Structure {
         Field(
             "revisionBump", \.revisionBump, "By how much a recovery increases the revision; 0 keeps it.",
             .range(0...1_000_000_000_000)),
+        Field("automatic", \.automatic, "True if the controller has made the request, after a loss of memory."),
         Field("state", \.state, "Running, Succeeded or Failed."),
         Field("message", \.message, "The progress or the result."),
         Field("startTime", \.startTime, "When the operation began."),

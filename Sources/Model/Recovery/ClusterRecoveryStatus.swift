@@ -20,6 +20,8 @@ public struct ClusterRecoveryStatus: Structure {
     public var damagedMembers: [String] = []
     /// By how much the revision is increased; 0 keeps it, and nil is the default for the approved choice.
     public var revisionBump: Int64?
+    /// True if the restore of this approval has failed; `status.restore` may be that of the approval before.
+    public var restoreFailed: Bool?
     public var surveyTime: Timestamp?
     public var startTime: Timestamp?
     public var completionTime: Timestamp?
@@ -33,6 +35,7 @@ public struct ClusterRecoveryStatus: Structure {
         Field("approved", \.approved, "The name of the approved choice."),
         Field("damagedMembers", \.damagedMembers, "The members that have data, but cannot serve with it."),
         Field("revisionBump", \.revisionBump, "By how much the user asked to increase the revision; 0 keeps it."),
+        Field("restoreFailed", \.restoreFailed, "True if the restore of the approved choice has failed."),
         Field("surveyTime", \.surveyTime, "When the data that is left was compared."),
         Field("startTime", \.startTime, "When the recovery began."),
         Field("completionTime", \.completionTime, "When the recovery ended."),

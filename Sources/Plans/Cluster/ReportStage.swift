@@ -1,3 +1,4 @@
+import Inspectors
 package import Model
 
 /// The end of a pass over a serving or following cluster: what is new, and when the next pass is due.
@@ -20,7 +21,7 @@ package enum ReportStage: ClusterStage {
         }
         if status.phase != pass.formerPhase {
             let (phase, message) = (status.phase.rawValue, status.conditions[.ready]?.message ?? "")
-            if isExpected(status, during: pass.work) {
+            if isExpected(status, during: pass.work, pass.observed.judgement?.findings ?? []) {
                 step.normal("Phase\(phase)", message)
             } else {
                 step.warning("Phase\(phase)", message)
@@ -38,12 +39,13 @@ package enum ReportStage: ClusterStage {
     }
 
     /// Whether a phase is no problem: it is good, or only the member that the controller works on is missing.
-    static func isExpected(_ status: EtcdClusterStatus, during work: PlannedWork?) -> Bool {
+    static func isExpected(_ status: EtcdClusterStatus, during work: PlannedWork?, _ findings: [Finding] = []) -> Bool {
         guard status.phase == .degraded, let work else {
             return [.running, .standby, .creating, .restoring, .pending].contains(status.phase)
         }
         let missing = status.members.filter { $0.isVoter && $0.phase != .running }.map(\.name)
-        return missing == [work.member] || missing.isEmpty && status.conditions[.ready]?.message == work.message
+        guard missing.isEmpty else { return missing == [work.member] }
+        return findings.allSatisfy { $0.severity == .info } && findings.contains { $0.members == [work.member] }
     }
 
     /// How long to wait before the next pass over a cluster that is not running.

@@ -109,9 +109,7 @@ package enum RecoveryStep {
 
     /// Whether the restore has failed, and its copies are not in quarantine yet.
     private static func isFailing(_ cluster: EtcdCluster) -> Bool {
-        let (recovery, restore) = (cluster.status.recovery, cluster.status.restore)
-        // After another approval, the status still has the failed restore of the attempt before.
-        return recovery?.phase == .recovering && restore?.phase == .failed && restore?.message == recovery?.message
+        cluster.status.recovery?.phase == .recovering && cluster.status.recovery?.restoreFailed == true
     }
 
     // MARK: Requests
@@ -162,6 +160,7 @@ package enum RecoveryStep {
             }
             (recovery.approved, recovery.revisionBump) = (name, request.revisionBump)
             recovery.phase = .recovering
+            recovery.restoreFailed = nil
             recovery.message = "creating the cluster again from \(name)"
         }
         step.record.status.recovery = recovery
@@ -342,7 +341,9 @@ package enum RecoveryStep {
             step.record.status.recovery?.completionTime = now.wholeSeconds
             end(.succeeded, message, &step, now)
         // A restore that continued without its copies would wait for its members for ever.
-        case .failed: step.next = .again(after: .zero, because: "the failure is stored before the copies are moved")
+        case .failed:
+            step.record.status.recovery?.restoreFailed = true
+            step.next = .again(after: .zero, because: "the failure is stored before the copies are moved")
         default: break
         }
         return step

@@ -13,8 +13,6 @@ struct MemoryReturn {
         case askForConsent
     }
 
-    /// The start of the IDs of these requests.
-    private static let prefix: String = "memory-"
     /// How long a request of a person, or one that has failed, is left alone.
     private static let pause: Duration = .seconds(30)
     /// How long the result of a survey is used.
@@ -50,7 +48,7 @@ struct MemoryReturn {
         guard let last = cluster.status.operation, [.survey, .recover].contains(last.type),
             let end = last.completionTime
         else { return .survey }
-        guard last.type == .survey, last.state == .succeeded, last.id.hasPrefix(Self.prefix),
+        guard last.type == .survey, last.state == .succeeded, last.automatic == true,
             let recovery = cluster.status.recovery, recovery.phase == .waiting
         else {
             let isOver = last.type == .recover && last.state == .succeeded
@@ -88,10 +86,11 @@ struct MemoryReturn {
             step.record.status.recovery?.choices.insert(choice, at: 0)
             step.error("MemoryDataLost", statement(of: choice), at: now)
         }
-        request.id = "\(Self.prefix)\(request.type.rawValue.lowercased())-\(now.secondsSinceEpoch)"
+        request.id = "memory-\(request.type.rawValue.lowercased())-\(now.secondsSinceEpoch)"
         step.record.metadata.annotations[EtcdCluster.operationKey] = request.request
         let begun = RecoveryStep.takeRequest(step.record, now: now)
         step.record = begun.record
+        if begun.record.status.operation?.id == request.id { step.record.status.operation?.automatic = true }
         step.events += begun.events
         step.next = .again(after: .zero, because: "the recovery is stored before it begins")
     }

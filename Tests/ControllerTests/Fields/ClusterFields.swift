@@ -74,7 +74,7 @@ enum ClusterFields {
     /// The next step of a cluster whose only member has lost its data, after the search for other data.
     private static func afterLossOfMemory(_ record: EtcdCluster) -> MemoryReturn.Move? {
         var (cluster, survey) = (record, ClusterOperation())
-        (survey.id, survey.type, survey.state, survey.completionTime) = ("memory-1", .survey, .succeeded, now)
+        (survey.automatic, survey.type, survey.state, survey.completionTime) = (true, .survey, .succeeded, now)
         (cluster.status.operation, cluster.status.recovery) = (survey, ClusterRecoveryStatus())
         cluster.status.recovery?.phase = .waiting
         let lost = ProcessView(phase: .failed, newRestarts: 0, message: "", trouble: .dataLost)
