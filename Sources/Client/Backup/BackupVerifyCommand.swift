@@ -63,7 +63,7 @@ struct BackupVerifyCommand: Command {
             throw CommandFailure("the verification of etcdbackup/\(self.backup) failed: \(stored?.message ?? "")")
         }
         try session.console.note("etcdbackup/\(self.backup) is verified")
-        if let caveats = backup.caveats { try session.warnOnce(caveats.inert) }
+        for caveat in backup.status.caveats { try session.warnOnce(caveat.inert) }
         return .success
     }
 

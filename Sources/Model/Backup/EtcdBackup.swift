@@ -122,19 +122,6 @@ extension EtcdBackup {
     public static let lockedReason: String = "Locked"
     /// The reason of the condition Stored if another client has deleted or overwritten files, and only locks keep them.
     public static let hiddenReason: String = "Hidden"
-
-    /// The message of the condition Stored for an intact backup, with what a restore would say about it.
-    package static func storedMessage(_ caveats: [String]) -> String {
-        "the backup is in its storage" + (caveats.isEmpty ? "" : ", but \(caveats.joined(separator: "; "))")
-    }
-
-    /// What the last verification has found to be unproven; nil if nothing.
-    package var caveats: String? {
-        let start: String = Self.storedMessage([""])
-        return status.conditions[.stored].flatMap {
-            $0.message.hasPrefix(start) ? String($0.message.dropFirst(start.count)) : nil
-        }
-    }
 }
 
 public enum BackupPhase: String, Choice {
@@ -173,6 +160,7 @@ public struct EtcdBackupStatus: Structure {
     public var compression: BackupCompression?
     public var encryption: BackupEncryption?
     public var keyID = ""
+    public var caveats: [String] = []
     public var storedSize: ByteCount?
     public var member = ""
     public var revision: Int64?
@@ -216,6 +204,7 @@ public struct EtcdBackupStatus: Structure {
         Field("storage", \.storage, "The storage, as set when the backup started."),
         Field("compression", \.compression, "The compression, as set when the backup started."),
         Field("encryption", \.encryption, "The Secret with the encryption keys, as set when the backup started."),
+        Field("caveats", \.caveats, "What the last verification has found to be unproven."),
         Field("keyID", \.keyID, "The name of the encryption key."),
         Field("storedSize", \.storedSize, "The size of the stored object, compressed and encrypted."),
         Field("member", \.member, "The member that the backup was taken from."),

@@ -185,8 +185,11 @@ package enum BackupPresence {
 
     private static func noteLock(_ found: Found?, _ step: inout Step<EtcdBackup, BackupEffect>, at now: Timestamp) {
         step.record.status.lockedUntil = found?.lockedUntil
+        let caveats: [String] = found?.caveats ?? []
+        step.record.status.caveats = caveats
         guard found?.isHidden ?? false else {
-            return set(.stored, .true, "Found", EtcdBackup.storedMessage(found?.caveats ?? []), &step.record, now)
+            let but: String = caveats.isEmpty ? "" : ", but \(caveats.joined(separator: "; "))"
+            return set(.stored, .true, "Found", "the backup is in its storage\(but)", &step.record, now)
         }
         let message: String = "another client has deleted or overwritten the backup; only object lock keeps it"
         if step.record.status.conditions[.stored]?.reason != EtcdBackup.hiddenReason {
