@@ -5,19 +5,6 @@ extension FindingCode {
     static let loadUneven: FindingCode = "LoadUneven"
 }
 
-extension Finding {
-    /// The members that may have a leak: the check `skew` found far more goroutines or memory in them than in the others.
-    ///
-    /// The stored finding has this only in its message, whose parts ``SkewCheck`` writes.
-    package var leakingMembers: [String] {
-        guard code == .loadUneven else { return [] }
-        let parts = message.trimmingPrefix(SkewCheck.headline).split(separator: "; ").filter { part in
-            [SkewCheck.goroutineUnit, SkewCheck.memoryUnit].contains { part.contains(" \($0), ") }
-        }
-        return members.filter { member in parts.contains { $0.hasPrefix("\(member) has ") } }
-    }
-}
-
 /// Finds members that carry far more than the others.
 struct SkewCheck: Check {
     let name = "skew"
@@ -38,10 +25,6 @@ struct SkewCheck: Check {
     static let goroutines = MetricSeries("go_goroutines")
     /// The memory without the database file, of which a member maps as much as was read lately.
     static let memory = MetricSeries("go_memstats_heap_inuse_bytes")
-
-    fileprivate static let headline: String = "the load is uneven: "
-    fileprivate static let goroutineUnit: String = "goroutines"
-    fileprivate static let memoryUnit: String = "MiB of memory"
 
     /// Clients need some time to return to a member that has restarted, in seconds.
     private static let settlingTime = 900.0
@@ -70,8 +53,8 @@ struct SkewCheck: Check {
                 guard reading.earlier != nil, seconds >= 1 else { return nil }
                 return reading.growth(of: Self.requests).map { $0 / seconds }
             },
-            Measure(unit: Self.goroutineUnit, limit: "goroutines") { $0[Self.goroutines] },
-            Measure(unit: Self.memoryUnit, limit: "memoryMebibytes") { $0[Self.memory].map { $0 / 1_048_576 } },
+            Measure(unit: "goroutines", limit: "goroutines") { $0[Self.goroutines] },
+            Measure(unit: "MiB of memory", limit: "memoryMebibytes") { $0[Self.memory].map { $0 / 1_048_576 } },
         ]
         let peers = Self.peers(evidence)
         let factor = evidence.edge(limits["factor"], of: .loadUneven)
@@ -106,17 +89,15 @@ struct SkewCheck: Check {
             connection until it breaks. A restart of \(members.listed) only moves them all to another member.
             """
             : "Give the clients the URLs of all members."
-        return CheckOpinion(
-            message,
-            [
-                Finding(
-                    .loadUneven, .info, members: members,
-                    Self.headline + problems.map(\.text).joined(separator: "; ") + (isByClients ? cause : ""),
-                    remedy: isByClients
-                        ? spread
-                        : "Find the clients of \(members.listed) that open many watches or read many keys at once, and "
-                            + "give them the URLs of all members.")
-            ])
+        var finding: Finding = Finding(
+            .loadUneven, .info, members: members,
+            "the load is uneven: " + problems.map(\.text).joined(separator: "; ") + (isByClients ? cause : ""),
+            remedy: isByClients
+                ? spread
+                : "Find the clients of \(members.listed) that open many watches or read many keys at once, and "
+                    + "give them the URLs of all members.")
+        finding.leakingMembers = members.filter { name in problems.contains { $0.member == name && !$0.isOfClients } }
+        return CheckOpinion(message, [finding])
     }
 
     /// Whether the members started in turn, as in a rolling restart, and none of the busy ones was the last.

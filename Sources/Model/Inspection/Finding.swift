@@ -54,6 +54,8 @@ public struct Finding: Structure {
     public var severity = Severity.info
     /// The names of the affected members; none if the whole cluster is affected.
     public var members: [String] = []
+    /// The members of the finding `LoadUneven` with far more goroutines or memory than the others.
+    public var leakingMembers: [String] = []
     /// The check of the checkup that found it; empty for other inspections.
     public var check = ""
     /// The problem, with figures, and what it means: one line of text without commands, whatever names it contains.
@@ -112,6 +114,7 @@ public struct Finding: Structure {
         Field("code", \.code, "The type of finding, for programs; it does not change between versions."),
         Field("severity", \.severity, "The severity: Critical, Warning or Info."),
         Field("members", \.members, "The affected members; none if the whole cluster is affected."),
+        Field("leakingMembers", \.leakingMembers, "The members that may have a leak, for the code LoadUneven."),
         Field("check", \.check, "The check of a Checkup that found the problem."),
         Field("message", \.message, "The problem, with figures."),
         Field("remedy", \.remedy, "The remedy: a command, or one step."),
