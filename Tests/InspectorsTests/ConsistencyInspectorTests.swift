@@ -67,7 +67,7 @@ struct ConsistencyInspectorTests {
         #expect(judgement.verdict == .unknown)
         #expect(judgement.findings.map(\.code) == [.notCompared] && judgement.findings.map(\.severity) == [.info])
         // The others are spared meanwhile.
-        (observation.rounds, observation.deferral) = ([], "m3 does not serve")
+        (observation.rounds, observation.deferral, observation.troubledMember) = ([], "m3 does not serve", "m3")
         let spared = ConsistencyInspector(thresholds: InspectionThresholds(), cluster: cluster).inspect(observation)
         #expect(spared.verdict == .unknown && spared.findings.map(\.severity) == [.info])
     }

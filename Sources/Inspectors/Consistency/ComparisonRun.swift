@@ -95,8 +95,10 @@ package struct ComparisonRun: Sendable {
         case (_, .bracket(let bracket, let slow)):
             observation.brackets.append(bracket)
             if observation.brackets.count == 1, !bracket.violations.isEmpty { return next }
-            observation.trouble =
-                observation.trouble(lagLimit: lagLimit) ?? slow.map { "\(observation.members[$0].name) is slow" }
+            let trouble: (member: String, state: String)? =
+                observation.trouble(lagLimit: lagLimit) ?? slow.map { (observation.members[$0].name, "is slow") }
+            observation.troubledMember = trouble?.member
+            observation.trouble = trouble.map { "\($0.member) \($0.state)" }
             return .inventories(rule)
         case (_, .inventories(let rounds)):
             observation.inventories = rounds

@@ -63,7 +63,7 @@ public struct ConsistencyInspector: Inspector {
         findings += comparison.findings(onLearnersIn: observation.counts.last ?? observation.rounds.last, of: cluster)
         // Whatever explains a missing member, its data is unknown.
         let work = PlannedWork(on: cluster, at: observation.takenAt)
-        if let work, observation.deferral?.hasPrefix("\(work.member) ") ?? false {
+        if let work, observation.deferral != nil, observation.troubledMember == work.member {
             // The other members are spared because of the planned work.
             for index in findings.indices where findings[index].code == .notCompared {
                 findings[index].severity = .info

@@ -80,10 +80,10 @@ extension ConsistencyObservation {
     }
 
     /// Why the voters must be spared, as far as their Status answers and revisions show it.
-    func trouble(lagLimit: Int64) -> String? {
+    func trouble(lagLimit: Int64) -> (member: String, state: String)? {
         // Without their leader, the others fail a read too, so a member that is down comes first.
         for index in voters.filter({ status(of: $0) == nil }) + voters {
-            if let failure = failure(of: index) { return "\(members[index].name) does not serve (\(failure.message))" }
+            if let failure = failure(of: index) { return (members[index].name, "does not serve (\(failure.message))") }
         }
         let lagging: Int? = voters.first { index in
             members[index].samples.enumerated().allSatisfy { place, sample in
@@ -92,7 +92,7 @@ extension ConsistencyObservation {
                     > lagLimit
             }
         }
-        return lagging.map { "\(members[$0].name) lags" }
+        return lagging.map { (members[$0].name, "lags") }
     }
 }
 

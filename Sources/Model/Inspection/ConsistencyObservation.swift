@@ -45,6 +45,8 @@ public struct ConsistencyObservation: Sendable, Equatable {
     public var resumeAt: Timestamp?
     /// Why the cluster must be spared; nil if it is healthy.
     public var trouble: String?
+    /// The member that has this trouble.
+    public var troubledMember: String?
     /// Whether nothing that happened to the members before this observation still calls for a comparison.
     public var isSettled: Bool = false
 
