@@ -181,7 +181,7 @@ struct ExtremeAnswerTests {
                             .answered([.lease(number()), .authRevision(UInt64(bitPattern: number()))])
                         }))
             }
-            seen.trouble = seen.trouble(lagLimit: 1000)
+            seen.trouble = seen.trouble(lagLimit: 1000)?.state
             return seen
         }
 

@@ -73,6 +73,8 @@ package enum ChangeLogPlan {
         }
         guard step.record.backupIncarnation == incarnation, conflict == nil else {
             step.effects.append(.endLog)
+            // The error of the ended recording is not the cause any more.
+            step.record.status.backup?.log?.message = ""
             let message = conflict ?? "no changes are recorded until a user accepts that the cluster lost data"
             step.record.status.conditions.set(
                 Condition(.logged, .false, reason: "LogBehind", message: message), at: now, generation: generation)

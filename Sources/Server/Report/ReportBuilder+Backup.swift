@@ -106,7 +106,10 @@ extension ReportBuilder {
         var cause: String? = logged?.status == .false ? logged?.message : nil
         var since: Timestamp? = logged?.lastTransitionTime
         // The condition has its figures before the error, which lists would cut off.
-        if let error = cluster.status.backup?.log?.message, !error.isEmpty, cause != nil, logged?.reason == "LogBehind" { cause = error }
+        if let error = cluster.status.backup?.log?.message, !error.isEmpty, cause != nil, logged?.reason == "LogBehind"
+        {
+            cause = error
+        }
         if cause == nil, let allowed = cluster.spec.backup?.log?.longestLag, let loss = excessLoss(of: cluster, backups)
         {
             since = now - loss + allowed

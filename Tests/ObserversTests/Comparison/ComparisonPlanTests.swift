@@ -169,7 +169,7 @@ struct ComparisonPlanTests {
                 }
                 seen.rounds[0].keys[index] = .answered(number())
             }
-            seen.trouble = seen.trouble(lagLimit: 1000)
+            seen.trouble = seen.trouble(lagLimit: 1000)?.state
             _ = (KeptHashChoice(seen, earlier: seen, isHashAllowed: true), HoldRule().objection(to: seen.keyCount))
             #expect(step(seen) != .compare(.hashes) || seen.bytesInUse < 8 << 20)
             #expect(!ConsistencyInspector(thresholds: InspectionThresholds()).inspect(seen).message.isEmpty)
