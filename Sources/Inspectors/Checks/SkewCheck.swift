@@ -1,4 +1,4 @@
-package import Model
+import Model
 
 extension FindingCode {
     /// One member has far more connections, requests, goroutines or memory than the others.
