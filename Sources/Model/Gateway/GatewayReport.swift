@@ -4,7 +4,7 @@ public struct GatewayReport: Structure {
     public var refusal: String = ""
     public var version: String = ""
     public var startTime: Timestamp?
-    /// The ID of its process; nil if its host does not report it.
+    /// The ID of its process, which its host adds.
     public var pid: Int64?
     public var cluster: String = ""
     public var epoch: Int64 = 0

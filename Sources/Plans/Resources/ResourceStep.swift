@@ -76,7 +76,7 @@ enum ResourceStep {
             return
         }
         if verdict.status == .false, verdict.reason != ResourceVerdicts.pending, verdict.reason != former?.reason {
-            step.warning(type == .storageApplied ? "StorageNotApplied" : "ResourcesNotEnforced", verdict.message)
+            step.warning("ResourcesNotEnforced", verdict.message)
         }
         step.record.status.conditions.set(verdict, at: now, generation: step.record.metadata.generation)
     }

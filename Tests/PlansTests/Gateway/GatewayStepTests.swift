@@ -59,8 +59,8 @@ struct GatewayStepTests {
             ("zones", ["10.0.0.1", "10.0.0.3"], "", { $0.change(host: "c") { $0.zone = "west" } }),
             ("cordoned", ["10.0.0.2", "10.0.0.3"], "", { $0.change(host: "a") { $0.isCordoned = true } }),
             ("silent", ["10.0.0.1", "10.0.0.3"], "", { $0.silence("b") }),
-            ("old agent", ["10.0.0.2", "10.0.0.3"], "", { $0.facts.objections["a"] = "is too old" }),
-            ("only old agents", [], "a is too old", { $0.facts.objections = ["a": "is too old", "b": "x", "c": "x"] }),
+            ("port in use", ["10.0.0.2", "10.0.0.3"], "", { $0.facts.objections["a"] = "is in use" }),
+            ("no free port", [], "a is in use", { $0.facts.objections = ["a": "is in use", "b": "x", "c": "x"] }),
             ("shared", ["10.0.0.1", "10.0.0.1"], "", { $0.facts.hosts.removeLast(2) }),
             (
                 "one port", ["10.0.0.1"], "a already has an instance at port 2379",
@@ -205,9 +205,7 @@ struct GatewayStepTests {
             ("the same process", (70, 70), .zero, 0),
             ("in the same second", (70, 71), .milliseconds(400), 1),
             ("a new container", (7, 7), .seconds(5), 1),
-            ("an old agent", (nil, nil), .seconds(5), 1),
-            ("the agent was upgraded", (nil, 70), .zero, 0),
-            ("the agent was downgraded", (70, nil), .zero, 0),
+            ("a record without the process", (nil, 70), .zero, 0),
         ]
         for row in table {
             var world = GatewayWorld(replicas: 1)

@@ -60,7 +60,6 @@ struct StoppedWorkRemedy {
         switch condition.type {
         case .usersReady: return users(condition)
         case .resourcesEnforced: return "\(enforcement(condition.reason)) \(withoutLimits)"
-        case .storageApplied: return "Upgrade lodestone on the machine that the message names, and restart its agent."
         default: break
         }
         guard condition.type == .progressing, condition.status == .false, let withdrawal else {

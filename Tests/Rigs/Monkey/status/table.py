@@ -57,6 +57,7 @@ CONDITIONS = {
     ('EtcdGateway', 'Available'): processes.gateway_available,
     ('EtcdGateway', 'Placed'): processes.gateway_placed,
     ('EtcdHost', 'Ready'): processes.host_ready,
+    ('EtcdHost', 'AgentSupported'): Elsewhere('HostStepTests', 'all agents of a life have one version'),
     ('EtcdInspection', 'Ready'): Elsewhere('InspectionStepTests', 'its verdict is judged at the cluster'),
     ('EtcdHostPool', 'Ready'): Elsewhere('PoolStepTests', 'a life has no Kubernetes'),
     ('EtcdNotifier', 'Ready'): Elsewhere('NotifierStepTests', 'a life has no notifier'),
