@@ -100,11 +100,11 @@ struct LastingRestoreTests {
         let newer = Keys.object(
             "persistentvolumeclaims/a/data", metadata: ["uid": "new"], spec: ["volumeName": "other"])
         for (past, present, summary) in [
-            ([erased], [], ["ParentDeleted disk"]), ([kept], [], ["Create disk"]),
-            ([erased], [Self.claim], ["Create disk"]), ([erased], [newer], ["ParentDeleted disk"]),
+            ([erased], [], ["ClaimMissing disk"]), ([kept], [], ["Create disk"]),
+            ([erased], [Self.claim], ["Create disk"]), ([erased], [newer], ["ClaimMissing disk"]),
             ([erased, Self.claim], [], ["Create data", "Create disk"]),
-            ([erased, Self.chain[0]], [], ["Create data", "ParentDeleted disk"]),
-            ([Self.claim], [newer], ["InUse data"]),
+            ([erased, Self.chain[0]], [], ["Create data", "ClaimMissing disk"]),
+            ([Self.claim], [newer], ["ClaimReplaced data"]),
         ] as [([KeyValue], [KeyValue], [String])] {
             #expect(Keys.plan(past: past, present: present) { $0.overwrites = true }.summary == summary)
         }
@@ -115,7 +115,7 @@ struct LastingRestoreTests {
     func dropped() {
         for present in [Self.definition("v2"), Self.definition("v1", scope: "Cluster")] {
             let plan = Keys.plan(past: Self.chain, present: [present])
-            #expect(plan.summary == ["ParentDeleted data", "Undecodable w", "ParentDeleted db"])
+            #expect(plan.summary == ["OwnerLeft data", "NotServed w", "OwnerLeft db"])
             #expect(plan.notes.count == 2)
         }
     }

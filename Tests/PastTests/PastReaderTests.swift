@@ -185,7 +185,7 @@ struct PastReaderTests {
             var warns: [Bool?] = []
             for point in [PastPoint(revision: 4), PastPoint(revision: 4, backup: "first"), PastPoint(revision: 5)] {
                 let answer = try await cluster.reader().value(RecordedCluster.query("a"), at: point, in: cluster.place)
-                warns.append(answer.source?.warning.contains("used twice"))
+                warns.append(answer.source?.warnings.contains { $0.contains("used twice") })
             }
             #expect(warns == [true, false, false])
         }

@@ -123,7 +123,7 @@ struct TamperedStorageTests {
                 return Answer(
                     revision: content.source.revision,
                     keys: Dictionary(uniqueKeysWithValues: content.keys.map { ($0.key, $0.value) }),
-                    warning: content.source.warning)
+                    warning: content.source.warnings.joined(separator: "\n"))
             }
         } catch let error where error is ArchiveError || error is KeyReadingError {
             return nil

@@ -70,7 +70,7 @@ struct WaysBackTests {
             let reader = cluster.reader()
             let content = try await reader.content(of: [.all], at: point, in: place, limit: 1 << 20) { _ in true }
             // A restore of keys reads its state again, for dependents and after the confirmation.
-            if content.source.warning.isEmpty {
+            if content.source.warnings.isEmpty {
                 _ = try await reader.content(of: [.all], at: content.source.point, in: place, limit: 1 << 20) { _ in
                     true
                 }

@@ -68,7 +68,6 @@ struct KeysCommand: Command {
         let console: Console = session.console
         var (text, isFirst, last): (KeysText, Bool, EtcdKey?) = (KeysText(), true, nil)
         try await connection.client.keys(of: record, query) { page in
-            if query.past != nil, page.source == nil { throw PastOptions.unsupported }
             if isFirst { try page.source?.announce(in: session) }
             switch output {
             case .name: try console.print(lines: KeysText.names(in: page))

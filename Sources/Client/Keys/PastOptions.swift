@@ -22,9 +22,6 @@ struct PastOptions {
     /// Why `--revision` cannot be given beside these options.
     static let revisionComplaint: String =
         "\"--revision\" reads the cluster, and cannot be used with \"--at-time\", \"--at-revision\" or \"--from-backup\""
-    /// An earlier controller ignores the parameters, and its answer would be the present state.
-    static let unsupported: CommandFailure = CommandFailure(
-        "the controller cannot read the past; compare the versions with \"lodestone version\"")
 
     /// Why the options do not fit together; nil if they do.
     var complaint: String? {

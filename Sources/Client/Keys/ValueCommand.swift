@@ -81,7 +81,6 @@ struct ValueCommand: Command {
         var part = try await connection.client.value(
             of: key, in: query, as: showsHistory ? nil : output?.format, revision: revision.map { Int64($0) },
             history: showsHistory ? 50 : 0, isRevealed: isRevealed, past: point)
-        if point != nil, part.source == nil { throw PastOptions.unsupported }
         if showsHistory { return try showHistory(part, in: session) }
         try part.source?.announce(in: session)
         guard !part.isMasked || part.text != nil || part.bytes != nil else {

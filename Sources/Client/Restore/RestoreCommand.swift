@@ -183,7 +183,7 @@ struct RestoreCommand: Command {
             )
         }
         for line in Self.figures(of: finished, session.console.paint) { try session.console.print(line) }
-        try session.warn(ofState: await choiceWarnings(of: finished, connection))
+        try session.warn(ofState: finished.status.restore?.warnings ?? [])
         for line in CopyNotes(cluster: finished).lines { try session.console.note(line) }
         if finished.spec.backup == nil {
             try session.console.note(
@@ -206,15 +206,6 @@ struct RestoreCommand: Command {
             ("Endpoints", cluster.status.members.map(\.endpoint).joined(separator: ",")),
         ]
         return paint.figures(rows, width: 12)
-    }
-
-    /// What the controller has said about its choice of the backup; an earlier release says it only in events.
-    private func choiceWarnings(of record: EtcdCluster, _ connection: Connection) async -> [String] {
-        if let warnings = record.status.restore?.warnings, !warnings.isEmpty { return warnings }
-        var query: RecordQuery = RecordQuery.events(about: EtcdCluster.kind, named: cluster, in: connection.namespace)
-        query.fieldSelector? += ",involvedObject.uid=\(record.metadata.uid)"
-        let events: [Event] = (try? await connection.client.records(query)) ?? []
-        return events.filter { ["BackupChosen", "BackupInDoubt"].contains($0.reason) }.map(\.message)
     }
 
     /// Returns the record when it has settled, or after 15 seconds.

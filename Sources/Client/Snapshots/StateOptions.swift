@@ -51,7 +51,7 @@ struct StateOptions: Sendable {
             + (wantsNodeFiles ? [("nodeFiles", "true")] : []) + (isPlanOnly ? [("plan", "true")] : [])
         return { verifies, take in
             var bytes: [UInt8] = []
-            let all: [(String, String)] = given + [("warnings", "true")] + (verifies ? [("verify", "true")] : [])
+            let all: [(String, String)] = given + (verifies ? [("verify", "true")] : [])
             for try await chunk in try await connection.client.open(path, all) {
                 bytes += chunk
                 while let part = try StatePart.take(from: &bytes) { try await take(part) }

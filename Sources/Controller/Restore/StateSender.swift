@@ -68,7 +68,7 @@ package struct StateSender: Sendable {
         reader.catalog.present = cluster.status.incarnation.isEmpty ? nil : cluster.acceptedIncarnation
         var states: StoredStates = StoredStates(reader)
         states.sendsNodeFiles = query.includesNodeFiles
-        states.sendsNotes = query.includesWarnings
+        states.readsTime = true
         states.seenRevision = max(cluster.status.revision ?? 0, cluster.history?.highestRevision ?? 0)
         return states
     }

@@ -44,13 +44,23 @@ package struct KeyRestoreEntry: Structure {
         case secret = "Secret"
         /// The value cannot be decoded completely.
         case undecodable = "Undecodable"
+        /// Kubernetes would erase the disk of this PersistentVolume, which lacks its claim.
+        case claimMissing = "ClaimMissing"
+        /// A newer claim with a volume has the name of this one.
+        case claimReplaced = "ClaimReplaced"
+        /// The present CustomResourceDefinition cannot serve the object.
+        case notServed = "NotServed"
+        /// The CustomResourceDefinition lacks a version that present objects can have.
+        case versionInUse = "VersionInUse"
+        /// The owner of the object is left.
+        case ownerLeft = "OwnerLeft"
 
         /// Whether the user does not get what was asked for, and has to act.
         package var isProblem: Bool {
             switch self {
             case .same, .differs, .leased, .leaseEnded, .event, .bookkeeping, .beingDeleted, .owned: false
             case .parentDeleted, .terminating, .addressTaken, .oldEncryption, .changedSince, .inUse, .secret,
-                .undecodable:
+                .undecodable, .claimMissing, .claimReplaced, .notServed, .versionInUse, .ownerLeft:
                 true
             }
         }

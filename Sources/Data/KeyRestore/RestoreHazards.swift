@@ -2,58 +2,7 @@ import Kubernetes
 
 /// Judges each object against the cluster as the restore leaves it, and finds those that would destroy other data.
 struct RestoreHazards {
-    /// The ways in which an object does harm.
-    enum Kind: CaseIterable {
-        case erasedVolume
-        case replacedClaim
-        case unservedObject
-        case narrowedDefinition
-        case ownerLeft
-
-        /// The nearest released reason; earlier clients reject a plan with any other.
-        var reason: KeyRestoreEntry.Reason {
-            switch self {
-            case .erasedVolume, .ownerLeft: .parentDeleted
-            case .replacedClaim, .narrowedDefinition: .inUse
-            case .unservedObject: .undecodable
-            }
-        }
-
-        var note: (subject: String, text: String) {
-            switch self {
-            case .erasedVolume:
-                (
-                    "PersistentVolumes without their claim",
-                    "they are left, because Kubernetes would erase their disks. Restore the claim with its owner "
-                        + "first, and then the volume; or apply the output of -o yaml."
-                )
-            case .replacedClaim:
-                (
-                    "Claims whose name a newer claim has",
-                    "they are left, because Kubernetes would release the newer volume, and can erase its disk. If "
-                        + "you do not need that data, delete the newer claim with kubectl first."
-                )
-            case .unservedObject:
-                (
-                    "Objects that do not fit their CustomResourceDefinition",
-                    "they are left, because the API server could not list their kind any more. Print them with -o "
-                        + "yaml, convert them to a present version, and apply them."
-                )
-            case .narrowedDefinition:
-                (
-                    "CustomResourceDefinitions without a version that is in use",
-                    "they are left, because the API server could not list their kind any more."
-                )
-            case .ownerLeft:
-                (
-                    "Objects whose owner is left",
-                    "they are left, because the garbage collector would delete them. Apply the output of -o yaml."
-                )
-            }
-        }
-    }
-
-    typealias Hazard = (kind: Kind, detail: String)
+    typealias Hazard = (reason: KeyRestoreEntry.Reason, detail: String)
 
     /// The present objects, and those that were admitted.
     private(set) var after: [[UInt8]: ObjectTraits]
@@ -88,24 +37,24 @@ struct RestoreHazards {
             let found = after[claim.key.bytes]
             guard found?.uid != claim.uid || found?.deletion != nil || !lasting.contains(claim.uid) else { return nil }
             let state = found == nil ? "is missing" : found?.uid == claim.uid ? "will be deleted" : "is another one now"
-            return (.erasedVolume, "its claim \(claim.key.namespace)/\(claim.key.name) \(state)")
+            return (.claimMissing, "its claim \(claim.key.namespace)/\(claim.key.name) \(state)")
         }
         if let now, let volume = now.volume, now.uid != object.uid {
-            return (.replacedClaim, "a newer claim with this name has the PersistentVolume \(volume.name)")
+            return (.claimReplaced, "a newer claim with this name has the PersistentVolume \(volume.name)")
         }
         if let old = object.definition, let stored = now?.definition?.storedVersions,
             let lost = stored.first(where: { !old.versions.contains($0) })
         {
-            return (.narrowedDefinition, "present objects can have the version \(lost), which it lacks")
+            return (.versionInUse, "present objects can have the version \(lost), which it lacks")
         }
         guard object.encryption == nil,
             let definition = object.key.definitionKey.flatMap({ after[$0.bytes]?.definition })
         else { return nil }
         if !definition.versions.contains(object.version) {
             let present = definition.versions.joined(separator: ", ")
-            return (.unservedObject, "it has the version \(object.version), and its definition has only \(present)")
+            return (.notServed, "it has the version \(object.version), and its definition has only \(present)")
         }
         guard definition.isNamespaced == object.key.namespace.isEmpty else { return nil }
-        return (.unservedObject, "its definition has another scope now")
+        return (.notServed, "its definition has another scope now")
     }
 }

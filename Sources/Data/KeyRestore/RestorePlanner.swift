@@ -121,16 +121,12 @@ package struct RestorePlanner: Sendable {
             return write
         }
         let leased = admitted.count { $0.stored.lease != 0 }
-        warnings.note(admitted.compactMap(\.object), leased: leased, request.leases, in: &plan)
-        // These share their reasons with other keys, so they are added after the notes that count by reason.
         for (position, hazard) in harmful.sorted(by: { $0.key < $1.key }) {
             let item = chosen[position]
             plan.left.append(
-                KeyRestoreEntry(item.stored.key, item.object?.key, .leave, hazard.kind.reason, hazard.detail))
+                KeyRestoreEntry(item.stored.key, item.object?.key, .leave, hazard.reason, hazard.detail))
         }
-        for kind in RestoreHazards.Kind.allCases {
-            plan.note(harmful.values.count { $0.kind == kind }, kind.note.subject, kind.note.text)
-        }
+        warnings.note(admitted.compactMap(\.object), leased: leased, request.leases, in: &plan)
         return plan
     }
 

@@ -78,6 +78,24 @@ struct RestoreWarnings {
             .oldEncryption, "Objects with an encryption that is no longer in use",
             "they are left, because an API server that cannot read one object cannot list its resource. If its "
                 + "EncryptionConfiguration still has their provider and key, add --allow-old-encryption.")
+        plan.note(
+            .claimMissing, "PersistentVolumes without their claim",
+            "they are left, because Kubernetes would erase their disks. Restore the claim with its owner first, and "
+                + "then the volume; or apply the output of -o yaml.")
+        plan.note(
+            .claimReplaced, "Claims whose name a newer claim has",
+            "they are left, because Kubernetes would release the newer volume, and can erase its disk. If you do not "
+                + "need that data, delete the newer claim with kubectl first.")
+        plan.note(
+            .notServed, "Objects that do not fit their CustomResourceDefinition",
+            "they are left, because the API server could not list their kind any more. Print them with -o yaml, "
+                + "convert them to a present version, and apply them.")
+        plan.note(
+            .versionInUse, "CustomResourceDefinitions without a version that is in use",
+            "they are left, because the API server could not list their kind any more.")
+        plan.note(
+            .ownerLeft, "Objects whose owner is left",
+            "they are left, because the garbage collector would delete them. Apply the output of -o yaml.")
     }
 
     private func isMissing(_ key: KubernetesKey) -> Bool { after[key.bytes] == nil && present.keys[key.bytes] == nil }

@@ -41,7 +41,7 @@ package struct KeyRestoreText {
         }
         let same = plan.entries.count { $0.reason == .same }
         let total = totals.joined(separator: ", ") + (same > 0 ? " (\(same) already the same)" : "")
-        let parts = [[head], rows(listed) { $0.action.rawValue.lowercased() }, notes(of: plan), [total]]
+        let parts = [[head], rows(listed) { $0.action.rawValue.lowercased() }, plan.notes, [total]]
         return Array(parts.filter { !$0.isEmpty }.joined(separator: [""]))
     }
 
@@ -59,12 +59,9 @@ package struct KeyRestoreText {
     package func omissions(in report: KeyRestoreReport, printed: Int) -> [String] {
         let missed = report.entries.filter { $0.reason?.isProblem ?? false }
         let source = report.source.map { " of \(sentence(of: $0))" } ?? ""
-        return missed.map { "left out \($0.key.argument): \($0.detail)" } + notes(of: report)
+        return missed.map { "left out \($0.key.argument): \($0.detail)" } + report.notes
             + ["\(printed) printed and \(report.entries.count) left out\(source)"]
     }
-
-    /// The notes without the warning of the source, which the controller repeats there for earlier clients.
-    private func notes(of report: KeyRestoreReport) -> [String] { report.notes.filter { $0 != report.source?.warning } }
 
     private func sentence(of source: PastSource) -> String { source.sentence + (file.map { " in \($0)" } ?? "") }
 

@@ -25,8 +25,6 @@ public struct KeyQuery: Sendable, Equatable {
     public var readsLog: Bool = false
     /// Whether a whole state comes with the files of the control-plane nodes.
     public var includesNodeFiles: Bool = false
-    /// Whether the plan of a whole state may have warnings, which earlier commands reject.
-    public var includesWarnings: Bool = false
     /// Whether a whole state is verified before it is sent, so that a damaged backup can be passed by.
     public var verifiesFirst: Bool = false
 

@@ -22,16 +22,10 @@ public struct PastSource: Structure {
     public var revision: Int64 = 0
     /// A time at which the cluster had this state; nil if none is known.
     public var time: Timestamp?
-    /// Why the data is in doubt and what the state leaves out, as `StateWarnings` joins it; empty if all is well.
-    public var warning: String = ""
+    /// Why the data is in doubt and what the state leaves out, one sentence each; empty if all is well.
+    public var warnings: [String] = []
 
     public init() {}
-
-    /// The sentences of the warning.
-    package var warnings: [String] {
-        get { StateWarnings.sentences(in: warning) }
-        set { warning = StateWarnings.text(of: newValue) }
-    }
 
     /// The point that names exactly this state again.
     public var point: PastPoint {
@@ -43,6 +37,6 @@ public struct PastSource: Structure {
         Field("incarnation", \.incarnation, "The incarnation of the cluster."),
         Field("revision", \.revision, "The revision of the state."),
         Field("time", \.time, "A time at which the cluster had this state."),
-        Field("warning", \.warning, "Why the data is in doubt. It is missing if it is not."),
+        Field("warnings", \.warnings, "Why the data is in doubt, and what the state leaves out."),
     ]
 }

@@ -168,7 +168,7 @@ package struct StateFile: Sendable {
             var file: StateFile = StateFile(of: plan.backup, found)
             file.plan = plan
             file.reportedMembers = replay?.members ?? file.reportedMembers
-            if !added.isEmpty { file.plan.note = StateWarnings.text(of: [plan.note].compactMap(\.self) + added) }
+            file.plan.notes += added
             file.rightsObstacle = rights?.obstacle
             return file
         }

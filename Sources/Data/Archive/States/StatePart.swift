@@ -78,7 +78,7 @@ package enum StatePart: Sendable, Equatable {
             guard let sets = NodeFileSet.list(in: content) else { throw unknown }
             return .nodeFiles(sets)
         case "P":
-            var decoding = Decoding()
+            var decoding: Decoding = Decoding.ignoringUnknownFields
             guard let document = try? Value(json: content), let plan = StatePlan.decode(document, &decoding) else {
                 throw unknown
             }

@@ -11,8 +11,6 @@ package struct StoredStates: Sendable {
     package var sendsNodeFiles: Bool = false
     /// Whether the plan gets the time of its state, which costs the read of a segment.
     package var readsTime: Bool = false
-    /// Whether the plan may have a note.
-    package var sendsNotes: Bool = true
     /// Whether a named backup is followed by all its changes.
     package var continuesBackup: Bool = false
     private var isListed: Bool = false
@@ -69,7 +67,7 @@ package struct StoredStates: Sendable {
 
     private func plan(of choice: StateChoice, _ reader: StateReader) async throws -> StatePlan {
         var plan: StatePlan = StatePlan(choice.backup, at: choice.revision)
-        plan.note = sendsNotes && !choice.notes.isEmpty ? StateWarnings.text(of: choice.notes) : nil
+        plan.notes = choice.notes
         plan.location = storage.address(of: try choice.backup.id.key())
         if readsTime {
             // The restore itself reports a segment that cannot be read.

@@ -71,10 +71,9 @@ struct KeyRestoreEndpoint: Sendable {
         let manifests = KeyManifests(of: keys, registry: order.request.kubernetes.registry) {
             !isRevealed && StoredValue($0.value, of: $0.key).isSecret
         }
-        let notes = (source.warning.isEmpty ? [] : [source.warning]) + manifests.notes
         return KeyEndpoint.response([
             "source": source.encoded, "revision": .integer(source.revision), "objects": .array(manifests.objects),
-            "omitted": manifests.omitted.encoded, "notes": notes.encoded,
+            "omitted": manifests.omitted.encoded, "notes": manifests.notes.encoded,
         ])
     }
 

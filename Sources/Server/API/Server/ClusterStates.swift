@@ -5,8 +5,7 @@ import Transport
 ///
 /// The parameters of the point are those of keys in the past. With `plan=true`, only backup and revision are sent. With
 /// `nodeFiles=true`, a user who may read the Secrets of the namespace also gets the node files of the backup. With
-/// `verify=true`, the stored bytes are read first, so that a damaged backup is passed by. With `warnings=true`, the plan
-/// says so.
+/// `verify=true`, the stored bytes are read first, so that a damaged backup is passed by.
 public struct ClusterStates: Sendable {
     /// Writes a response; the function that it gets throws when the client has left.
     public typealias Body = @Sendable (@Sendable ([UInt8]) async throws -> Void) async -> Void
@@ -40,7 +39,7 @@ public struct ClusterStates: Sendable {
         query.includesNodeFiles =
             request.isOn("nodeFiles") && isAllowed(AccessAttributes(.get, Secret.kind, namespace: namespace))
             && isAllowed(AccessAttributes(.reveal, Secret.kind, namespace: namespace))
-        (query.includesWarnings, query.verifiesFirst) = (request.isOn("warnings"), request.isOn("verify"))
+        query.verifiesFirst = request.isOn("verify")
         let isPlanOnly = request.isOn("plan")
         let body = try await KeyEndpoint.answering(query) { (query) throws(KeyReadingError) in
             try await open(query, isPlanOnly)

@@ -41,7 +41,12 @@ function groups(entries = [], titleOf) {
 const planned = ({ action, reason }) => (action === "Leave" ? `Leave (${words(reason).toLowerCase()})` : action);
 const outcomes = { Conflict: "Not written, because the key changed meanwhile", NotWritten: "Not written", Unknown: "Unknown whether written" };
 const achieved = (one) => (one.action === "Leave" ? `Left (${words(one.reason).toLowerCase()})` : one.outcome === "Written" ? `${one.action}d` : outcomes[one.outcome] ?? outcomes.Unknown);
-const notes = (all = []) => all.length > 0 && h("ul", all.map((note) => h("li", note)));
+
+/** The warnings about the source of a plan or a result, and its notes. */
+function notes(answer) {
+  const all = [...answer.source?.warnings ?? [], ...answer.notes ?? []];
+  return all.length > 0 && h("ul", all.map((note) => h("li", note)));
+}
 
 /** The parts of a dialog that plan a request, and carry out exactly the plan that the user has seen. */
 function planning(namespace, name, request, done) {
@@ -49,7 +54,7 @@ function planning(namespace, name, request, done) {
   return {
     async tryOut(values) {
       const plan = await send(request(values)), hasWork = plan.entries?.some((one) => one.action !== "Leave");
-      return { plan, isPossible: hasWork && !plan.obstacle, content: [groups(plan.entries, planned), notes(plan.notes), plan.obstacle ? h("p.problem", plan.obstacle) : !hasWork && h("p", h("b", "Nothing is to be written."))] };
+      return { plan, isPossible: hasWork && !plan.obstacle, content: [groups(plan.entries, planned), notes(plan), plan.obstacle ? h("p.problem", plan.obstacle) : !hasWork && h("p", h("b", "Nothing is to be written."))] };
     },
     perform: (values, plan) => send({ ...request(values), confirm: plan.token }),
     done(result) {
@@ -60,11 +65,12 @@ function planning(namespace, name, request, done) {
 }
 
 /** Shows what was written. */
-function report(namespace, name, { entries = [], failure, undo, notes: all }, done) {
+function report(namespace, name, result, done) {
+  const { entries = [], failure, undo } = result;
   const wanted = entries.filter((one) => one.action !== "Leave"), written = wanted.filter((one) => one.outcome === "Written").length;
   const title = written === wanted.length && !failure ? `Wrote ${count(written, "key")} to ${name}` : `Wrote ${num(written)} of ${count(wanted.length, "key")} to ${name}`;
   const box = h("dialog", { "aria-label": title, onclose: () => box.remove() }, h("form", { method: "dialog" }, h("h2", title), failure && h("p.problem", { role: "alert" }, failure),
-    h("div.answer", groups(entries, achieved), notes(all)), undo && h("div", h("p.aside", "To undo this later:"), command(undoText(namespace, name, undo))),
+    h("div.answer", groups(entries, achieved), notes(result)), undo && h("div", h("p.aside", "To undo this later:"), command(undoText(namespace, name, undo))),
     h("div.buttons", undo && h("button", { type: "button", onclick: () => { box.close(); undoRestore(namespace, name, undo, done); } }, "Undo…"), h("button.primary", { autofocus: true }, "Close"))));
   document.body.append(box);
   box.showModal();

@@ -32,7 +32,7 @@ export function keysPage(query, namespace, name) {
   async function read({ revision, ...selection }) {
     const page = await askKeys(`${path}/keys`, { ...selection, ...(point ? (source ? pinned(source) : point) : revision && { revision }) });
     if (page.source) source = page.source;
-    if (source) fill(origin, `Revision ${num(source.revision)}, from the backup ${source.backup}. `, source.warning && h("span.attention", source.warning));
+    if (source) fill(origin, `Revision ${num(source.revision)}, from the backup ${source.backup}. `, source.warnings && h("span.attention", source.warnings.join("; ")));
     else fill(place, "at revision ", h("b", num(page.revision)), ", read ", age(now(), { suffix: " ago" }), " ", again);
     return page;
   }

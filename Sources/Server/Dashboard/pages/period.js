@@ -39,7 +39,8 @@ export function periodPage(query, namespace, name) {
     fill(summary, h("b", listed.length < found.length && `${num(listed.length)} of `, hasMore && "the first ", count(found.length, "key")),
       [...counts].map(([change, number], i) => `${i ? "," : ":"} ${num(number)} ${(names[change] ?? change).toLowerCase()}`), ". ",
       h("span.aside", `From revision ${num(period.since.revision)} to ${num(period.until.revision)}`, period.until.time && `, ${written(period.until.time)} UTC`, ". "),
-      [...new Set([period.since.warning, period.until.warning])].map((text) => text && h("span.attention", text)), again);
+      [...new Set([period.since, period.until].flatMap((state) => state.warnings ?? []))]
+        .map((text) => h("span.attention", `${text}. `)), again);
   }
 
   const again = h("button.quiet", { type: "button", onclick: () => {

@@ -147,7 +147,7 @@ package struct KeyRestorer: Sendable {
         }
         guard let token else {
             report.token = PlanToken(revision: revision, digest: plan.digest, point: subject.point).description
-            (report.entries, report.notes) = (plan.entries, report.notes + plan.notes)
+            (report.entries, report.notes) = (plan.entries, plan.notes)
             return report
         }
         guard report.obstacle.isEmpty else { throw KeyReadingError(.conflict, report.obstacle) }
@@ -198,7 +198,6 @@ package struct KeyRestorer: Sendable {
             return plan
         }
         (subject.report.source, subject.report.revision) = (source, source.revision)
-        if !source.warning.isEmpty { subject.report.notes = [source.warning] }
         return subject
     }
 
