@@ -41,7 +41,8 @@ extension APIClient {
             ("deleted", history > 0 ? "true" : nil), ("reveal", isRevealed ? "true" : nil),
             ("log", history > 0 ? "true" : nil), ("limit", history > 0 ? nil : "\(Self.partSize)"),
         ]
-        return try decoded(try await document(at: cluster.path + "/value", parameters + (past?.parameters ?? [])))
+        return try KeyContent.read(
+            answer: try await document(at: cluster.path + "/value", parameters + (past?.parameters ?? [])))
     }
 
     /// Reads up to `query.keys.limit` keys that changed between two states of a cluster, page by page.
@@ -80,13 +81,13 @@ extension APIClient {
         while let list = present[name]?.array, let last = list.last {
             var end: Value = present
             end[name] = [last]
-            guard let following = next(query, try decoded(end), list.count) else { break }
+            guard let following = next(query, try Page.read(answer: end), list.count) else { break }
             let asked: [(String, String?)] = parameters(following)
             async let coming: Value = document(at: path, asked)
-            try show(try decoded(present))
+            try show(try Page.read(answer: present))
             (query, present) = (following, try await coming)
         }
-        try show(try decoded(present))
+        try show(try Page.read(answer: present))
     }
 
     private func document(at path: String, _ parameters: [(String, String?)]) async throws -> Value {
@@ -96,16 +97,6 @@ extension APIClient {
         // Long keys do not fit into a URL.
         let isLong = given.reduce(0) { $0 + $1.1.utf8.count } > 2000
         return try await isLong ? json("POST", path, body: .object(body)) : json("GET", path, given)
-    }
-
-    private func decoded<Answer: Structure>(_ document: Value) throws -> Answer {
-        var decoding = Decoding.ignoringUnknownFields
-        guard let answer = Answer.decode(document, &decoding) else {
-            throw APIError.unintelligible(
-                "the controller at \(server) sent keys in an unknown format; its version may differ from that of "
-                    + "lodestone here: compare them with \"lodestone version\"")
-        }
-        return answer
     }
 }
 

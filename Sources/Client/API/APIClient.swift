@@ -227,15 +227,17 @@ struct APIClient: Sendable {
     ///
     /// They belong to no record.
     func findings() async throws -> [Finding] {
-        let document = try await json("GET", "/findings")
-        var decoding = Decoding.ignoringUnknownFields
-        let findings = (document["findings"]?.array ?? []).compactMap { Finding.decode($0, &decoding) }
-        guard decoding.problems.isEmpty else {
-            throw APIError.unintelligible(
-                "the controller at \(server) sent findings in an unknown format; its version may differ from that of "
-                    + "lodestone here: compare them with \"lodestone version\"")
+        try (try await json("GET", "/findings")["findings"]?.array ?? []).map { document in
+            var decoding: Decoding = .notingUnknown
+            guard var finding = Finding.decode(document, &decoding) else {
+                throw APIError.unreadable(decoding.problems.first?.description ?? "")
+            }
+            // An unknown severity must not pass as information.
+            if decoding.leftOut.contains(where: { $0.reason == .unsupported }) {
+                finding.severity = max(finding.severity, .warning)
+            }
+            return finding
         }
-        return findings
     }
 
     /// Reads the state of the controller's own backup.
@@ -252,7 +254,7 @@ struct APIClient: Sendable {
     func releaseArchives() async throws -> [String] {
         do {
             return (try await json("GET", EtcdRelease.archivesPath)["archives"]?.array ?? []).compactMap(\.string)
-        } catch let error as APIError where error.status?.code == 403 {
+        } catch let error as APIError where error.isForbidden {
             throw CommandFailure("only administrators can add, list and remove releases of etcd (\(error))")
         }
     }
@@ -435,7 +437,7 @@ extension APIClient {
     func visible<Record: Resource>(in namespace: String?) async throws -> [Record] {
         do {
             return try await records(RecordQuery(Record.kind, namespace: namespace))
-        } catch let error as APIError where error.hidesKind {
+        } catch let error as APIError where error.isForbidden {
             return []
         }
     }

@@ -11,6 +11,11 @@ enum APIError: Error, Sendable, Equatable, CustomStringConvertible {
     /// The controller is too old for this command.
     case outdated(OutdatedProgram)
 
+    /// The error for an answer that this command cannot use.
+    static func unreadable(_ cause: String) -> APIError {
+        .unintelligible("cannot read an answer of the controller; upgrade lodestone to its version (\(cause.inert))")
+    }
+
     /// The message, with a remedy where one is known.
     var description: String {
         switch self {
@@ -38,8 +43,8 @@ enum APIError: Error, Sendable, Equatable, CustomStringConvertible {
     /// Whether the record does not exist.
     var isNotFound: Bool { status?.code == 404 }
 
-    /// Whether a list failed because the controller or the user's role is older than its kind.
-    var hidesKind: Bool { isNotFound || status?.code == 403 }
+    /// Whether the user lacks the right.
+    var isForbidden: Bool { status?.code == 403 }
 
     /// Whether the record has changed since it was read.
     var isConflict: Bool { status?.code == 409 && status?.reason != "AlreadyExists" }

@@ -8,18 +8,17 @@ struct ChangedRecord<Record: Resource> {
     private let known: Value
     private let unknown: [ArraySlice<FieldPath.Step>]
 
-    /// - Throws: `APIError.unintelligible` if a known field has a value that this program does not know.
+    /// - Throws: `APIError.unintelligible` if a setting has a word that this program does not know.
     init(answer: Value) throws {
-        let (record, ignored) = try Record.read(answer) { _ in true }
-        self.record = record
+        let read: RecordAnswer<Record> = try RecordAnswer(answer)
+        try read.requireKnownSettings(ignoringFields: true)
+        record = read.record
         self.answer = answer
-        known = record.document
-        unknown = ignored.filter { $0.first != .member("status") }
+        known = read.record.document
+        unknown = read.leftOut.map { $0.path.steps[...] }.filter { $0.first != .member("status") }
     }
 
-    /// The document that replaces the answer; it has the status of the answer, which the controller ignores.
-    ///
-    /// A controller of an earlier version would refuse the defaults of status fields that it does not know.
+    /// The document that replaces the answer; it has the status of the answer, with all that is unknown here.
     ///
     /// - Throws: `APIError.unintelligible` if the change removes a part with unknown fields, or edits a list with some.
     func document() throws -> Value {

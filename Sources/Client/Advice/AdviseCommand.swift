@@ -75,15 +75,7 @@ struct AdviseCommand: Command {
         let metadata = cluster.metadata
         let path = RecordQuery(EtcdCluster.kind, namespace: metadata.namespace, name: metadata.name).path + "/trends"
         func trends(_ query: TrendQuery) async throws -> ClusterTrends {
-            var decoding = Decoding.ignoringUnknownFields
-            do {
-                return ClusterTrends.decode(try await client.json("GET", path, query.parameters), &decoding)
-                    ?? ClusterTrends()
-            } catch let error as APIError where error.isNotFound {
-                var none = ClusterTrends()
-                none.message = "the controller has no history of this cluster; it may run an older version"
-                return none
-            }
+            try ClusterTrends.read(answer: try await client.json("GET", path, query.parameters))
         }
         let hours = try await trends(AdviceEvidence.hourQuery)
         let minutes = try await trends(AdviceEvidence.minuteQuery)

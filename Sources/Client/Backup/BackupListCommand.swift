@@ -53,7 +53,7 @@ struct BackupListCommand: Command {
             _ = try await connection.client.get(
                 RecordQuery(EtcdCluster.kind, namespace: connection.namespace, name: "list"))
             return true
-        } catch let error as APIError where error.hidesKind {
+        } catch let error as APIError where error.isNotFound || error.isForbidden {
             return false
         }
     }

@@ -85,19 +85,8 @@ struct BackupPruneCommand: Command {
         // The options replace the whole policy: a mix of both would be hard to predict.
         let policy: [(String, String)] =
             counts.contains { $0.1 != nil } ? counts.map { ($0.0, String($0.1 ?? ($0.0 == "keepLast" ? 1 : 0))) } : []
-        let document: Value
-        do {
-            document = try await connection.client.json("GET", query.path + "/retention", policy)
-        } catch let error as APIError where error.isNotFound {
-            throw CommandFailure(
-                "the controller is too old to decide which backups may be deleted; upgrade it, or change "
-                    + "spec.backup.retention")
-        }
-        var decoding = Decoding.ignoringUnknownFields
-        guard let report = RetentionReport.decode(document, &decoding) else {
-            throw APIError.unintelligible("the controller sent an unknown format; compare with \"lodestone version\"")
-        }
-        return report
+        return try RetentionReport.read(
+            answer: try await connection.client.json("GET", query.path + "/retention", policy))
     }
 
     private func show(_ plan: RetentionReport, _ backups: [EtcdBackup], _ session: Session) throws {

@@ -89,10 +89,11 @@ struct DescribeCommand: Command {
             }
         }
         if kind.kind == EtcdCluster.kind {
-            description.inspections = try await client.records(RecordQuery(EtcdInspection.kind, namespace: namespace))
-            description.backups = try await client.records(RecordQuery(EtcdBackup.kind, namespace: namespace))
+            var reader: ReportReader = ReportReader(client: client, session: session)
+            description.inspections = try await reader.records(RecordQuery(EtcdInspection.kind, namespace: namespace))
+            description.backups = try await reader.records(RecordQuery(EtcdBackup.kind, namespace: namespace))
             description.trends = try await TrendText.read(
-                EtcdCluster(answer: document).metadata, with: client, at: session.now())
+                RecordAnswer<EtcdCluster>(document).record.metadata, with: client, at: session.now())
         }
         return description
     }

@@ -18,18 +18,24 @@ struct RecordDescription {
         var metadata = Decoding.ignoringUnknownFields
         let identity = ObjectMeta.decode(document["metadata"] ?? [:], &metadata) ?? ObjectMeta()
         var lines = head(identity)
+        var warnings: [String] = []
+        func read<Record: Resource>() throws -> Record {
+            let answer: RecordAnswer<Record> = try RecordAnswer(document)
+            warnings = answer.warnings
+            return answer.record
+        }
         switch kind {
-        case EtcdCluster.kind: lines += cluster(try EtcdCluster(answer: document))
-        case EtcdInspection.kind: lines += inspection(try EtcdInspection(answer: document))
-        case EtcdBackup.kind: lines += backup(try EtcdBackup(answer: document))
-        case EtcdMigration.kind: lines += migration(try EtcdMigration(answer: document))
-        case EtcdGateway.kind: lines += GatewayDescription(text: self).lines(try EtcdGateway(answer: document))
+        case EtcdCluster.kind: lines += cluster(try read())
+        case EtcdInspection.kind: lines += inspection(try read())
+        case EtcdBackup.kind: lines += backup(try read())
+        case EtcdMigration.kind: lines += migration(try read())
+        case EtcdGateway.kind: lines += GatewayDescription(text: self).lines(try read())
         case EtcdRollout.kind:
-            lines += FleetRolloutText(rollout: try EtcdRollout(answer: document), text: self).progress(listsAll: false)
-        case Secret.kind: lines += secret(try Secret(answer: document))
+            lines += FleetRolloutText(rollout: try read(), text: self).progress(listsAll: false)
+        case Secret.kind: lines += secret(try read())
         default: break
         }
-        lines += conditions(document)
+        lines += warnings.map { paint(.yellow, "warning: \($0)") } + conditions(document)
         if kind != Secret.kind { lines += rest(document) }
         return paint.fitting(lines + eventLines())
     }
@@ -51,7 +57,7 @@ struct RecordDescription {
 
     private func conditions(_ document: Value) -> [String] {
         let conditions = (document[path: "status", "conditions"]?.array ?? []).compactMap { value in
-            var decoding = Decoding.ignoringUnknownFields
+            var decoding = Decoding.notingUnknown
             return Condition.decode(value, &decoding)
         }
         guard !conditions.isEmpty else { return [] }

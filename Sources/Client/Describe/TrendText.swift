@@ -17,7 +17,7 @@ struct TrendText {
     let now: Timestamp
     let paint: Paint
 
-    /// Reads the last day of a cluster, or less of a young one; nil if the controller or the user's role is too old.
+    /// Reads the last day of a cluster, or less of a young one; nil if there is none, or the user may not read it.
     ///
     /// - Throws: `APIError` for other failures.
     static func read(_ cluster: ObjectMeta, with client: APIClient, at now: Timestamp) async throws -> ClusterTrends? {

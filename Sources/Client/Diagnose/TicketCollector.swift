@@ -47,13 +47,15 @@ struct TicketCollector: Sendable {
         let name = cluster.metadata.name
         var entries = [Entry("cluster.yaml", "the record", bytes: Self.yaml(Redaction.record(document)))]
         var subjects: Set<[String]> = [[EtcdCluster.kind.name, name]]
+        var partlyUnknown: [String] = (try? RecordAnswer<EtcdCluster>(document))?.partlyUnknown ?? []
         func list<Record: Resource>(_ isOwn: (Record) -> Bool) async -> [Record]? {
             var records: [Record]?
             entries.append(
                 await Entry("\(Record.kind.plural).yaml", "the records of this kind") {
                     let items = try await client.list(RecordQuery(Record.kind, namespace: namespace)).items
-                    let own = try items.map { ($0, try Record(answer: $0)) }.filter { isOwn($0.1) }
-                    records = own.map(\.1)
+                    let own = try items.map { ($0, try RecordAnswer<Record>($0)) }.filter { isOwn($0.1.record) }
+                    records = own.map(\.1.record)
+                    partlyUnknown += own.flatMap(\.1.partlyUnknown)
                     return Self.yaml(.list(of: own.map { Redaction.record($0.0) }))
                 })
             subjects.formUnion((records ?? []).map { [Record.kind.name, $0.metadata.name] })
@@ -72,7 +74,7 @@ struct TicketCollector: Sendable {
                     return Self.yaml(.list(of: record.map { [Redaction.record($0)] } ?? []))
                 })
         }
-        // Most clusters have no gateway, and older controllers and roles do not know the kind.
+        // Most clusters have no gateway, and a role may lack the right to list them.
         let hasGateway = (try? await client.gateways(in: namespace))?.contains { $0.clusterName == name } ?? false
         let gateways: [EtcdGateway]? = hasGateway ? await list { $0.clusterName == name } : []
         entries.append(await Entry("events.txt", "the events of all these records") { try await events(of: subjects) })
@@ -84,7 +86,7 @@ struct TicketCollector: Sendable {
             clusters: [cluster], inspections: inspections, backups: backups, migrations: migrations,
             gateways: gateways ?? []
         )
-        .report(at: now)
+        .with(partlyUnknown: Set(partlyUnknown)).report(at: now)
         let lines = ReportText(paint: Paint(isEnabled: false), detail: .full, isSelection: true).lines(report)
         let json = OutputFormat.json.text(of: Redaction.document(report.encoded))
         return [

@@ -162,13 +162,14 @@ struct InspectCommand: Command {
     private func writeMarkdown(
         _ check: String?, _ client: APIClient, _ namespace: String, _ session: Session
     ) async throws -> ExitCode {
-        let clusters: [EtcdCluster] = try await client.records(RecordQuery(EtcdCluster.kind, namespace: namespace))
-        let inspections: [EtcdInspection] = try await client.records(
+        var reader: ReportReader = ReportReader(client: client, session: session)
+        let clusters: [EtcdCluster] = try await reader.records(RecordQuery(EtcdCluster.kind, namespace: namespace))
+        let inspections: [EtcdInspection] = try await reader.records(
             RecordQuery(EtcdInspection.kind, namespace: namespace))
-        let backups: [EtcdBackup] = try await client.records(RecordQuery(EtcdBackup.kind, namespace: namespace))
+        let backups: [EtcdBackup] = try await reader.records(RecordQuery(EtcdBackup.kind, namespace: namespace))
         let report = FleetRecords(
             clusters: clusters.filter { $0.metadata.name == cluster }, inspections: inspections, backups: backups
-        ).report(at: session.now())
+        ).with(partlyUnknown: reader.partlyUnknown).report(at: session.now())
         guard let own = report.clusters.first else { throw CommandFailure("there is no cluster \"\(cluster)\"") }
         let checks = inspections.filter { $0.spec.clusterRef.name == cluster }.flatMap(\.status.checks)
         let markdown = InspectionMarkdown(cluster: own, checks: checks, time: report.time)

@@ -23,7 +23,7 @@ extension MigrationFreeze {
             let hasGateway: Bool = try await client.list(RecordQuery(EtcdGateway.kind, namespace: namespace)).items
                 .contains { (try? EtcdGateway(answer: $0))?.clusterName == source }
             return hasGateway && spec.movesGateways ? .gateway : MigrationFreeze.none
-        } catch let error as APIError where error.hidesKind {
+        } catch let error as APIError where error.isForbidden {
             return nil
         }
     }

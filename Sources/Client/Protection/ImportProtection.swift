@@ -104,8 +104,8 @@ struct ImportProtection {
                         + "them unless you add -E, and temporary credentials are not taken")
             }
             throw CommandFailure(lines.joined(separator: "\n"))
-        } catch let error as APIError where error.hidesKind {
-            // The controller is of an earlier version, or the user may only change clusters.
+        } catch let error as APIError where error.isForbidden {
+            // The user may only change clusters.
             try session.console.note("the storage was not tried; the first backup will show whether it works")
         }
     }
@@ -176,9 +176,8 @@ struct ImportProtection {
         var answer: Value = [:]
         do {
             answer = try await client.json("POST", path + "/self-backup", body: [:])
-        } catch let error as APIError where error.hidesKind {
-            answer["problem"] =
-                error.isNotFound ? "the controller is of an earlier version" : "you are no administrator"
+        } catch let error as APIError where error.isForbidden {
+            answer["problem"] = "you are no administrator"
         }
         let (location, problem): (String?, String?) = (answer["location"]?.string, answer["problem"]?.string)
         if let location { try show("the controller backs itself up to \(location)") }

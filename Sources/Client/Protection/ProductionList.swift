@@ -3,7 +3,7 @@ import Report
 
 /// The controller's checklist for one cluster, as `import` and `advise` show it.
 struct ProductionList: Sendable {
-    /// Empty if the controller is of an earlier version, or if the user may not read reports.
+    /// Empty if the user may not read reports.
     let items: [ChecklistItem]
 
     static func read(_ cluster: ObjectMeta, isFresh: Bool, with client: APIClient) async throws -> ProductionList {
@@ -13,7 +13,7 @@ struct ProductionList: Sendable {
             var decoding: Decoding = .ignoringUnknownFields
             return ProductionList(
                 items: (answer["items"]?.array ?? []).compactMap { ChecklistItem.decode($0, &decoding) })
-        } catch let error as APIError where error.hidesKind {
+        } catch let error as APIError where error.isForbidden {
             return ProductionList(items: [])
         }
     }

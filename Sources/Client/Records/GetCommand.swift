@@ -51,12 +51,12 @@ struct GetCommand: Command {
         let connection = try await connection.connect(in: session)
         try selection.warnOfUnused(for: targets, in: connection.namespace, session)
         var queries = targets.targets.map { selection.query($0, in: connection) }
-        // Roles and controllers from before these kinds existed still get the other kinds of a category.
+        // A role without rights for these kinds still gets the other kinds of a category.
         for query in queries where [["all"], ["etcd"]].contains(self.targets) {
             guard [EtcdGateway.kind, EtcdTrafficPolicy.kind].contains(query.kind) else { continue }
             do {
                 _ = try await connection.client.list(query)
-            } catch let error as APIError where error.hidesKind {
+            } catch let error as APIError where error.isForbidden {
                 queries.removeAll { $0 == query }
             }
         }

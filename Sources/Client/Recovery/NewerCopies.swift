@@ -56,7 +56,7 @@ enum NewerCopies {
             let all: [String] = warnings(for: cluster, at: revision, among: migrations)
             for warning in all { try session.warnOnce(warning) }
             return !all.isEmpty
-        } catch let error as APIError where error.hidesKind {
+        } catch let error as APIError where error.isForbidden {
             try session.warnOnce("you may not list migrations, so it is unknown whether a standby has newer data")
             return false
         }

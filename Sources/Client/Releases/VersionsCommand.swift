@@ -26,20 +26,13 @@ struct VersionsCommand: Command {
 
     func run(in session: Session) async throws -> ExitCode {
         let client = try await connection.connect(in: session).client
-        let document: Value
-        do {
-            document = try await client.json("GET", "/versions", connection.namespace.map { [("namespace", $0)] } ?? [])
-        } catch let error as APIError where error.isNotFound {
-            throw CommandFailure("the controller at \(client.server) is too old for this command; upgrade it")
-        }
+        let document: Value = try await client.json(
+            "GET", "/versions", connection.namespace.map { [("namespace", $0)] } ?? [])
         guard !output.isDocument else {
             try session.console.write(output.text(of: document))
             return .success
         }
-        var decoding = Decoding.ignoringUnknownFields
-        guard let overview = FleetVersions.decode(document, &decoding) else {
-            throw APIError.unintelligible("the controller at \(client.server) sent versions in an unknown format")
-        }
+        let overview: FleetVersions = try FleetVersions.read(answer: document)
         for line in VersionsText(overview: overview, isWide: output == .wide).lines(session.console.paint) {
             try session.console.print(line)
         }

@@ -163,7 +163,7 @@ struct ReportCommand: Command {
         if let namespace = connection.namespace {
             do {
                 _ = try await client.get(RecordQuery(Namespace.kind, namespace: nil, name: namespace))
-            } catch let error as APIError where error.hidesKind {
+            } catch let error as APIError where error.isNotFound || error.isForbidden {
                 // A user who may not read namespaces has rights in this one.
                 if error.isNotFound {
                     let message: String = "there is no namespace \"\(namespace)\"; see \"lodestone get namespaces\""
@@ -185,15 +185,16 @@ struct ReportCommand: Command {
         var query = RecordQuery(EtcdCluster.kind, namespace: namespace)
         query.labelSelector = labels
         let client = connection.client
-        var clusters: [EtcdCluster] = try await client.records(query)
+        var reader: ReportReader = ReportReader(client: client, session: session)
+        var clusters: [EtcdCluster] = try await reader.records(query)
         if clusters.isEmpty { try await checkEmptySelection(client, session) }
-        let inspections: [EtcdInspection] = try await client.records(
+        let inspections: [EtcdInspection] = try await reader.records(
             RecordQuery(EtcdInspection.kind, namespace: namespace))
-        let backups: [EtcdBackup] = try await client.records(RecordQuery(EtcdBackup.kind, namespace: namespace))
-        let migrations: [EtcdMigration] = try await client.records(
+        let backups: [EtcdBackup] = try await reader.records(RecordQuery(EtcdBackup.kind, namespace: namespace))
+        let migrations: [EtcdMigration] = try await reader.records(
             RecordQuery(EtcdMigration.kind, namespace: namespace))
-        let gateways = try await client.gateways(in: namespace)
-        let rollouts: [EtcdRollout] = try await client.visible(in: namespace)
+        let gateways: [EtcdGateway] = try await reader.visible(in: namespace)
+        let rollouts: [EtcdRollout] = try await reader.visible(in: namespace)
         // These findings concern the machine of the controller, so only a report on the whole fleet shows them.
         let findings = isWholeFleet ? try await client.findings() : []
         if !self.clusters.isEmpty {
@@ -204,12 +205,12 @@ struct ReportCommand: Command {
             return FleetRecords(
                 clusters: clusters, inspections: inspections, backups: backups,
                 migrations: FleetRecords.between(clusters, migrations), gateways: gateways, findings: findings
-            ).with(rollouts)
+            ).with(rollouts).with(partlyUnknown: reader.partlyUnknown)
         }
         var fleet: FleetRecords = FleetRecords.ofFleet(
             clusters: clusters, inspections: inspections, backups: backups, migrations: migrations, gateways: gateways,
             findings: findings
-        ).with(rollouts)
+        ).with(rollouts).with(partlyUnknown: reader.partlyUnknown)
         if isWholeFleet { fleet.selfBackup = try await client.selfBackup() }
         return fleet
     }

@@ -111,16 +111,10 @@ struct TopCommand: Command {
         do {
             document = try await connection.client.json("GET", query.path + "/traffic")
         } catch let error as APIError where error.isNotFound {
-            guard try await connection.client.find(query) == nil else {
-                throw CommandFailure("the controller is too old for gateways; compare with \"lodestone version\"")
-            }
             throw CommandFailure(
                 "there is no cluster \"\(cluster)\" in namespace \(connection.namespace); see \"lodestone get ec -A\"")
         }
-        var decoding = Decoding.ignoringUnknownFields
-        guard let traffic = ClusterTraffic.decode(document, &decoding) else {
-            throw APIError.unintelligible("the controller sent an unknown format; compare with \"lodestone version\"")
-        }
+        let traffic: ClusterTraffic = try ClusterTraffic.read(answer: document)
         guard traffic.gateways.isEmpty else { return traffic }
         let gateways = try await connection.client.gateways(in: connection.namespace)
         if let moved = gateways.first(where: { $0.status.route?.formerClusters.contains(cluster) == true }) {

@@ -6,6 +6,10 @@ public struct Decoding: Sendable {
     /// Whether unknown fields are left out, as between programs whose versions can differ.
     public private(set) var ignoresUnknownFields: Bool = false
 
+    /// The unknown fields and words that `notingUnknown` has left out; their fields keep the default.
+    public private(set) var leftOut: [FieldProblem] = []
+    private var notesUnknown: Bool = false
+
     /// Starts at the root of a record.
     public init() {}
 
@@ -13,6 +17,13 @@ public struct Decoding: Sendable {
     public static var ignoringUnknownFields: Decoding {
         var decoding = Decoding()
         decoding.ignoresUnknownFields = true
+        return decoding
+    }
+
+    /// Also accepts the unknown words of a `Choice`; the reader must check `leftOut` before it trusts a field.
+    public static var notingUnknown: Decoding {
+        var decoding: Decoding = ignoringUnknownFields
+        decoding.notesUnknown = true
         return decoding
     }
 
@@ -26,8 +37,22 @@ public struct Decoding: Sendable {
         problem(.invalid, "must be \(expected), not \(found.typeName)")
     }
 
+    /// Rejects or notes a word that the `Choice` at the present path does not have.
+    mutating func reject(word: String, known: [String]) {
+        guard !notesUnknown else {
+            return leftOut.append(FieldProblem(path, .unsupported, "unknown value \"\(word)\""))
+        }
+        let words: String = known.map { "\"\($0)\"" }.joined(separator: ", ")
+        problem(.unsupported, "\"\(word)\" is not supported; use one of \(words)")
+    }
+
     /// Inserts a problem for each name of the present object that is no field, before the problems of its fields.
     mutating func reject(unknown names: [String], known: [String], at place: Int) {
+        if notesUnknown {
+            for name in names where !known.contains(name) {
+                leftOut.append(FieldProblem(FieldPath(path.steps + [.member(name)]), .unknown, "unknown field"))
+            }
+        }
         guard !ignoresUnknownFields else { return }
         var found: [FieldProblem] = []
         for name in names where !known.contains(name) {

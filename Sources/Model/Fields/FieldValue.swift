@@ -3,7 +3,7 @@ public protocol FieldValue: Sendable, Equatable {
     /// The schema of the values that documents may contain.
     static var schema: Schema { get }
 
-    /// Decodes a value; if that fails, adds at least one problem to `decoding` and returns nil.
+    /// Decodes a value; if that fails, notes at least one reason in `decoding` and returns nil.
     static func decode(_ value: Value, _ decoding: inout Decoding) -> Self?
 
     var encoded: Value { get }
@@ -149,8 +149,7 @@ extension Choice {
             return nil
         }
         if let choice = Self(rawValue: text) { return choice }
-        let words = allCases.map { "\"\($0.rawValue)\"" }.joined(separator: ", ")
-        decoding.problem(.unsupported, "\"\(text)\" is not supported; use one of \(words)")
+        decoding.reject(word: text, known: allCases.map(\.rawValue))
         return nil
     }
 

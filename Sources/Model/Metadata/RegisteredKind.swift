@@ -97,8 +97,21 @@ extension Resource {
     ///
     /// - Throws: `InvalidRecord` with all problems of all fields.
     public init(document: Value) throws(InvalidRecord) {
-        let name =
-            document[path: "metadata", "name"]?.string ?? document[path: "metadata", "generateName"]?.string ?? ""
+        var decoding: Decoding = Decoding()
+        try self.init(unvalidated: document, &decoding)
+        let problems: [FieldProblem] = metadata.validate(for: Self.kind) + validate()
+        guard problems.isEmpty else {
+            throw InvalidRecord(kind: Self.kind.name, name: Self.name(in: document), problems: problems)
+        }
+    }
+
+    private static func name(in document: Value) -> String {
+        document[path: "metadata", "name"]?.string ?? document[path: "metadata", "generateName"]?.string ?? ""
+    }
+
+    /// Decodes a record that a controller has validated by its own rules, and applies its defaults.
+    public init(unvalidated document: Value, _ decoding: inout Decoding) throws(InvalidRecord) {
+        let name: String = Self.name(in: document)
         guard var members = document.members else {
             throw InvalidRecord(
                 kind: Self.kind.name, name: name,
@@ -111,15 +124,12 @@ extension Resource {
             }
             members[field] = nil
         }
-        var decoding = Decoding()
         let decoded = Self.decode(.object(members), &decoding)
         problems += decoding.problems
         guard problems.isEmpty, var record = decoded else {
             throw InvalidRecord(kind: Self.kind.name, name: name, problems: problems)
         }
         record.applyDefaults()
-        problems = record.metadata.validate(for: Self.kind) + record.validate()
-        guard problems.isEmpty else { throw InvalidRecord(kind: Self.kind.name, name: name, problems: problems) }
         self = record
     }
 

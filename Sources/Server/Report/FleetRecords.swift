@@ -16,6 +16,8 @@ public struct FleetRecords: Sendable {
     public var findings: [Finding]
     /// Nil for a part of the fleet.
     public var selfBackup: SelfBackupReport?
+    /// The clusters and migrations, as `namespace/name`, whose records have a word that the reader does not know.
+    private var partlyUnknown: Set<String> = []
 
     public init(
         clusters: [EtcdCluster] = [], inspections: [EtcdInspection] = [], backups: [EtcdBackup] = [],
@@ -62,12 +64,31 @@ public struct FleetRecords: Sendable {
         return all
     }
 
+    public func with(partlyUnknown: Set<String>) -> FleetRecords {
+        var all: FleetRecords = self
+        all.partlyUnknown = partlyUnknown
+        return all
+    }
+
     /// Builds the report for a given time; verdicts that are stale at that time are `Unknown`.
     public func report(at now: Timestamp) -> StatusReport {
         var report: StatusReport = ReportBuilder(at: now).report(
             clusters, inspections: inspections, backups: backups, migrations: migrations, gateways: gateways,
             rollouts: rollouts, findings: findings)
         report.selfBackup = selfBackup?.aged(to: now)
+        guard !partlyUnknown.isEmpty else { return report }
+        func mark(_ state: inout ReportState, of name: String) {
+            if state != .critical, partlyUnknown.contains(name) { state = .unknown }
+        }
+        for (index, own) in report.clusters.enumerated() {
+            mark(&report.clusters[index].state, of: "\(own.namespace)/\(own.name)")
+        }
+        for (index, own) in report.migrations.enumerated() {
+            mark(&report.migrations[index].state, of: "\(own.namespace)/\(own.name)")
+        }
+        report.clusters.sort { $0.state.rank < $1.state.rank }
+        report.migrations.sort { $0.state.rank < $1.state.rank }
+        report.summary = FleetSummary(report.clusters, report.migrations, report.findings)
         return report
     }
 }

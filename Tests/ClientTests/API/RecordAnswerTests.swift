@@ -1,5 +1,4 @@
 @testable import Client
-import KeyRestore
 import Model
 import Testing
 import Transport
@@ -32,13 +31,6 @@ struct RecordAnswerTests {
         #expect(sent["status"] == answer["status"] && sent[path: "spec", "drained"] == .bool(true))
     }
 
-    @Test("A restore of keys names cascade only if it asks for it", arguments: [false, true])
-    func cascade(isAsked: Bool) {
-        var request = KeyRestoreRequest()
-        request.cascades = isAsked
-        #expect(request.body["cascade"] == (isAsked ? .bool(true) : nil))
-    }
-
     @Test("New fields are ignored in every part of a record")
     func everywhere() throws {
         var answer = Self.cluster(spec: ["version": "3.4.23", "added": 1, "storage": ["added": 2]])
@@ -47,11 +39,20 @@ struct RecordAnswerTests {
         #expect(try EtcdCluster(answer: answer) == EtcdCluster(answer: Self.cluster()))
     }
 
-    @Test("A new value of a known field is not")
-    func newValue() {
-        #expect(throws: APIError.self) {
-            try EtcdCluster(answer: Self.cluster(status: ["phase": "Added", "added": 1]))
-        }
+    @Test("A new word in the status is read and sent back, but a user cannot write it")
+    func newWord() throws {
+        let answer = Self.cluster(status: ["phase": "Added", "leader": "a"])
+        #expect(try EtcdCluster(answer: answer).status.leader == "a")
+        #expect(try ChangedRecord<EtcdCluster>(answer: answer).document()["status"] == answer["status"])
+        #expect(throws: InvalidRecord.self) { try EtcdCluster(document: answer) }
+    }
+
+    @Test("A command shows a record with a new word in its spec, but does not change it")
+    func newSetting() throws {
+        let answer = Self.cluster(spec: ["version": "3.4.23", "deletionPolicy": "Added"])
+        let warning = try #require(try RecordAnswer<EtcdCluster>(answer).warnings.first)
+        #expect(warning.hasPrefix("etcdcluster/orders: spec.deletionPolicy: unknown value \"Added\""))
+        #expect(throws: APIError.self) { try ChangedRecord<EtcdCluster>(answer: answer) }
     }
 
     @Test("A record with a new field in its spec is not copied")
@@ -86,7 +87,7 @@ struct RecordAnswerTests {
     @Test("New fields are ignored in the answers that are no records")
     func others() async throws {
         let deleted: Value = ["name": "orders", "added": 1]
-        let finding: Value = ["severity": "Warning", "message": "The disk is full.", "added": 1]
+        let finding: Value = ["severity": "Added", "message": "The disk is full.", "added": 1]
         let answer: Value = ["clusters": [deleted], "findings": [finding]]
         let server = try HTTPServer(options: HTTPServerOptions()) { _ in
             HTTPServerResponse(status: 200, headers: [], body: .bytes(answer.jsonBytes))
@@ -97,7 +98,7 @@ struct RecordAnswerTests {
         let client = APIClient(
             servers: APIServers([HTTPClient(engine: HTTPEngine(), endpoint: endpoint)]), prefix: "",
             credentials: CredentialKeeper(.none, in: TestSession().session()), timeout: .seconds(60))
-        #expect(try await client.findings().count == 1)
+        #expect(try await client.findings().map(\.severity) == [.warning])
         #expect(try await client.deletedClusters(in: "default").count == 1)
     }
 }

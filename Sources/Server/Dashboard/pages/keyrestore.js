@@ -102,12 +102,13 @@ export function selectionOf({ by, text, kinds, names }, keys) {
 /** Saves the selected Kubernetes objects as a file for `kubectl apply`, and says which ones it lacks. */
 async function saveManifests(namespace, name, request, place) {
   try {
-    const { objects = [], omitted, notes: all } = await ask("POST", `${recordPath("etcdclusters", namespace, name)}/manifests`, request);
+    const answer = await ask("POST", `${recordPath("etcdclusters", namespace, name)}/manifests`, request);
+    const { objects = [], omitted } = answer;
     const link = h("a", { download: `${name}-manifests.yaml` });
     link.href = URL.createObjectURL(new Blob([objects.map(yaml).join("---\n")], { type: "application/yaml" }));
     if (objects.length) link.click();
     setTimeout(() => URL.revokeObjectURL(link.href), 60e3);
-    fill(place, h("p", objects.length ? `${link.download} has ${count(objects.length, "object")}.` : "No object can be saved."), groups(omitted, ({ reason }) => `Not in the file (${words(reason).toLowerCase()})`), notes(all));
+    fill(place, h("p", objects.length ? `${link.download} has ${count(objects.length, "object")}.` : "No object can be saved."), groups(omitted, ({ reason }) => `Not in the file (${words(reason).toLowerCase()})`), notes(answer));
   } catch (error) {
     fill(place, h("p.problem", problemOf(error)));
   }
