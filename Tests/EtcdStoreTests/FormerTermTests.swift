@@ -5,7 +5,7 @@ import Testing
 @testable import EtcdStore
 
 struct FormerTermTests {
-    @Test("The term is in each backup of a controller, and one in its former place is still read")
+    @Test("The term is in each backup of a controller")
     func place() throws {
         let (data, restored) = (try TemporaryDirectory("term"), try TemporaryDirectory("term"))
         #expect(FormerTerm(in: data.path).value == 0)
@@ -13,7 +13,5 @@ struct FormerTermTests {
         // The manual saves and restores only this directory and the keys.
         #expect(rename(data.file("api"), restored.file("api")) == 0)
         #expect(FormerTerm(in: restored.path).value == 7)
-        try writeTextFile(restored.file("term"), "9\n")
-        #expect(FormerTerm(in: restored.path).value == 9)
     }
 }

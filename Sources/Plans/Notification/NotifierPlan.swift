@@ -44,7 +44,7 @@ package struct NotifierPlan: Sendable {
         }
         alerts = []
         var known: Set<Problem.ID> = []
-        for alert in status.alerts.flatMap({ perHost($0) }) where known.insert(alert.id).inserted {
+        for alert in status.alerts where known.insert(alert.id).inserted {
             if let next = follow(alert.withTimes(until: now), fleet) { alerts.append(next) }
         }
         let new = open.values.filter { !known.contains($0.id) }.sorted { left, right in
@@ -60,18 +60,6 @@ package struct NotifierPlan: Sendable {
 
     /// The additional places for critical problems.
     private static let reserve = 1000
-
-    /// The entries for the silent machines, of which earlier versions had only one entry; other entries stay the same.
-    private func perHost(_ alert: NotifierAlert) -> [NotifierAlert] {
-        guard alert.code == .hostSilent, alert.object.isEmpty, alert.endTime == nil else { return [alert] }
-        let machines = (Array(open.keys) + Array(silenced.keys)).filter { $0.code == .hostSilent }
-        guard !machines.isEmpty else { return [alert] }
-        return machines.map { machine in
-            var own = alert
-            own.object = machine.object
-            return own
-        }
-    }
 
     /// The entry of a known problem after this round; nil if nothing is left to deliver.
     private func follow(_ alert: NotifierAlert, _ fleet: FleetProblems) -> NotifierAlert? {

@@ -19,8 +19,7 @@ public struct FormerTerm {
 
     /// The term; 0 for a controller whose records were never in etcd.
     public var value: Int64 {
-        // Earlier versions wrote it to the second place.
-        max(Self.number(in: path), Self.number(in: "\(data)/term"))
+        Int64(String(decoding: (try? File.read(path, upTo: 32))?.prefix { $0 >= 0x30 } ?? [], as: UTF8.self)) ?? 0
     }
 
     /// Stores a newer term.
@@ -31,9 +30,5 @@ public struct FormerTerm {
         do { try File.overwrite(path, with: Array("\(term)\n".utf8), flags: O_CREAT | O_TRUNC) } catch {
             throw .unavailable(path: path, reason: error.reason)
         }
-    }
-
-    private static func number(in path: String) -> Int64 {
-        Int64(String(decoding: (try? File.read(path, upTo: 32))?.prefix { $0 >= 0x30 } ?? [], as: UTF8.self)) ?? 0
     }
 }

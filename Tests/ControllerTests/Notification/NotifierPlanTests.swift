@@ -264,20 +264,12 @@ struct NotifierPlanTests {
         var desk = Desk()
         _ = desk.round(0, Desk.silent("a"))
         #expect(desk.round(600, Desk.silent("a")) == "+ HostSilent a")
-        var former = desk
         #expect(desk.round(700, Desk.silent("a", "b")) == nil)
         #expect(desk.round(900, Desk.silent("a", "b", "c", "d")) == nil)
         let message = desk.round(1300, Desk.silent("a", "b", "c", "d"))
         #expect(message == "+ HostSilent b, + HostSilent c, + HostSilent d")
         #expect(desk.round(1400, Desk.silent("b", "c", "d")) == nil)
         #expect(desk.round(1430, Desk.silent("b", "c", "d")) == "- HostSilent a")
-        // Statuses of earlier versions have one entry for all machines.
-        former.status.alerts[0].object = ""
-        #expect(former.round(700, [], unknown: [Problem.ID(code: .hostSilent)]) == nil)
-        #expect(former.round(710, Desk.silent("a")) == nil)
-        #expect(former.round(2000, Desk.silent("a")) == nil)
-        #expect(former.round(2100, []) == nil)
-        #expect(former.round(2130, []) == "- HostSilent a")
     }
 
     @Test("A window is a silence that recurs")
