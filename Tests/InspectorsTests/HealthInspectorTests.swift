@@ -310,8 +310,6 @@ struct HealthInspectorTests {
         let freeze = RaisedAlarm(kind: .corrupt, memberID: RaisedAlarm.freezeTag(of: "a"))
         let frozen = Self.judge([Self.member(1, .serving, alarms: [freeze])])
         #expect(frozen.findings.map(\.code) == [.frozenByMigration])
-        let common = RaisedAlarm(kind: .corrupt, memberID: RaisedAlarm.commonFreezeTag)
-        #expect(Self.judge([Self.member(1, .serving, alarms: [common])]).findings.map(\.code) == [.frozenByMigration])
         let genuine = RaisedAlarm(kind: .corrupt, memberID: 1)
         let both = Self.judge([Self.member(1, .serving, alarms: [freeze, genuine])])
         #expect(both.findings.map(\.code) == [.alarmCorrupt, .frozenByMigration])

@@ -192,7 +192,7 @@ struct MigrationPreflight: MigrationJob {
     private func checkUsers(of source: MigrationEnd) async throws {
         let isEnabled: Bool
         do {
-            isEnabled = try await SourceFreeze(source.endpoints).hasAuthentication()
+            isEnabled = try await SourceFreeze.hasAuthentication(source.endpoints)
         } catch {
             throw refusal(
                 MigrationFailure.clusterUnavailable,

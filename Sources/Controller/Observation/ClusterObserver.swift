@@ -102,8 +102,6 @@ struct ClusterObserver: Sendable {
         else { return nil }
         var tags = Set(migrations.flatMap(\.knownTags))
         tags.formUnion(clusters.compactMap { $0.status.retirement.flatMap { MemberID(text: $0.freezeTag) } })
-        // Older freezes share one tag, which shows only that some migration made them.
-        if migrations.contains(where: \.hasCommonFreeze) { tags.insert(RaisedAlarm.commonFreezeTag) }
         return tags
     }
 

@@ -52,7 +52,7 @@ struct RetiredMembers: Sendable {
             }
             let endpoints: EtcdEndpoints = EtcdEndpoints(first.client, serving.dropFirst().map(\.client))
             found.look.freezeState = tag == nil ? .notFrozen : isShown ? .frozen : .lifted
-            if let tag, !isShown { try await activate(SourceFreeze(endpoints, tag: tag), noting: &found.look) }
+            if let tag, !isShown { try await activate(tag, at: endpoints, noting: &found.look) }
             found.look.revision = try await endpoints.perform { (client) async throws(EtcdError) in
                 try await client.latestRevision(timeout: .seconds(5))
             }
@@ -124,8 +124,9 @@ struct RetiredMembers: Sendable {
         return answers
     }
 
-    private func activate(_ freeze: SourceFreeze, noting look: inout RetirementLook) async throws {
-        guard try await !freeze.hasAuthentication() else {
+    private func activate(_ tag: MemberID, at endpoints: EtcdEndpoints, noting look: inout RetirementLook) async throws {
+        let freeze: SourceFreeze = SourceFreeze(endpoints, tag: tag)
+        guard try await !SourceFreeze.hasAuthentication(endpoints) else {
             look.freezeState = .notFrozen
             look.message = "it requires users, and etcd skips some permission checks while an alarm is active"
             return
@@ -139,9 +140,8 @@ struct RetiredMembers: Sendable {
             stored.metadata.uid == cluster.metadata.uid,
             RetirementWish.wantsFreeze(freezeTag, of: stored, among: migrations)
         else { return }
-        let hasCommonFreeze: Bool = stored.retiringMigration(among: migrations)?.hasCommonFreeze ?? false
         do {
-            try await freeze.activate(insteadOf: hasCommonFreeze ? SourceFreeze.commonTag : nil)
+            try await freeze.activate()
             look.freezeState = .frozen
             look.hasFrozen = true
         } catch let error as ReplicationError where error.code == .unsupported {

@@ -204,9 +204,6 @@ public struct StatusSample: Sendable, Equatable {
 }
 
 public struct RaisedAlarm: Sendable, Equatable {
-    /// The member ID that all migrations of earlier versions used for a freeze: the letters `lodest` and two bytes.
-    public static let commonFreezeTag: MemberID = 0x6c6f_6465_7374_0001
-
     /// The member ID of the alarm by which a migration freezes its source: the letters `lode` and four bytes of a hash
     /// of its uid.
     ///

@@ -59,7 +59,7 @@ public struct EtcdMigrationStatus: Structure {
     public var freezeTime: Timestamp?
     /// The member ID of the alarm that freezes the source, in hexadecimal.
     ///
-    /// Empty if no alarm freezes the source, and for a freeze from the time when all migrations used one member ID.
+    /// Empty if no alarm freezes the source.
     public var freezeTag = ""
     /// What the migration has last read about that alarm after the cut-over; nil until it has read it.
     public var freezeState: MigrationFreezeState?

@@ -233,8 +233,7 @@ package struct CutOver {
             return hasSelection ? .readProgress : .readRevision
         case .hold: return ballot.gateways.isEmpty ? nil : hold(at: time)
         case .confirmRecord: return usesAlarm ? .readRecord : nil
-        // An older freeze has a shared tag. It belongs to this migration if the record mentions a freeze without one.
-        case .raiseAlarm: return usesAlarm ? .raiseAlarm(replacingSharedTag: migration.status.freezeTag.isEmpty) : nil
+        case .raiseAlarm: return usesAlarm ? .raiseAlarm : nil
         case .readRevision: return .readRevision
         // With method Snapshot, writes were stopped before the copy, and no replication runs.
         case .catchUp: return spec.method == .snapshot ? nil : .readProgress

@@ -33,7 +33,7 @@ package indirect enum CutOverCall: Sendable {
     /// Answer `alarm`: whether this migration freezes the source.
     case readAlarm
     /// Freeze the source; answer `raised`.
-    case raiseAlarm(replacingSharedTag: Bool)
+    case raiseAlarm
     case liftAlarm
     /// Lift the alarm that the destination has from the snapshot of its frozen source.
     case liftCopiedAlarm

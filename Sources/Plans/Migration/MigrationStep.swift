@@ -398,7 +398,6 @@ package struct MigrationStep: TimedStage {
         (status.applied, status.sourceRevision) = (revision, revision)
         (status.lagRevisions, status.lag) = (0, .zero)
         if spec.cutover.freeze == .alarm {
-            // The freeze now has this migration's own tag, also if it replaced a shared one.
             status.freezeTag = step.record.freezeTag.text
         } else {
             step.record.noteThaw()

@@ -100,9 +100,6 @@ extension EtcdMigration {
     /// The last revision that source and destination have in common after the cut-over; nil without a cut-over.
     package var commonRevision: Int64? { status.wayBack?.applied ?? status.frozenRevision }
 
-    /// Whether the source may be frozen under the shared tag of older migrations.
-    package var hasCommonFreeze: Bool { isSourceFrozen && status.freezeTag.isEmpty }
-
     /// Stores that the source is frozen by this migration's alarm, or is about to be.
     package mutating func noteFreeze(at time: Timestamp) {
         status.freezeTime = time

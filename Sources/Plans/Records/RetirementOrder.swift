@@ -43,8 +43,7 @@ package struct RetirementOrder: Equatable, Sendable {
             return
         }
         successor = migration.spec.destinationRef.name
-        let tag: MemberID = migration.hasCommonFreeze ? RaisedAlarm.commonFreezeTag : migration.freezeTag
-        freezeTag = migration.spec.cutover.freeze == .alarm ? tag.text : ""
+        freezeTag = migration.spec.cutover.freeze == .alarm ? migration.freezeTag.text : ""
         revision = migration.accountedRevision
         if migration.needsOldSource(in: cluster.status.retirement?.state) {
             need = .serveMigration

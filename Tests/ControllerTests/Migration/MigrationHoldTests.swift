@@ -149,17 +149,15 @@ struct MigrationHoldTests {
     @Test(
         "Only the record decides whether the source may be frozen, also after a restart",
         arguments: [
-            (MigrationFreeze.alarm, false, "", false, false), (.alarm, true, "", true, true),
-            (.alarm, true, "6c6f646500000001", true, false), (.none, true, "", false, false),
-            (.none, true, "6c6f646500000001", true, false),
-        ] as [(MigrationFreeze, Bool, String, Bool, Bool)])
-    func record(freeze: MigrationFreeze, isNoted: Bool, tag: String, isFrozen: Bool, isCommon: Bool) {
+            (MigrationFreeze.alarm, false, "", false), (.alarm, true, "", true), (.alarm, true, "6c6f646500000001", true),
+            (.none, true, "", false), (.none, true, "6c6f646500000001", true),
+        ] as [(MigrationFreeze, Bool, String, Bool)])
+    func record(freeze: MigrationFreeze, isNoted: Bool, tag: String, isFrozen: Bool) {
         var migration = EtcdMigration()
         migration.spec.cutover.freeze = freeze
         migration.status.freezeTime = isNoted ? Self.now : nil
         migration.status.freezeTag = tag
         #expect(migration.isSourceFrozen == isFrozen)
-        #expect(migration.hasCommonFreeze == isCommon)
         let condition = MigrationConditions.conditions(of: migration).first { $0.type == .sourceFrozen }
         #expect(condition?.status == (isFrozen ? .true : .false))
     }

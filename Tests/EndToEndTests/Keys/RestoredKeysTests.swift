@@ -160,7 +160,7 @@ struct RestoredKeysTests {
 
             try await fixture.succeed("restore", "keys", "orders", "--undo", "latest", "--overwrite", "--yes")
             #expect(try await content() == ["/app/b=newer", "/app/c=newer", "/app/new=newer"])
-            _ = try await client.activateAlarm(EtcdAlarm(memberID: RaisedAlarm.commonFreezeTag, kind: .corrupt))
+            _ = try await client.activateAlarm(EtcdAlarm(memberID: RaisedAlarm.freezeTag(of: "other"), kind: .corrupt))
             let frozen = try await fixture.lodestone(all: restore + ["--yes"])
             #expect(frozen.status == 1 && frozen.errors.contains("it is frozen"), "\(frozen)")
         }

@@ -58,7 +58,7 @@ struct MigrationTroubleTests {
             try await fixture.succeed("delete", "em", "orders-to-orders2")
 
             let client = EtcdClient(engine: HTTPEngine(name: "freeze"), endpoint: try Endpoint(url: endpoint))
-            try await client.activateAlarm(EtcdAlarm(memberID: RaisedAlarm.commonFreezeTag, kind: .corrupt))
+            try await client.activateAlarm(EtcdAlarm(memberID: RaisedAlarm.freezeTag(of: "other"), kind: .corrupt))
             try await fixture.succeed("backup", "orders", "--name", "frozen")
             try await fixture.succeed("restore", "thawed", "--from-backup", "frozen")
             let thawed = try await fixture.waitForCluster("thawed").status.members[0].endpoint
@@ -112,8 +112,7 @@ struct MigrationTroubleTests {
             let engine = HTTPEngine(name: "foreign freeze")
             defer { engine.shutdown() }
             let source = EtcdClient(engine: engine, endpoint: try Endpoint(url: endpoint))
-            // The tag that another Lodestone may use, of before each migration had its own.
-            let freeze = EtcdAlarm(memberID: RaisedAlarm.commonFreezeTag, kind: .corrupt)
+            let freeze = EtcdAlarm(memberID: RaisedAlarm.freezeTag(of: "other"), kind: .corrupt)
             try await source.activateAlarm(freeze)
             let former = try #require(try await fixture.record(EtcdCluster.self, "orders2")?.status.restore?.fence)
             _ = try await Etcdctl.run(try #require(former.values.first), ["put", "stranger", "x"])

@@ -61,7 +61,7 @@ struct ExactPair: Sendable {
 
     /// Freezes the source, waits until the destination has every change, and proves that both are equal.
     func prove(_ report: Report, freezes: Bool = true) async throws -> ExactEvidence {
-        let freeze = SourceFreeze(from)
+        let freeze = SourceFreeze(from, tag: RaisedAlarm.freezeTag(of: "a"))
         if freezes { try await freeze.activate() }
         let revision = try await ClusterHead.read(from).revision
         try await eventually("revision \(revision) is applied", timeout: .seconds(60), poll: .milliseconds(25)) {

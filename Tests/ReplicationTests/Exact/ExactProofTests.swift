@@ -77,7 +77,7 @@ struct ExactProofTests {
         try await withRealEtcd { etcd in
             let pair = try await Self.client(etcd)
             let client = pair.clients[0]
-            let freeze = SourceFreeze(pair)
+            let freeze = SourceFreeze(pair, tag: RaisedAlarm.freezeTag(of: "a"))
             try await client.put("a", "1")
             let lease = try await client.leaseGrant(timeToLive: .seconds(5))
             try await client.put("b", "1", lease: .id(lease.id))
@@ -92,19 +92,14 @@ struct ExactProofTests {
                 try await client.leaseTimeToLive(lease.id).remaining < .seconds(-1)
             }
             #expect(try await ClusterHead.read(pair).revision == revision)
-            #expect(try await SourceFreeze(pair).isActive(), "also for a new process after a crash")
-            let other = SourceFreeze(pair, tag: MemberID(SourceFreeze.commonTag.rawValue + 1))
+            #expect(try await SourceFreeze(pair, tag: RaisedAlarm.freezeTag(of: "a")).isActive(), "also for a new process after a crash")
+            let other = SourceFreeze(pair, tag: RaisedAlarm.freezeTag(of: "b"))
             #expect(try await !other.isActive())
             // A freeze cannot be lifted by another migration, and a frozen source cannot be frozen by a second one.
             try await other.deactivate()
             #expect(try await freeze.isActive())
             let refusal = await #expect(throws: ReplicationError.self) { try await other.activate() }
             #expect(refusal?.description.contains("another migration") ?? false, "\(String(describing: refusal))")
-            // The exception is an earlier freeze of the same owner.
-            try await other.activate(insteadOf: SourceFreeze.commonTag)
-            #expect(try await other.isActive())
-            #expect(try await !freeze.isActive())
-            try await freeze.activate(insteadOf: MemberID(SourceFreeze.commonTag.rawValue + 1))
             #expect(try await client.alarms().count == 1)
             try await freeze.deactivate()
             #expect(try await !freeze.isActive())
@@ -119,16 +114,16 @@ struct ExactProofTests {
             let plain = try await Self.client(etcd)
             let client = plain.clients[0]
             try await client.activateAlarm(EtcdAlarm(memberID: 9, kind: .noSpace))
-            let alarmed = await #expect(throws: ReplicationError.self) { try await SourceFreeze(plain).activate() }
+            let alarmed = await #expect(throws: ReplicationError.self) { try await SourceFreeze(plain, tag: RaisedAlarm.freezeTag(of: "a")).activate() }
             #expect(alarmed?.code == .unsupported)
             try await client.deactivateAlarm(EtcdAlarm(memberID: 9, kind: .noSpace))
             try await client.userAdd("root", password: "secret")
             try await client.roleAdd("root")
             try await client.userGrantRole("root", role: "root")
-            #expect(try await !SourceFreeze(plain).hasAuthentication())
+            #expect(try await !SourceFreeze.hasAuthentication(plain))
             try await client.authEnable()
             let secured = try await Self.client(etcd, EtcdCredentials(user: "root", password: "secret"))
-            let error = await #expect(throws: ReplicationError.self) { try await SourceFreeze(secured).activate() }
+            let error = await #expect(throws: ReplicationError.self) { try await SourceFreeze(secured, tag: RaisedAlarm.freezeTag(of: "a")).activate() }
             #expect(error?.code == .unsupported)
             #expect(try await secured.clients[0].alarms().isEmpty)
         }

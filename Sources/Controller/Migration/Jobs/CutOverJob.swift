@@ -70,9 +70,7 @@ private struct CutOverCaller {
             return await votes(on: order, of: gateways)
         case .release(let holds, let gateways): await work.gateways.release(holds, at: gateways, of: migration)
         case .readAlarm: return .alarm(isActive: try await work.freeze(of: try await source()).isActive())
-        case .raiseAlarm(let replacesSharedTag):
-            let former: MemberID? = replacesSharedTag ? SourceFreeze.commonTag : nil
-            return .raised(at: try await work.freeze(of: try await source()).activate(insteadOf: former) - start)
+        case .raiseAlarm: return .raised(at: try await work.freeze(of: try await source()).activate() - start)
         case .liftAlarm: try await work.freeze(of: try await source()).deactivate()
         case .liftCopiedAlarm: try await work.freeze(of: try await destination()).deactivate()
         case .takeVerification: _ = try await check()

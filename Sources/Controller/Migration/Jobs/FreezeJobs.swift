@@ -31,9 +31,6 @@ struct ThawJob: MigrationJob {
         guard record.spec.provider != .local || record.metadata.deletionTimestamp == nil else { return .thawed }
         do {
             let source = try await work.source()
-            // A recorded freeze without a tag is an older one with the shared tag; otherwise the shared tag belongs to
-            // others.
-            if migration.status.freezeTag.isEmpty { try await SourceFreeze(source.endpoints).deactivate() }
             try await work.freeze(of: source).deactivate()
         } catch let failure as MigrationFailure where failure.reason == MigrationFailure.sourceReplaced {
             // Another cluster answers now, which this migration has not frozen.

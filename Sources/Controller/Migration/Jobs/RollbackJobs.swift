@@ -20,7 +20,7 @@ struct DestinationLookJob: MigrationJob {
         }
         guard migration.awaitsDestinationFreeze else { return .writable(revision: try await destination.revision()) }
         let freeze: SourceFreeze = SourceFreeze(destination.endpoints, tag: migration.rollbackTag)
-        guard try await !freeze.hasAuthentication() else {
+        guard try await !SourceFreeze.hasAuthentication(destination.endpoints) else {
             let cause: String = "it requires users, and a freeze would weaken its permission checks"
             return .refused(revision: try await destination.revision(), cause: cause, isFinal: true)
         }

@@ -114,10 +114,10 @@ struct SurveyJob: MigrationJob {
     }
 
     private func hasOwnUsers(_ source: MigrationEnd) async throws -> Bool {
-        guard migration.spec.method == .copy, try await SourceFreeze(source.endpoints).hasAuthentication() else {
+        guard migration.spec.method == .copy, try await SourceFreeze.hasAuthentication(source.endpoints) else {
             return false
         }
-        return try await !SourceFreeze(try await work.destination().endpoints).hasAuthentication()
+        return try await !SourceFreeze.hasAuthentication(try await work.destination().endpoints)
     }
 }
 

@@ -26,9 +26,6 @@ public struct SourceFreeze: Sendable {
         )
     }
 
-    /// The default tag, for a freeze without a specific owner: the letters `lodest` and two bytes.
-    public static let commonTag: MemberID = RaisedAlarm.commonFreezeTag
-
     private let source: EtcdEndpoints
     private let alarm: EtcdAlarm
     private let movesGateways: Bool
@@ -39,7 +36,7 @@ public struct SourceFreeze: Sendable {
     ///   - source: the members of the source.
     ///   - tag: the member ID of the alarm, which identifies the owner of the freeze. No member may have this ID.
     ///   - movesGateways: whether a refusal may advise a freeze by gateways.
-    public init(_ source: EtcdEndpoints, tag: MemberID = commonTag, movesGateways: Bool = false) {
+    public init(_ source: EtcdEndpoints, tag: MemberID, movesGateways: Bool = false) {
         self.source = source
         self.movesGateways = movesGateways
         alarm = EtcdAlarm(memberID: tag, kind: .corrupt)
@@ -58,19 +55,16 @@ public struct SourceFreeze: Sendable {
     ///
     /// It can be called several times.
     ///
-    /// - Parameter former: the tag of an earlier freeze of the same owner, which this freeze replaces.
     /// - Returns: when the alarm was requested, after all checks.
     /// - Throws: `ReplicationError` with `unsupported` if authentication is enabled, or if another alarm is active,
     ///   because the source then has another problem.
     @discardableResult
-    public func activate(insteadOf former: MemberID? = nil) async throws -> ContinuousClock.Instant {
-        guard try await !hasAuthentication() else {
+    public func activate() async throws -> ContinuousClock.Instant {
+        guard try await !Self.hasAuthentication(source) else {
             let (cause, remedy) = Self.unsafeWithUsers(movesGateways: movesGateways)
             throw ReplicationError(.unsupported, ClusterHead.name(source), cause, remedy: remedy)
         }
-        let raised = try await ask { (client) throws(EtcdError) in try await client.alarms() }
-        let replaced = raised.filter { $0.kind == .corrupt && $0.memberID == former && $0 != alarm }
-        let others = raised.filter { $0 != alarm && !replaced.contains($0) }
+        let others = try await ask { (client) throws(EtcdError) in try await client.alarms() }.filter { $0 != alarm }
         // All tags of Lodestone start with the letters `lode`.
         guard !others.contains(where: { $0.kind == .corrupt && RaisedAlarm.isFreezeTag($0.memberID) }) else {
             throw ReplicationError(
@@ -84,10 +78,6 @@ public struct SourceFreeze: Sendable {
         }
         let start = ContinuousClock.now
         try await ask { (client) throws(EtcdError) in try await client.activateAlarm(alarm) }
-        // The old freeze is removed last, so that no write is possible in between.
-        for old in replaced {
-            try await ask { (client) throws(EtcdError) in try await client.deactivateAlarm(old) }
-        }
         return start
     }
 
@@ -103,7 +93,7 @@ public struct SourceFreeze: Sendable {
     /// Whether authentication is enabled.
     ///
     /// A login shows it. AuthStatus would end the members of etcd 3.4 in a cluster that is being upgraded.
-    public func hasAuthentication() async throws -> Bool {
+    public static func hasAuthentication(_ source: EtcdEndpoints) async throws -> Bool {
         do throws(EtcdError) {
             return try await source.perform { (client) throws(EtcdError) in
                 do throws(EtcdError) {

@@ -137,8 +137,8 @@ public final class UserReplication: Sendable {
         guard let finding else { return nil }
         async let present = mark()
         // etcd does not count it as a change when authentication is enabled.
-        async let isOnAtSource = SourceFreeze(source.endpoints).hasAuthentication()
-        async let isOnAtDestination = SourceFreeze(destination.endpoints).hasAuthentication()
+        async let isOnAtSource = SourceFreeze.hasAuthentication(source.endpoints)
+        async let isOnAtDestination = SourceFreeze.hasAuthentication(destination.endpoints)
         guard try await present == finding.mark else { return nil }
         guard finding.mark != nil else {
             return try await AuthSurvey.read(source.endpoints).differences(of: AuthSurvey.read(destination.endpoints))
