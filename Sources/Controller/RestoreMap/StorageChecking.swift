@@ -110,11 +110,11 @@ struct StorageChecking: Job {
             found.withdrawn =
                 listing.withdrawn.map {
                     RestoreGap(
-                        .notRecorded, "the backup \($0.name) was \($0.doubt)", ofBackup: $0.name,
+                        .withdrawn, "the backup \($0.name) was \($0.doubt)", ofBackup: $0.name,
                         revision: $0.content.revision)
                 }
                 + listing.log(of: id).withdrawn.map {
-                    RestoreGap(.notRecorded, "", after: $0.name.after, through: $0.name.through)
+                    RestoreGap(.withdrawn, "", after: $0.name.after, through: $0.name.through)
                 }
             found.unproven = listing.proof.unproven.map(\.problem)
             found.unauthenticated = listing.proof.unauthenticated.count { $0.stored.encryption != nil }

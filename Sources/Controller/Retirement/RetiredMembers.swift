@@ -124,7 +124,8 @@ struct RetiredMembers: Sendable {
         return answers
     }
 
-    private func activate(_ tag: MemberID, at endpoints: EtcdEndpoints, noting look: inout RetirementLook) async throws {
+    private func activate(_ tag: MemberID, at endpoints: EtcdEndpoints, noting look: inout RetirementLook) async throws
+    {
         let freeze: SourceFreeze = SourceFreeze(endpoints, tag: tag)
         guard try await !SourceFreeze.hasAuthentication(endpoints) else {
             look.freezeState = .notFrozen

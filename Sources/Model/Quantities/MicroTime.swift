@@ -8,8 +8,7 @@ public struct MicroTime: FieldValue {
         self.moment = moment
     }
 
-    /// Any value, because the field was released so; only times are accepted.
-    public static var schema: Schema { Schema(.any) }
+    public static var schema: Schema { Timestamp.schema }
 
     /// Decodes RFC 3339 with any number of fractional digits.
     public static func decode(_ value: Value, _ decoding: inout Decoding) -> MicroTime? {

@@ -29,7 +29,7 @@ package enum RecordFormat {
         switch kind {
         case EtcdCluster.kind.name:
             [
-                nameStandby
+                nameStandby, nameGapCauses,
             ]
         default: []
         }

@@ -225,7 +225,7 @@ package struct RestoreMap: Sendable {
     /// The time from which a restore starts with a backup that has all changes of a gap, and so does not need their times.
     private func backupTime(after gap: RestoreGap, in span: RestoreSpan) -> Timestamp? {
         // After a setback, these times have also passed once before the backup.
-        guard gap.message != RestoreGap.setback, let next = usable.first(where: { $0.revision >= gap.throughRevision }),
+        guard gap.isClockSetBack != true, let next = usable.first(where: { $0.revision >= gap.throughRevision }),
             next.revision <= span.lastRevision
         else { return nil }
         // A restore does not pass over an older backup that was still running.

@@ -35,13 +35,15 @@ public enum GapCause: String, Choice {
     case keyMissing = "KeyMissing"
     /// The backup is from a newer minor version of etcd than the cluster runs, or than any host has.
     case newerVersion = "NewerVersion"
-    /// The change log was off, or etcd compacted the changes before they were recorded, or only a doubted member sent them.
+    /// The change log was off, or etcd compacted the changes before they were recorded.
     case notRecorded = "NotRecorded"
+    /// Only a member that may have held wrong data has sent it.
+    case withdrawn = "Withdrawn"
     /// The changes are stored and their revisions can be restored, but their times are unknown.
     case timesUnknown = "TimesUnknown"
 
     /// Whether the storage or the keys have lost something.
-    package var isHarm: Bool { ![.newerVersion, .notRecorded, .timesUnknown].contains(self) }
+    package var isHarm: Bool { ![.newerVersion, .notRecorded, .withdrawn, .timesUnknown].contains(self) }
 
     /// Whether a new object can take the place of the lost one.
     package var isLoss: Bool { self == .missing || self == .damaged }
@@ -49,12 +51,10 @@ public enum GapCause: String, Choice {
 
 /// What cannot be restored, and why: a gap between two spans, or the stored objects that cause one.
 public struct RestoreGap: Structure {
-    /// The message for times that have passed twice; stored records have these words.
-    package static let setback: String = "the controller's clock was set back"
-
     public var cause: GapCause = .notRecorded
-    /// This is no cause of its own, because released commands reject a record with an unknown cause.
     public var missingVersion: String?
+    /// Nil unless the times have passed twice.
+    public var isClockSetBack: Bool?
     public var message: String = ""
     /// The name of the backup in the storage; empty if the change log is the cause.
     public var backup: String = ""
@@ -79,8 +79,9 @@ public struct RestoreGap: Structure {
     public static let fields: [Field<RestoreGap>] = [
         Field(
             "cause", \.cause,
-            "Missing, Damaged, Unreadable, Archived, KeyMissing, NewerVersion, NotRecorded or TimesUnknown."),
+            "Missing, Damaged, Unreadable, Archived, KeyMissing, NewerVersion, NotRecorded, Withdrawn or TimesUnknown."),
         Field("missingVersion", \.missingVersion, "The backup's version of etcd, if no installed etcd can read it."),
+        Field("clockSetBack", \.isClockSetBack, "True if the times are unknown because a clock was set back."),
         Field("message", \.message, "The cause, with the object and the error."),
         Field("backup", \.backup, "The backup, by its name in the storage; empty if the change log is the cause."),
         Field("afterRevision", \.afterRevision, "The revision before the first one that is affected."),
@@ -92,9 +93,6 @@ public struct RestoreGap: Structure {
 
     /// Whether it shares a revision with those after one revision, up to and including another.
     package func overlaps(after: Int64, through: Int64) -> Bool { afterRevision < through && after < throughRevision }
-
-    /// Whether a fault is that a doubted member has sent the data; released commands reject a new cause.
-    package var isWithdrawal: Bool { cause == .notRecorded }
 
     /// Its revisions for people, such as "revisions 5 to 9".
     package var revisionText: String { StorageContents.Segment(after: afterRevision, through: throughRevision).text }

@@ -78,5 +78,5 @@ extension RestoreMapStatus {
     package var job: String { "check of \(storage.location)" }
 
     /// The lost and the withdrawn parts of the log.
-    var holes: [RestoreGap] { faults.filter { $0.backup.isEmpty && ($0.cause.isLoss || $0.isWithdrawal) } }
+    var holes: [RestoreGap] { faults.filter { $0.backup.isEmpty && ($0.cause.isLoss || $0.cause == .withdrawn) } }
 }

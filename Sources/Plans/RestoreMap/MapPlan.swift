@@ -78,7 +78,7 @@ struct MapPlan {
     /// Passes the marks of backups on to their records.
     private func withdrawRecords(_ step: inout Draft) {
         for var record in records where !map.faults.isEmpty {
-            guard let fault = map.fault(of: record.storedName), fault.isWithdrawal else { continue }
+            guard let fault = map.fault(of: record.storedName), fault.cause == .withdrawn else { continue }
             let condition: Condition = Condition(
                 .consistent, .false, reason: EtcdBackup.withdrawnReason, message: fault.message)
             let generation: Int64? = record.metadata.generation

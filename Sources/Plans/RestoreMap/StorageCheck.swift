@@ -148,7 +148,7 @@ package struct StorageCheck: Sendable {
             $0.cause == .timesUnknown && $0.throughRevision > first && !mayBeOfRepetition($0)
         }
         var all: [RestoreGap] = faults + known
-        for index in all.indices where all[index].cause == .timesUnknown && all[index].message != RestoreGap.setback {
+        for index in all.indices where all[index].cause == .timesUnknown && all[index].isClockSetBack != true {
             // As in a restore, what was caught up has happened after the end of the segment before.
             all[index].from = [all[index].from, completeTimes[all[index].afterRevision]].compactMap(\.self).max()
         }
@@ -300,8 +300,10 @@ package struct StorageCheck: Sendable {
         for (earlier, later) in zip(changes, changes.dropFirst()) where earlier.time - later.time > RestoreMap.tolerance
         {
             var setback: RestoreGap = RestoreGap(
-                .timesUnknown, RestoreGap.setback, after: later.revision - 1, through: later.revision)
+                .timesUnknown, "the controller's clock was set back", after: later.revision - 1, through: later.revision
+            )
             (setback.from, setback.to) = (later.time - .seconds(1), earlier.time)
+            setback.isClockSetBack = true
             faults.append(setback)
         }
         following = reading.changes.first

@@ -17,13 +17,13 @@ struct WithdrawnParts {
         let revisions: [Int64] = contents.backups.map(\.revision)
         let end: Int64 = (revisions + contents.segments.map(\.through)).max() ?? .max
         faults = listed.filter { !$0.backup.isEmpty }.map {
-            RestoreGap(.notRecorded, $0.message, ofBackup: $0.backup, revision: min($0.throughRevision, end))
+            RestoreGap(.withdrawn, $0.message, ofBackup: $0.backup, revision: min($0.throughRevision, end))
         }
         guard let oldest = revisions.min() else { return }
         let map: RestoreMap = RestoreMap(contents)
         faults += runs.flatMap { map.holes(after: max(oldest, $0.after), through: min(end, $0.through)) }.map {
             RestoreGap(
-                .notRecorded, "these changes came from a member that held different data, and are withdrawn",
+                .withdrawn, "these changes came from a member that held different data, and are withdrawn",
                 after: $0.after, through: $0.through)
         }
     }

@@ -149,7 +149,8 @@ struct MigrationHoldTests {
     @Test(
         "Only the record decides whether the source may be frozen, also after a restart",
         arguments: [
-            (MigrationFreeze.alarm, false, "", false), (.alarm, true, "", true), (.alarm, true, "6c6f646500000001", true),
+            (MigrationFreeze.alarm, false, "", false), (.alarm, true, "", true),
+            (.alarm, true, "6c6f646500000001", true),
             (.none, true, "", false), (.none, true, "6c6f646500000001", true),
         ] as [(MigrationFreeze, Bool, String, Bool)])
     func record(freeze: MigrationFreeze, isNoted: Bool, tag: String, isFrozen: Bool) {

@@ -70,14 +70,14 @@ struct RestoreMapTests {
     @Test(
         "A backup that has all changes without times ends their gap, with or without the log before it",
         arguments: [
-            (30, "", [], "11-24, 31-60, TimesUnknown 24-30"), (28, "", [], "11-24, 31-60, TimesUnknown 24-28"),
-            (30, "", [10], "11-10, 31-60, NotRecorded 10-30"), (31, "", [], "11-24, 39-60, TimesUnknown 24-31"),
-            (25, RestoreGap.setback, [], "11-24, 39-60, TimesUnknown 24-25"),
-        ] as [(Int64, String, [Int64], String)])
-    func backupInGap(through: Int64, message: String, lost: [Int64], expected: String) {
+            (30, false, [], "11-24, 31-60, TimesUnknown 24-30"), (28, false, [], "11-24, 31-60, TimesUnknown 24-28"),
+            (30, false, [10], "11-10, 31-60, NotRecorded 10-30"), (31, false, [], "11-24, 39-60, TimesUnknown 24-31"),
+            (25, true, [], "11-24, 39-60, TimesUnknown 24-25"),
+        ] as [(Int64, Bool, [Int64], String)])
+    func backupInGap(through: Int64, isSetBack: Bool, lost: [Int64], expected: String) {
         var contents = Self.contents(without: lost)
-        var late = RestoreGap(.timesUnknown, message, after: 24, through: through)
-        (late.from, late.to) = (Self.time(24), Self.time(39))
+        var late = RestoreGap(.timesUnknown, "", after: 24, through: through)
+        (late.from, late.to, late.isClockSetBack) = (Self.time(24), Self.time(39), isSetBack)
         contents.faults = [late]
         #expect(Self.text(contents) == expected)
     }

@@ -13,6 +13,20 @@ struct RecordFormatTests {
         #expect(RecordFormat.converted(json: record.jsonBytes) == nil, sourceLocation: sourceLocation)
     }
 
+    @Test("Withdrawals and a clock that was set back are named, and other gaps stay")
+    func gaps() throws {
+        func cluster(_ withdrawn: String, _ setback: String) -> String {
+            let faults = """
+                {"cause": "\(withdrawn)", "message": "the backup b was doubted"},
+                {"cause": "TimesUnknown", "message": "the controller's clock was set back"\(setback)}
+                """
+            let gap = #"{"cause": "NotRecorded", "message": "no change log has these changes"}"#
+            return #"{"status": {"backup": {"maps": [{"faults": [\#(faults)], "gaps": [\#(gap), \#(faults)]}, {}]}}}"#
+        }
+        try Self.expect(
+            "EtcdCluster", cluster("NotRecorded", ""), gets: cluster("Withdrawn", #", "clockSetBack": true"#))
+    }
+
     @Test(
         "A standby has the phase Standby if all its voters were seen working",
         arguments: [

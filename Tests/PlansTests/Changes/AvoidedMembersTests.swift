@@ -115,12 +115,12 @@ struct AvoidedMembersTests {
         contents.backups = [10, 40].map { StorageContents.Backup("b\($0)", revision: $0, started: now, finished: now) }
         contents.segments = [.init(after: 10, through: 20), .init(after: 35, through: 50)]
         let listed = [
-            RestoreGap(.notRecorded, "", after: 20, through: 90),
-            RestoreGap(.notRecorded, "", ofBackup: "wrong", revision: 80),
+            RestoreGap(.withdrawn, "", after: 20, through: 90),
+            RestoreGap(.withdrawn, "", ofBackup: "wrong", revision: 80),
         ]
         contents.faults = WithdrawnParts(listed, beside: contents).faults
         let (spans, gaps) = RestoreMap(contents).parts
         #expect(spans.map { [$0.firstRevision, $0.lastRevision] } == [[10, 20], [40, 50]])
-        #expect(gaps.map { $0.message.hasSuffix("withdrawn") } == [true])
+        #expect(gaps.map(\.cause) == [.withdrawn])
     }
 }

@@ -92,7 +92,9 @@ struct ExactProofTests {
                 try await client.leaseTimeToLive(lease.id).remaining < .seconds(-1)
             }
             #expect(try await ClusterHead.read(pair).revision == revision)
-            #expect(try await SourceFreeze(pair, tag: RaisedAlarm.freezeTag(of: "a")).isActive(), "also for a new process after a crash")
+            #expect(
+                try await SourceFreeze(pair, tag: RaisedAlarm.freezeTag(of: "a")).isActive(),
+                "also for a new process after a crash")
             let other = SourceFreeze(pair, tag: RaisedAlarm.freezeTag(of: "b"))
             #expect(try await !other.isActive())
             // A freeze cannot be lifted by another migration, and a frozen source cannot be frozen by a second one.
@@ -114,7 +116,9 @@ struct ExactProofTests {
             let plain = try await Self.client(etcd)
             let client = plain.clients[0]
             try await client.activateAlarm(EtcdAlarm(memberID: 9, kind: .noSpace))
-            let alarmed = await #expect(throws: ReplicationError.self) { try await SourceFreeze(plain, tag: RaisedAlarm.freezeTag(of: "a")).activate() }
+            let alarmed = await #expect(throws: ReplicationError.self) {
+                try await SourceFreeze(plain, tag: RaisedAlarm.freezeTag(of: "a")).activate()
+            }
             #expect(alarmed?.code == .unsupported)
             try await client.deactivateAlarm(EtcdAlarm(memberID: 9, kind: .noSpace))
             try await client.userAdd("root", password: "secret")
@@ -123,7 +127,9 @@ struct ExactProofTests {
             #expect(try await !SourceFreeze.hasAuthentication(plain))
             try await client.authEnable()
             let secured = try await Self.client(etcd, EtcdCredentials(user: "root", password: "secret"))
-            let error = await #expect(throws: ReplicationError.self) { try await SourceFreeze(secured, tag: RaisedAlarm.freezeTag(of: "a")).activate() }
+            let error = await #expect(throws: ReplicationError.self) {
+                try await SourceFreeze(secured, tag: RaisedAlarm.freezeTag(of: "a")).activate()
+            }
             #expect(error?.code == .unsupported)
             #expect(try await secured.clients[0].alarms().isEmpty)
         }

@@ -96,7 +96,7 @@ struct RestoreFindings {
             "To restore these times into a new cluster, name the version of the backup in --etcd-version. That version must be installed."
         case .newerVersion:
             "Install that version of etcd again, for example in the controller's --etcd-dir. The controller notices it within 5 minutes."
-        case .missing, .damaged, .notRecorded, .timesUnknown:
+        case .missing, .damaged, .notRecorded, .withdrawn, .timesUnknown:
             "Find what deletes or changes objects in the storage, and put them back if you can. \(report) shows what can still be restored."
         }
     }
