@@ -1,4 +1,5 @@
 import Etcd
+import Model
 import Glibc
 import Synchronization
 import TestSupport
