@@ -27,7 +27,7 @@ struct TrendText {
         do {
             var decoding = Decoding.ignoringUnknownFields
             return ClusterTrends.decode(try await client.json("GET", path, query.parameters), &decoding)
-        } catch let error as APIError where error.isNotFound || error.status?.code == 403 {
+        } catch let error as APIError where error.isNotFound || error.isForbidden {
             return nil
         }
     }

@@ -24,7 +24,7 @@ public struct SelfBackupReport: Structure {
 
     public init(_ state: State) { self.state = state }
 
-    /// Reads the answer of `/findings`; nil if it is from a controller that does not report its backup.
+    /// Reads the answer of `/findings`; nil if it has no report of the backup.
     package init?(inFindings document: Value) {
         guard let value = document["selfBackup"] else { return nil }
         var decoding: Decoding = .ignoringUnknownFields
