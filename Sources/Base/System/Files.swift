@@ -56,6 +56,18 @@ package enum Files<Failure: SystemFailure> {
         return done
     }
 
+    /// The bytes in a range of an open file; fewer only at its end.
+    package static func read(_ descriptor: Int32, _ path: String, range: Range<Int>) throws(Failure) -> [UInt8] {
+        var result: Result<Int, Failure> = .success(0)
+        let bytes: [UInt8] = [UInt8](unsafeUninitializedCapacity: range.count) { buffer, count in
+            let room: UnsafeMutableRawBufferPointer = .init(start: buffer.baseAddress, count: range.count)
+            result = Result { () throws(Failure) in try read(descriptor, path, into: room, at: range.lowerBound) }
+            count = (try? result.get()) ?? 0
+        }
+        _ = try result.get()
+        return bytes
+    }
+
     /// Writes all bytes at an offset or at the current position; returns 0, or the error number.
     package static func write(_ bytes: UnsafeRawBufferPointer, to descriptor: Int32, at offset: Int? = nil) -> Int32 {
         var done = 0
@@ -228,9 +240,44 @@ package enum Files<Failure: SystemFailure> {
         return Int(status.st_size)
     }
 
+    /// Whether a path leads to a regular file that is not empty.
+    package static func hasContent(_ path: String) -> Bool { size(path) ?? 0 > 0 }
+
     package static func isDirectory(_ path: String) -> Bool {
         var status = stat()
         return stat(path, &status) == 0 && status.st_mode & S_IFMT == S_IFDIR
+    }
+
+    /// Whether a name is taken, also by a link that leads nowhere.
+    package static func isTaken(_ path: String) -> Bool {
+        var status: stat = stat()
+        return lstat(path, &status) == 0
+    }
+
+    /// The device and the inode of a file, which are the same for all its names; nil if it cannot be reached.
+    package static func identity(of path: String) -> (device: UInt, inode: UInt)? {
+        var status: stat = stat()
+        return stat(path, &status) == 0 ? (status.st_dev, status.st_ino) : nil
+    }
+
+    /// Whether two paths lead to one file.
+    package static func isSame(_ path: String, _ other: String) -> Bool {
+        guard let first = identity(of: path), let second = identity(of: other) else { return false }
+        return first == second
+    }
+
+    /// Whether a path still leads to an open file.
+    package static func isSame(_ descriptor: Int32, _ path: String) -> Bool {
+        var status: stat = stat()
+        guard fstat(descriptor, &status) == 0, let named = identity(of: path) else { return false }
+        return named == (status.st_dev, status.st_ino)
+    }
+
+    /// The absolute path without links; nil, with `errno` set, if it cannot be reached.
+    package static func resolved(_ path: String) -> String? {
+        guard let real = realpath(path, nil) else { return nil }
+        defer { free(real) }
+        return String(cString: real)
     }
 
     /// The path to which a symbolic link leads; nil if `path` is no link.

@@ -1,5 +1,4 @@
 import Crypto
-import Glibc
 import Model
 import System
 
@@ -13,12 +12,11 @@ struct ExportedFiles {
     init?(in directory: String) {
         guard let bytes = try? InputFile.read("\(directory)/tls.crt", limit: 1 << 20),
             let certificate = try? Certificate(pem: String(decoding: bytes, as: UTF8.self)),
-            let path = realpath(directory, nil)
+            let path = File.resolved(directory)
         else { return nil }
-        defer { free(path) }
         let name: [UInt8] = (try? InputFile.read("/proc/sys/kernel/hostname", limit: 256)) ?? []
         export = CertificateExport(
-            machine: String(decoding: name.dropLast(), as: UTF8.self), directory: String(cString: path),
+            machine: String(decoding: name.dropLast(), as: UTF8.self), directory: path,
             issued: Timestamp(secondsSinceEpoch: certificate.notBefore.components.seconds),
             expires: Timestamp(secondsSinceEpoch: certificate.notAfter.components.seconds))
     }

@@ -27,11 +27,7 @@ struct BackupKeyFile: Sendable {
 
     /// Whether the file is or would be below a directory of this machine, also through links.
     func isInside(_ directory: String) -> Bool {
-        func resolved(_ path: String) -> String? {
-            guard let found = realpath(path, nil) else { return nil }
-            defer { free(found) }
-            return "\(String(cString: found))/"
-        }
+        func resolved(_ path: String) -> String? { File.resolved(path).map { "\($0)/" } }
         guard let outer = resolved(directory), let inner = resolved(path) ?? resolved(File.parent(path)) else {
             return false
         }

@@ -1,4 +1,5 @@
 import Glibc
+import System
 
 /// What changes when a regular file is replaced or written.
 struct FileStamp: Hashable {
@@ -12,11 +13,10 @@ struct FileStamp: Hashable {
     /// Reads the stamp; nil if the path leads to no regular file.
     init?(_ path: String) {
         var status: stat = stat()
-        guard stat(path, &status) == 0, status.st_mode & S_IFMT == S_IFREG, let real = realpath(path, nil) else {
+        guard stat(path, &status) == 0, status.st_mode & S_IFMT == S_IFREG, let real = File.resolved(path) else {
             return nil
         }
-        defer { free(real) }
-        self.path = String(cString: real)
+        self.path = real
         device = status.st_dev
         inode = status.st_ino
         modified = status.st_mtim.tv_sec &* 1_000_000_000 &+ status.st_mtim.tv_nsec

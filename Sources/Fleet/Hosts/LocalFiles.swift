@@ -13,7 +13,7 @@ extension LocalFiles {
         do throws(NodeError) {
             try replace(path, with: bytes)
         } catch {
-            guard error.isFullDisk, size(path) ?? 0 > 0 else { throw error }
+            guard error.isFullDisk, hasContent(path) else { throw error }
             try overwrite(path, with: bytes)
         }
     }

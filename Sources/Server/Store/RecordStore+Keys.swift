@@ -1,4 +1,5 @@
 internal import Model
+import System
 
 /// Key management of a store that is not open.
 extension RecordStore {
@@ -13,7 +14,7 @@ extension RecordStore {
     public static func pruneKeys(
         _ options: StoreOptions, isDryRun: Bool = false
     ) throws(StoreError) -> (left: [RecordKey], removed: [RecordKey]) {
-        guard StoreDirectory.size(of: options.path) > 0 else {
+        guard File.hasContent(options.path) else {
             throw .unavailable(path: options.path, reason: "the file does not exist")
         }
         let lock = try StoreLock(options)

@@ -16,7 +16,7 @@ extension RecordStore {
     public static func move(
         _ options: StoreOptions, to log: any MovableLog, now: Timestamp = .now
     ) async throws(StoreError) -> StoreDigest {
-        guard StoreDirectory.size(of: options.ownPath) > 0 else {
+        guard File.hasContent(options.ownPath) else {
             throw .unavailable(path: options.ownPath, reason: "the file does not exist, so there is nothing to move")
         }
         let lock = try StoreLock(options)
@@ -132,8 +132,8 @@ extension RecordStore {
     private static func retired(
         _ options: StoreOptions, _ end: (number: Int64, revision: Int64)
     ) throws(StoreError) -> StoreDigest {
-        let path = StoreDirectory.size(of: options.viewPath) > 0 ? options.viewPath : options.ownPath
-        guard StoreDirectory.size(of: path) > 0 else {
+        let path = File.hasContent(options.viewPath) ? options.viewPath : options.ownPath
+        guard File.hasContent(path) else {
             throw .unavailable(path: options.place, reason: "its records were moved to another controller's machine")
         }
         let (connection, vault, _) = try StoreFile(path: path).openForWriting(options, at: .now)
@@ -147,8 +147,8 @@ extension RecordStore {
 
     /// Renames a closed database file; one that has its new name already stays.
     private static func rename(_ old: String, to new: String) throws(StoreError) {
-        guard StoreDirectory.size(of: old) > 0 else { return }
-        guard StoreDirectory.size(of: old + "-wal") == 0 else {
+        guard File.hasContent(old) else { return }
+        guard !File.hasContent(old + "-wal") else {
             throw .unavailable(
                 path: old, reason: "another program reads it; end that program and run the command again")
         }

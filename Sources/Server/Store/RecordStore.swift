@@ -1,4 +1,5 @@
 public import Model
+import System
 internal import Threads
 
 /// The records of one controller: versioned documents in an SQLite file, with a history that can be watched.
@@ -364,7 +365,7 @@ public final class RecordStore: Sendable {
         let counts = try await reader.counts()
         return StoreFigures(
             revision: counts.revision, compactedRevision: counts.compacted, records: counts.records,
-            fileBytes: StoreDirectory.size(of: options.path), logBytes: StoreDirectory.size(of: options.path + "-wal"),
+            fileBytes: Int64(File.size(options.path) ?? 0), logBytes: Int64(File.size(options.path + "-wal") ?? 0),
             watchers: hub.waiterCount, writes: await writer.figures)
     }
 }

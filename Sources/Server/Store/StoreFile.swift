@@ -155,4 +155,13 @@ struct StoreFile {
     private func unavailable(_ code: Int32) -> StoreError {
         code == ENOSPC ? .full(path: path) : .unavailable(path: path, reason: String(cString: strerror(code)))
     }
+
+    /// Creates the directory of a file, with its missing parent directories.
+    static func makeDirectory(_ directory: String, for file: String) throws(StoreError) {
+        do { try File.makeDirectory(directory) } catch {
+            throw error.code == ENOSPC
+                ? .full(path: file)
+                : .unavailable(path: file, reason: "cannot create the directory \(error.path): \(error.reason)")
+        }
+    }
 }

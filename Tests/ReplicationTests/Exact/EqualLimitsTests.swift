@@ -209,11 +209,11 @@ struct EqualLimitsTests {
     @Test("A recording leaves a reserve on its disk")
     func reserve() throws {
         let directory = try TemporaryDirectory("spool")
-        try SpoolFile.requireRoom(for: 1, in: directory.path)
+        try SpoolDisk.requireRoom(for: 1, in: directory.path)
         let error = #expect(throws: ReplicationError.self) {
-            try SpoolFile.requireRoom(for: 1 << 60, in: directory.path)
+            try SpoolDisk.requireRoom(for: 1 << 60, in: directory.path)
         }
         #expect(error?.code == .spool)
-        #expect([100 << 20, 1 << 40].map(SpoolFile.reserve(ofDisk:)) == [5 << 20, 1 << 30])
+        #expect([100 << 20, 1 << 40].map(SpoolDisk.reserve(ofDisk:)) == [5 << 20, 1 << 30])
     }
 }

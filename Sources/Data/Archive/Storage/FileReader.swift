@@ -1,7 +1,8 @@
 import Glibc
 import Synchronization
+import System
 
-/// Reads a file in pieces.
+/// A stored object or a snapshot in an open file, which is read in pieces.
 final class FileReader: Sendable {
     /// The size of a piece; larger ones leave the processor's cache before they are used.
     static let pieceSize = 64 << 10
@@ -10,8 +11,8 @@ final class FileReader: Sendable {
     private let descriptor: Int32
     private let offset = Mutex(0)
 
-    init(path: String, subject: String) throws(ArchiveError) {
-        descriptor = open(path, O_RDONLY | O_CLOEXEC)
+    init(path: String, subject: String, flags: Int32 = 0) throws(ArchiveError) {
+        descriptor = open(path, O_RDONLY | O_CLOEXEC | flags)
         guard descriptor >= 0 else {
             throw errno == ENOENT || errno == ENOTDIR
                 ? ArchiveError(.notFound, subject, "the object does not exist")
@@ -45,7 +46,7 @@ final class FileReader: Sendable {
     /// The next piece; nil at the end.
     func next() throws(ArchiveError) -> [UInt8]? {
         let position = offset.withLock { $0 }
-        let piece = try piece(at: position, upTo: Self.pieceSize)
+        let piece = try bytes(at: position, Self.pieceSize)
         offset.withLock { $0 = position + piece.count }
         return piece.isEmpty ? nil : piece
     }
@@ -59,25 +60,6 @@ final class FileReader: Sendable {
 
     /// The bytes at a position; fewer than `count` only at the end of the file.
     func bytes(at position: Int, _ count: Int) throws(ArchiveError) -> [UInt8] {
-        var bytes: [UInt8] = []
-        while bytes.count < count {
-            let piece = try piece(at: position + bytes.count, upTo: count - bytes.count)
-            guard !piece.isEmpty else { break }
-            bytes += piece
-        }
-        return bytes
-    }
-
-    /// The bytes that one read at a position returns; empty at the end of the file.
-    func piece(at position: Int, upTo count: Int) throws(ArchiveError) -> [UInt8] {
-        var failure: Int32 = 0
-        let bytes = [UInt8](unsafeUninitializedCapacity: count) { buffer, received in
-            var result = pread(descriptor, buffer.baseAddress, count, off_t(position))
-            while result < 0, errno == EINTR { result = pread(descriptor, buffer.baseAddress, count, off_t(position)) }
-            if result < 0 { failure = errno }
-            received = max(0, result)
-        }
-        guard failure == 0 else { throw .system("reading", path, errno: failure) }
-        return bytes
+        try FileTree.perform("reading", path, try File.read(descriptor, path, range: position..<position + count))
     }
 }

@@ -88,11 +88,9 @@ package final class ScratchFile: Sendable {
     ///
     /// - Throws: `ArchiveError`.
     package func read(_ range: Range<Int>) throws(ArchiveError) -> [UInt8] {
-        var bytes: [UInt8] = [UInt8](repeating: 0, count: range.count)
-        let done: Int? = bytes.withUnsafeMutableBytes {
-            try? File.read(descriptor, path, into: $0, at: range.lowerBound)
+        guard let bytes = try? File.read(descriptor, path, range: range), bytes.count == range.count else {
+            throw .system("reading \(range.count) bytes", directory, errno: EIO)
         }
-        guard done == range.count else { throw .system("reading \(range.count) bytes", directory, errno: EIO) }
         return bytes
     }
 }

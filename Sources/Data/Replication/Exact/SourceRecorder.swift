@@ -165,7 +165,7 @@ public struct SourceRecorder: Sendable {
             encoder.end()
             unchecked += encoder.bytes.count
             if unchecked >= Self.bytesPerCheck {
-                try SpoolFile.requireRoom(for: encoder.bytes.count, in: spool.directory)
+                try SpoolDisk.requireRoom(for: encoder.bytes.count, in: spool.directory)
                 unchecked = 0
             }
             try spool.append(encoder.bytes, first: first, last: current)

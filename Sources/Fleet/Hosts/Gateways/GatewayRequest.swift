@@ -49,7 +49,6 @@ package struct GatewayAnswer: Sendable {
 
     /// The device and inode of a file, which an upgrade changes; empty if there is no file.
     static func identity(of path: String) -> String {
-        var status = stat()
-        return stat(path, &status) == 0 ? "\(status.st_dev):\(status.st_ino)" : ""
+        File.identity(of: path).map { "\($0.device):\($0.inode)" } ?? ""
     }
 }

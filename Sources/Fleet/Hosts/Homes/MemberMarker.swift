@@ -1,4 +1,3 @@
-import Glibc
 import System
 
 public struct MemberAddresses: Sendable, Equatable {
@@ -53,9 +52,8 @@ struct MemberMarker {
         guard !path.isEmpty, path != directory.path, let other = try? MemberDirectory(path),
             (try? other.owner()) == identity
         else { return nil }
-        var (one, another) = (stat(), stat())
-        guard stat(path, &one) == 0, stat(directory.path, &another) == 0 else { return nil }
-        return one.st_ino == another.st_ino && one.st_dev == another.st_dev ? nil : path
+        guard let one = File.identity(of: path), let another = File.identity(of: directory.path) else { return nil }
+        return one == another ? nil : path
     }
 
     func write(to directory: MemberDirectory) throws(NodeError) {

@@ -68,7 +68,7 @@ struct MemberStorage {
                     + "directory again: the member then counts as one that has lost its data.")
         }
         // Every user may create a directory of this name in memory after a restart of the machine.
-        guard !Self.exists(place) || Self.isOwn(place) else {
+        guard !File.isTaken(place) || Self.isOwn(place) else {
             throw .storageUnusable(
                 member: member.member,
                 problem: "\(place) belongs to another user. If it has the data of the member, change its owner; "
@@ -122,7 +122,7 @@ struct MemberStorage {
             try LocalFiles.copyTree(path, to: copy)
             try LocalFiles.syncTree(copy)
             try LocalFiles.makeDirectory(LocalFiles.parent(path))
-            if Self.exists(path) { try LocalFiles.rename(path, to: former(of: part)) }
+            if File.isTaken(path) { try LocalFiles.rename(path, to: former(of: part)) }
             try LocalFiles.rename(draft, to: path)
         } catch {
             try? resume()  // Otherwise the next start does.
@@ -172,7 +172,7 @@ struct MemberStorage {
         for part in Part.allCases {
             let (path, draft, former) = (path(of: part), draft(of: part), former(of: part))
             try remove(draft)
-            guard Self.exists(former) else { continue }
+            guard File.isTaken(former) else { continue }
             if LocalFiles.isDirectory(path) {
                 // A directory that is half deleted must never be taken for the original.
                 try LocalFiles.rename(former, to: draft)
@@ -211,12 +211,6 @@ struct MemberStorage {
         guard let target = LocalFiles.target(ofLink: link), target.hasPrefix("/") else { return nil }
         let place = LocalFiles.parent(target)
         return place.split(separator: "/").last?.hasPrefix(Self.prefix) == true ? place : nil
-    }
-
-    /// Whether there is an entry, even if it is a link that leads nowhere.
-    private static func exists(_ path: String) -> Bool {
-        var status = stat()
-        return lstat(path, &status) == 0
     }
 
     private static func isMountPoint(_ directory: String) -> Bool {

@@ -48,9 +48,7 @@ enum MachineReading {
 
     /// The file system that contains a path, also behind symbolic links; nil if it cannot be read.
     static func mount(of path: String) -> KernelText.Mount? {
-        guard let real = realpath(path, nil) else { return nil }
-        defer { free(real) }
-        let resolved = String(cString: real)
+        guard let resolved = File.resolved(path) else { return nil }
         return text(of: "/proc/self/mountinfo").flatMap { KernelText.mount(of: resolved, in: $0) }
     }
 

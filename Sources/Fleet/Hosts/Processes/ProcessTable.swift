@@ -104,10 +104,7 @@ enum ProcessTable {
     }
 
     private static func isSame(_ left: String, _ right: String) -> Bool {
-        guard left.hasPrefix("/") else { return false }
-        var (one, other) = (stat(), stat())
-        return stat(left, &one) == 0 && stat(right, &other) == 0 && one.st_ino == other.st_ino
-            && one.st_dev == other.st_dev
+        left.hasPrefix("/") && File.isSame(left, right)
     }
 }
 

@@ -102,11 +102,7 @@ package struct MemberFiles: Sendable {
     }
 
     /// Whether a path leads to the present database; a defragmentation or a received snapshot replaces that file.
-    func isDatabase(_ path: String) -> Bool {
-        var (own, other) = (stat(), stat())
-        return stat(database, &own) == 0 && stat(path, &other) == 0
-            && (own.st_dev, own.st_ino) == (other.st_dev, other.st_ino)
-    }
+    func isDatabase(_ path: String) -> Bool { File.isSame(database, path) }
 
     private func moment(of source: Int32) throws -> DatabaseMoment {
         let deadline: ContinuousClock.Instant = .now + Self.patience

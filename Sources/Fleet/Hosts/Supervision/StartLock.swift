@@ -18,10 +18,6 @@ final class StartLock: Sendable {
             throw error.code == EWOULDBLOCK ? .locked(directory: directory.path) : NodeError(error)
         }
         // If the home was moved between open and flock, this lock belongs to the moved home.
-        var held = stat()
-        var named = stat()
-        guard fstat(lock.descriptor, &held) == 0, stat(path, &named) == 0, held.st_ino == named.st_ino,
-            held.st_dev == named.st_dev
-        else { throw .locked(directory: directory.path) }
+        guard File.isSame(lock.descriptor, path) else { throw .locked(directory: directory.path) }
     }
 }

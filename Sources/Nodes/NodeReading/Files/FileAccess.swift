@@ -21,13 +21,6 @@ struct FileAccess: Sendable {
         sequence(first: path, next: NodeFiles.directory).dropFirst().prefix { $0.count > root.count }
             .filter { !allows(S_IXOTH, at: $0) }
     }
-
-    /// The path without links; nil if this command cannot reach it.
-    static func resolved(_ path: String) -> String? {
-        guard let real = realpath(path, nil) else { return nil }
-        defer { free(real) }
-        return String(cString: real)
-    }
 }
 
 extension FileAccess {

@@ -12,21 +12,15 @@ package enum FormerFile {
     package static func setAside(_ file: String, at now: Timestamp, isHidden: Bool = false, as shown: String? = nil)
         throws(FileError) -> String?
     {
-        guard exists(file) else { return nil }
+        guard File.isTaken(file) else { return nil }
         let name: String = name(of: shown ?? (isHidden ? hidden(file) : file), at: now)
-        let free: String = (1...).lazy.map { $0 == 1 ? name : "\(name)-\($0)" }.first { !exists($0) } ?? name
+        let free: String = (1...).lazy.map { $0 == 1 ? name : "\(name)-\($0)" }.first { !File.isTaken($0) } ?? name
         try Files<FileError>.move(file, to: free)
         return free
     }
 
     package static func name(of file: String, at now: Timestamp) -> String {
         file + mark + now.wholeSeconds.description.filter(\.isNumber)
-    }
-
-    /// Whether a name is taken, also by a link that leads nowhere.
-    package static func exists(_ file: String) -> Bool {
-        var status: stat = stat()
-        return lstat(file, &status) == 0
     }
 
     /// The path with a dot before its last name.

@@ -82,7 +82,7 @@ struct ProcessReader {
 
     /// etcd waits for ever for the lock of its database, with its ports open.
     var lockHolder: (process: Int, program: String)? {
-        guard let database = FileAccess.resolved((node.dataDirectory ?? "") + EtcdProcess.databasePath) else {
+        guard let database = File.resolved((node.dataDirectory ?? "") + EtcdProcess.databasePath) else {
             return nil
         }
         let own: Int? = own?.id

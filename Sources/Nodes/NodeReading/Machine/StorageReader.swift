@@ -33,7 +33,7 @@ struct StorageReader {
             let existing: String? = sequence(first: directory, next: File.parent).prefix(64).first(
                 where: File.isDirectory)
             var figures: statvfs = statvfs()
-            guard let place = existing.flatMap(FileAccess.resolved), statvfs(place, &figures) == 0, figures.f_blocks > 0
+            guard let place = existing.flatMap(File.resolved), statvfs(place, &figures) == 0, figures.f_blocks > 0
             else { return nil }
             // A file system keeps some blocks for root.
             let blocks: UInt = user == nil || user == "root" ? figures.f_bfree : figures.f_bavail
@@ -55,13 +55,13 @@ struct StorageReader {
             let entry: MachineFacts.ClosedPath = MachineFacts.ClosedPath(path, role, user: user)
             if !closed.contains(entry) { closed.append(entry) }
         }
-        let named: [String] = (node.namedFiles.values.sorted() + [data]).compactMap(FileAccess.resolved)
+        let named: [String] = (node.namedFiles.values.sorted() + [data]).compactMap(File.resolved)
         for path in named.flatMap({ rights.closedDirectories(above: $0, below: files.root) }) { add(path, .passage) }
         for path in named where !File.isDirectory(path) && !rights.allows(S_IROTH, at: path) { add(path, .file) }
         // A recovery gives an empty directory to the user.
         let used: [String] = [data, "\(data)/member", File.parent(disk.database), disk.database] + disk.logFiles
         if InputFile.exists(disk.database), !used.allSatisfy({ rights.allows(S_IROTH | S_IWOTH, at: $0) }) {
-            for directory in [data, node.logDirectory].compactMap({ $0.flatMap(FileAccess.resolved) }) {
+            for directory in [data, node.logDirectory].compactMap({ $0.flatMap(File.resolved) }) {
                 add(directory, .data)
             }
         }
@@ -82,7 +82,7 @@ struct StorageReader {
             DataDirectorySearch.usual.map(files.path) + [File.parent(data)] + children(of: data) + siblings
         var found: [String: Int64] = [:]
         for directory in near.distinct
-        where DataDirectorySearch.hasData(directory) && FileAccess.resolved(directory) != FileAccess.resolved(data) {
+        where DataDirectorySearch.hasData(directory) && File.resolved(directory) != File.resolved(data) {
             found[directory] = DataDirectorySearch.revision(in: directory)
         }
         return found

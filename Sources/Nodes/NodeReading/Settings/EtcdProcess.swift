@@ -65,13 +65,10 @@ package struct EtcdProcess: Sendable {
     ///
     /// Anybody can start a program named etcd, so its name and its flags prove nothing.
     package func serves(_ dataDirectory: String) -> Bool {
-        var (database, open): (stat, stat) = (stat(), stat())
-        guard stat("\(dataDirectory)/member/snap/db", &database) == 0, let owner,
-            [0, Int(database.st_uid)].contains(owner)
-        else { return false }
-        return ((try? File.entries(of: "\(directory)/fd")) ?? []).contains { name in
-            stat("\(directory)/fd/\(name)", &open) == 0
-                && (open.st_dev, open.st_ino) == (database.st_dev, database.st_ino)
+        let database: String = "\(dataDirectory)/member/snap/db"
+        guard let user = FileOwner(of: database)?.user, let owner, [0, Int(user)].contains(owner) else { return false }
+        return ((try? File.entries(of: "\(directory)/fd")) ?? []).contains {
+            File.isSame("\(directory)/fd/\($0)", database)
         }
     }
 
@@ -110,7 +107,7 @@ package struct EtcdProcess: Sendable {
     ///
     /// A file that this command cannot reach passes, and fails later with its own error.
     private func mayRead(_ file: String) -> Bool {
-        guard let path = FileAccess.resolved(file) else { return true }
+        guard let path = File.resolved(file) else { return true }
         let rights: FileAccess = FileAccess(user: owner, groups: status("Gid") + status("Groups"))
         return rights.allows(S_IROTH, at: path) && rights.closedDirectories(above: path, below: files.root).isEmpty
     }
@@ -136,9 +133,10 @@ package struct EtcdProcess: Sendable {
 
     /// Whether its paths mean other files than for this command, as in a container.
     var hasOwnRoot: Bool {
-        var (own, ours): (stat, stat) = (stat(), stat())
-        guard stat("\(directory)/root", &own) == 0, stat(files.path("/"), &ours) == 0 else { return false }
-        return own.st_dev != ours.st_dev || own.st_ino != ours.st_ino
+        guard let own = File.identity(of: "\(directory)/root"), let ours = File.identity(of: files.path("/")) else {
+            return false
+        }
+        return own != ours
     }
 
     private func status(_ name: String) -> [Int] {

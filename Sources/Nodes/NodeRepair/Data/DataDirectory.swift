@@ -139,16 +139,12 @@ package final class DataDirectory: Sendable {
     /// etcd keeps running after its files were deleted or moved, and later writes new ones into the directory.
     private static func processWithFormerDatabase(in path: String) -> String? {
         // The kernel shows paths without links and without repeated slashes.
-        guard let real = realpath(path, nil) else { return nil }
-        defer { free(real) }
-        let root = String(cString: real) + "/"
-        var target = [UInt8](repeating: 0, count: 4096)
+        guard let root = File.resolved(path).map({ $0 + "/" }) else { return nil }
         // Processes that end meanwhile, and those of other users, cannot be read.
         return ((try? File.entries(of: "/proc")) ?? []).first { pid in
             Int(pid) != nil
                 && ((try? File.entries(of: "/proc/\(pid)/fd")) ?? []).contains { descriptor in
-                    let count = readlink("/proc/\(pid)/fd/\(descriptor)", &target, 4096)
-                    let file = String(decoding: target.prefix(max(0, count)), as: UTF8.self)
+                    let file: String = File.target(ofLink: "/proc/\(pid)/fd/\(descriptor)") ?? ""
                     guard file.hasPrefix(root), pid != String(getpid()) else { return false }
                     let name = file.dropFirst(root.count).drop { $0 != "/" }
                     return name == "/snap/db (deleted)" || name == "/snap/db" && file != root + "member/snap/db"

@@ -63,7 +63,7 @@ package struct FlagEditor {
 
     /// Writes the edited files as hidden copies, and deletes these again; files that are only planned are left out.
     package func rehearse(_ flags: [String: String]) throws {
-        for (path, bytes) in try edited(flags) where FormerFile.exists(path) {
+        for (path, bytes) in try edited(flags) where File.isTaken(path) {
             let copy: String = "\(FormerFile.hidden(path)).trial"
             defer { LinkGuard.unlink(copy) }
             try LinkGuard.require(path)
@@ -83,7 +83,7 @@ package struct FlagEditor {
                 continue
             }
             let kept: String = FormerFile.name(of: FormerFile.hidden(path), at: time)
-            if !FormerFile.exists(kept) { try Self.keep(former, of: path, as: kept) }
+            if !File.isTaken(kept) { try Self.keep(former, of: path, as: kept) }
             try OutputFile.replace(path, with: bytes)
         }
     }

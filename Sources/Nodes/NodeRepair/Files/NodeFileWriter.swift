@@ -35,13 +35,13 @@ package struct NodeFileWriter: Sendable {
             compared.append(
                 (
                     entry,
-                    isSame ? .same : FormerFile.exists(place) && !replacing.contains(entry.path) ? .different : .missing
+                    isSame ? .same : File.isTaken(place) && !replacing.contains(entry.path) ? .different : .missing
                 ))
         }
         plan = NodeFilePlan(compared, replaces: options.mode == .replace, startsPods: startsPods)
         let paths: [String] = plan.writes.map(\.path)
         folders = set.folders.filter { folder in
-            paths.contains { $0.hasPrefix(folder.path + "/") } && !FormerFile.exists(layout.files.path(folder.path))
+            paths.contains { $0.hasPrefix(folder.path + "/") } && !File.isTaken(layout.files.path(folder.path))
         }
         let targets: [String] = folders.filter { !$0.content.isEmpty }.map { String(decoding: $0.bytes, as: UTF8.self) }
         places = paths + targets
@@ -60,9 +60,7 @@ package struct NodeFileWriter: Sendable {
     /// An absolute link on a mounted node leads to this machine's own files.
     package static func requireInRoot(_ directory: String, of layout: NodeLayout) throws(NodeFailure) {
         func resolved(_ path: String) -> [Substring] {
-            guard let real = realpath(path, nil) else { return resolved(File.parent(path)) }
-            defer { free(real) }
-            return String(cString: real).split(separator: "/")
+            File.resolved(path)?.split(separator: "/") ?? resolved(File.parent(path))
         }
         let (root, place): (String, String) = (layout.files.root, layout.files.path(directory))
         guard !root.isEmpty, !resolved(place).starts(with: resolved(root)) else { return }
@@ -87,7 +85,7 @@ package struct NodeFileWriter: Sendable {
 
     private func create(_ folder: NodeFileSet.Entry) throws(FileError) {
         let place: String = layout.files.path(folder.path)
-        guard !FormerFile.exists(place) else { return }
+        guard !File.isTaken(place) else { return }
         // On a mounted node, a link would lead to this machine's own files.
         let target: String =
             folder.content.isEmpty || !layout.files.root.isEmpty ? place : String(decoding: folder.bytes, as: UTF8.self)

@@ -89,12 +89,6 @@ package struct HeldData: Sendable {
     }
 
     static func copy(_ source: String, to target: String) throws(FileError) {
-        let input: Int32 = try Files<FileError>.open(source, O_RDONLY)
-        defer { close(input) }
-        let output: Int32 = try Files<FileError>.open(target, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW)
-        defer { close(output) }
-        while case let count = sendfile(output, input, nil, 64 << 20), count != 0 {
-            guard count > 0 || errno == EINTR else { throw FileError(target, errno: errno) }
-        }
+        try Files<FileError>.copyFile(source, to: target, flags: O_TRUNC | O_NOFOLLOW, isCancellable: false)
     }
 }

@@ -48,7 +48,7 @@ package struct MemberStarter {
                 try await systemctl("daemon-reload")
                 try await systemctl("stop", unit)
             }
-        } else if FormerFile.exists(manifest) {
+        } else if File.isTaken(manifest) {
             _ = try FormerFile.setAside(parked, at: time)
             try Files<FileError>.rename(manifest, to: parked)
         }

@@ -1,4 +1,5 @@
 import Glibc
+import System
 import Threads
 
 /// The files of an audit log: the current one, and older ones with a number. The file with the highest number is
@@ -62,15 +63,8 @@ actor AuditFile {
     }
 
     private func prepare() -> String? {
-        if descriptor >= 0 {
-            // If the file was removed or renamed, a new one is opened under its name.
-            var here = stat()
-            var there = stat()
-            let isSame =
-                fstat(descriptor, &here) == 0 && stat(path, &there) == 0 && here.st_ino == there.st_ino
-                && here.st_dev == there.st_dev
-            if !isSame { close() }
-        }
+        // If the file was removed or renamed, a new one is opened under its name.
+        if descriptor >= 0, !File.isSame(descriptor, path) { close() }
         if descriptor >= 0, written >= size, isFile { rotate() }
         guard descriptor < 0 else { return nil }
         let flags = O_RDWR | O_APPEND | O_CREAT | O_CLOEXEC | O_NOFOLLOW

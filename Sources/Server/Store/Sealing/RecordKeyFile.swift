@@ -57,7 +57,7 @@ public struct RecordKeyFile: Sendable {
     /// Reads the keys; if the file does not exist, it is created with one new key.
     func keysOrFresh(at now: Timestamp) throws(StoreError) -> [RecordKey] {
         if let keys = try keys() { return keys }
-        try StoreDirectory.prepare(directory, for: path)
+        try StoreFile.makeDirectory(directory, for: path)
         return try change { (keys) throws(StoreError) in
             if let keys { return keys }
             return RecordKey.fresh(at: now).map { [$0] } ?? []

@@ -1,4 +1,5 @@
 internal import Model
+import System
 
 /// The writer of a view: it applies what other controllers commit to the shared log.
 extension RecordWriter {
@@ -8,7 +9,7 @@ extension RecordWriter {
     /// - Throws: `.keyMissing` without the key of the log's confidential records; `.unavailable`.
     func joinLog() async throws(StoreError) -> LogIdentity? {
         guard let log = options.log else {
-            guard StoreDirectory.size(of: options.viewPath) == 0 || StoreDirectory.size(of: options.ownPath) > 0 else {
+            guard !File.hasContent(options.viewPath) || File.hasContent(options.ownPath) else {
                 throw .unavailable(
                     path: options.ownPath,
                     reason: "its records are in etcd. Start the controller with the same --store options as before, or "
@@ -16,7 +17,7 @@ extension RecordWriter {
             }
             return nil
         }
-        guard StoreDirectory.size(of: options.ownPath) == 0 else {
+        guard !File.hasContent(options.ownPath) else {
             throw .unavailable(
                 path: options.ownPath,
                 reason: "it has records that are not in etcd. Move them with 'lodestone store move --to etcd', or "
@@ -26,11 +27,11 @@ extension RecordWriter {
         do throws(CommitLogError) {
             identity = try await log.identity()
         } catch {
-            if case .unreachable = error, StoreDirectory.size(of: options.viewPath) > 0 { return nil }
+            if case .unreachable = error, File.hasContent(options.viewPath) { return nil }
             throw .unavailable(path: options.place, reason: "\(error)")
         }
         if identity == nil {
-            guard StoreDirectory.size(of: options.viewPath) == 0 else {
+            guard !File.hasContent(options.viewPath) else {
                 throw .unavailable(
                     path: log.name,
                     reason: "it has no records, but \(options.viewPath) is a view of some. Restore that etcd from a "

@@ -103,7 +103,7 @@ actor RecordWriter {
     ///
     /// - Returns: the keys of confidential records, and a report of the records that were encrypted again.
     func open() async throws(StoreError) -> (RecordVault, SealingReport) {
-        try StoreDirectory.prepare(options.directory, for: options.path)
+        try StoreFile.makeDirectory(options.directory, for: options.path)
         let lock = try StoreLock(options)
         let shared = try await joinLog()
         let (connection, vault, report) = try StoreFile(path: options.path).openForWriting(options, at: now())

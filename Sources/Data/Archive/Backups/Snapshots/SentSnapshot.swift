@@ -18,10 +18,7 @@ public struct SentSnapshot: Sendable {
     }
 
     /// The number of bytes received so far.
-    public var received: Int64 {
-        var status = stat()
-        return stat(path, &status) == 0 ? Int64(status.st_size) : 0
-    }
+    public var received: Int64 { Int64(File.size(path) ?? 0) }
 
     /// Stores a piece and returns the position after it.
     ///

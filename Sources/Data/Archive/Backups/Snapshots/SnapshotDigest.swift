@@ -32,7 +32,7 @@ struct SnapshotDigest {
     mutating func update(from file: FileReader, upTo end: Int) throws {
         while byteCount < end {
             try Task.checkCancellation()
-            let piece: [UInt8] = try file.piece(at: byteCount, upTo: min(FileReader.pieceSize, end - byteCount))
+            let piece: [UInt8] = try file.bytes(at: byteCount, min(FileReader.pieceSize, end - byteCount))
             // The digest then shows that bytes are missing.
             guard !piece.isEmpty else { return }
             piece.withUnsafeBytes { update($0) }

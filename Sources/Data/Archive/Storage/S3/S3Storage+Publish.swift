@@ -124,32 +124,17 @@ final class StagedBytes: Sendable {
     let path: String
     /// The size of the file.
     let byteCount: Int
-    private let descriptor: Int32
+    private let reader: FileReader
 
     init(path: String, byteCount: Int) throws(ArchiveError) {
-        descriptor = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW)
-        guard descriptor >= 0 else { throw .system("opening", path, errno: errno) }
+        reader = try FileReader(path: path, subject: path, flags: O_NOFOLLOW)
         self.path = path
         self.byteCount = byteCount
     }
 
-    deinit { close(descriptor) }
-
     func read(_ range: Range<Int>) throws(ArchiveError) -> [UInt8] {
-        var code: Int32 = 0
-        let bytes = [UInt8](unsafeUninitializedCapacity: range.count) { buffer, count in
-            while count < range.count {
-                let rest = UnsafeMutableRawBufferPointer(UnsafeMutableBufferPointer(rebasing: buffer[count...]))
-                let got = pread(descriptor, rest.baseAddress, range.count - count, off_t(range.lowerBound + count))
-                if got < 0, errno == EINTR { continue }
-                guard got > 0 else {
-                    code = got < 0 ? errno : EIO
-                    return
-                }
-                count += got
-            }
-        }
-        guard code == 0 else { throw .system("reading", path, errno: code) }
+        let bytes: [UInt8] = try reader.bytes(at: range.lowerBound, range.count)
+        guard bytes.count == range.count else { throw .system("reading", path, errno: EIO) }
         return bytes
     }
 }

@@ -2,6 +2,7 @@ import Etcd
 import Glibc
 public import Model
 import Synchronization
+import System
 
 /// Stores the recorded changes of a source on the local disk, revision by revision, without a gap.
 ///
@@ -51,14 +52,12 @@ public final class RevisionSpool: Sendable {
     public init(directory: String, options: Options = Options()) throws(ReplicationError) {
         self.directory = directory
         self.options = options
-        guard mkdir(directory, 0o700) == 0 || errno == EEXIST else {
-            throw SpoolFile.failure(directory, "it cannot be created")
-        }
+        guard mkdir(directory, 0o700) == 0 || errno == EEXIST else { throw .failed("mkdir", directory) }
         var found = State()
         if let origin = try SpoolOrigin.read(in: directory) {
             (found.clusterID, found.base) = (origin.clusterID, origin.base)
         }
-        for name in try SpoolFile.names(in: directory, suffix: SpoolSegment.suffix) {
+        for name in try SpoolFiles.entries(of: directory).sorted() where name.hasSuffix(SpoolSegment.suffix) {
             let path = "\(directory)/\(name)"
             guard found.clusterID != 0, let first = SpoolSegment.first(of: name) else {
                 throw SpoolSegment.damaged(path, "it does not belong to the recorded changes")
@@ -71,13 +70,13 @@ public final class RevisionSpool: Sendable {
             let segment = found.segments[index]
             let end = try SpoolSegment.cutTorn(segment.path, first: segment.first)
             guard let end else {
-                guard unlink(segment.path) == 0 else { throw SpoolFile.failure(segment.path, "it cannot be deleted") }
+                guard unlink(segment.path) == 0 else { throw ReplicationError.failed("unlink", segment.path) }
                 found.segments.removeLast()
                 continue
             }
             found.segments[index].byteCount = end.byteCount
             found.last = end.last
-            found.writing = try SpoolFile.open(segment.path, O_RDWR)
+            found.writing = try SpoolFiles.open(segment.path, O_RDWR)
             break
         }
         if let first = found.segments.first?.first { found.base = first - 1 }
@@ -91,7 +90,7 @@ public final class RevisionSpool: Sendable {
 
     /// Whether the disk of a directory has room for the first segment of a recording.
     public static func hasRoom(in directory: String) -> Bool {
-        (try? SpoolFile.requireRoom(for: Options().segmentByteCount, in: directory)) != nil
+        (try? SpoolDisk.requireRoom(for: Options().segmentByteCount, in: directory)) != nil
     }
 
     /// The cluster ID of the source; 0 while nothing is recorded.
@@ -107,10 +106,7 @@ public final class RevisionSpool: Sendable {
     public var byteCount: Int {
         let segments = state.withLock { $0.segments }
         // Earlier segments are not read when the directory is opened, so their sizes come from the file system.
-        return segments.reduce(0) { sum, segment in
-            var status = stat()
-            return sum + (stat(segment.path, &status) == 0 ? Int(status.st_size) : 0)
-        }
+        return segments.reduce(0) { $0 + (File.size($1.path) ?? 0) }
     }
 
     /// Sets the cluster ID of the source and the revision before the first recorded one.
@@ -137,7 +133,7 @@ public final class RevisionSpool: Sendable {
         }
         if descriptor >= 0 { close(descriptor) }
         for segment in segments {
-            guard unlink(segment.path) == 0 else { throw SpoolFile.failure(segment.path, "it cannot be deleted") }
+            guard unlink(segment.path) == 0 else { throw ReplicationError.failed("unlink", segment.path) }
         }
     }
 
@@ -155,7 +151,7 @@ public final class RevisionSpool: Sendable {
         var segment = current ?? Segment(first: first, path: "", byteCount: .max)
         if segment.byteCount >= options.segmentByteCount {
             segment = Segment(first: first, path: "\(directory)/\(SpoolSegment.name(first))", byteCount: 0)
-            let descriptor = try SpoolFile.open(segment.path, O_RDWR | O_CREAT | O_TRUNC)
+            let descriptor = try SpoolFiles.open(segment.path, O_RDWR | O_CREAT | O_TRUNC)
             let former = state.withLock { state in
                 defer { state.writing = descriptor }
                 return state.writing
@@ -164,7 +160,7 @@ public final class RevisionSpool: Sendable {
         }
         let descriptor = state.withLock { $0.writing }
         do {
-            try SpoolFile.write(frames, to: descriptor, at: segment.byteCount, path: segment.path)
+            try SpoolFiles.write(frames, to: descriptor, segment.path, at: segment.byteCount)
         } catch {
             // A partly written frame must not precede the next one.
             ftruncate(descriptor, off_t(segment.byteCount))
@@ -199,7 +195,7 @@ public final class RevisionSpool: Sendable {
             }
             guard let victim else { return base }
             // A reader of the deleted segment keeps its file descriptor.
-            guard unlink(victim.path) == 0 else { throw SpoolFile.failure(victim.path, "it cannot be deleted") }
+            guard unlink(victim.path) == 0 else { throw ReplicationError.failed("unlink", victim.path) }
         }
     }
 

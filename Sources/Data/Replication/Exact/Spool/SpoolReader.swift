@@ -1,4 +1,5 @@
 import Glibc
+import System
 
 /// Reads the recorded changes revision by revision, up to the last one.
 ///
@@ -38,10 +39,9 @@ public final class SpoolReader {
     /// The next revision in its stored form; nil if it is not recorded yet.
     func readFrame() throws(ReplicationError) -> [UInt8]? {
         guard let (header, start) = try nextFrame() else { return nil }
-        var bytes = [UInt8](repeating: 0, count: header.byteCount)
         let path = segment?.path ?? spool.directory
-        let count = bytes.withUnsafeMutableBytes { try? SpoolFile.read(descriptor, into: $0, at: start, path: path) }
-        guard count == bytes.count else { throw SpoolFile.failure(path, "it cannot be read") }
+        let bytes: [UInt8] = try SpoolFiles.read(descriptor, path, range: start..<start + header.byteCount)
+        guard bytes.count == header.byteCount else { throw .system(call: "read", path: path, code: EIO) }
         return bytes
     }
 
@@ -70,13 +70,13 @@ public final class SpoolReader {
         }
         if current.first != segment?.first {
             if descriptor >= 0 { close(descriptor) }
-            descriptor = try SpoolFile.open(current.path, O_RDONLY)
+            descriptor = try SpoolFiles.open(current.path, O_RDONLY)
             window = SpoolWindow(descriptor, path: current.path)
             offset = 0
         }
         segment = current
         // The stored size is known only for the last segment. Earlier segments are complete.
-        limit = isLast ? current.byteCount : SpoolFile.size(of: descriptor)
+        limit = isLast ? current.byteCount : Int(max(lseek(descriptor, 0, SEEK_END), 0))
         guard offset < limit else {
             throw SpoolSegment.damaged(current.path, "revision \(next) is missing")
         }

@@ -1,5 +1,6 @@
 import Glibc
 import Model
+import System
 
 /// The segment files: their names and the end of their complete frames.
 enum SpoolSegment {
@@ -23,9 +24,9 @@ enum SpoolSegment {
     static func cutTorn(
         _ path: String, first: Int64
     ) throws(ReplicationError) -> (last: Int64, byteCount: Int)? {
-        let descriptor = try SpoolFile.open(path, O_RDWR)
+        let descriptor = try SpoolFiles.open(path, O_RDWR)
         defer { close(descriptor) }
-        let size = SpoolFile.size(of: descriptor)
+        let size = Int(max(lseek(descriptor, 0, SEEK_END), 0))
         var window = SpoolWindow(descriptor, path: path)
         var (end, next) = (0, first)
         while let header = try window.frame(at: end, limit: size) {
@@ -34,7 +35,7 @@ enum SpoolSegment {
             end += header.byteCount
         }
         if end < size, ftruncate(descriptor, off_t(end)) != 0 {
-            throw SpoolFile.failure(path, "its incomplete end cannot be removed")
+            throw .failed("ftruncate", path)
         }
         return next == first ? nil : (next - 1, end)
     }
@@ -54,8 +55,8 @@ struct SpoolOrigin {
     private static func path(in directory: String) -> String { "\(directory)/origin" }
 
     static func read(in directory: String) throws(ReplicationError) -> SpoolOrigin? {
-        guard let text = try SpoolFile.text(of: path(in: directory)) else { return nil }
-        let words = text.split(whereSeparator: \.isWhitespace)
+        guard let bytes = try SpoolFiles.read(path(in: directory), upTo: 4096) else { return nil }
+        let words = String(decoding: bytes, as: UTF8.self).split(whereSeparator: \.isWhitespace)
         guard words.count == 4, words[0] == "cluster", words[2] == "behind", let base = Int64(words[3]),
             let clusterID = ClusterID(text: words[1])
         else { throw SpoolSegment.damaged(path(in: directory), "it does not name the source of the changes") }
@@ -63,7 +64,7 @@ struct SpoolOrigin {
     }
 
     func write(in directory: String) throws(ReplicationError) {
-        try SpoolFile.replace(
-            Self.path(in: directory), with: "cluster \(clusterID) behind \(base)\n")
+        let path: String = Self.path(in: directory)
+        try SpoolFiles.write(Array("cluster \(clusterID) behind \(base)\n".utf8), through: path + ".new", to: path)
     }
 }

@@ -1,5 +1,5 @@
 import Etcd
-import Glibc
+import System
 
 /// A buffer with the current part of a segment, in which frames are found.
 struct SpoolWindow {
@@ -65,7 +65,7 @@ struct SpoolWindow {
         let read: Result<Int, ReplicationError> = buffer.withUnsafeMutableBytes { [descriptor, path] all in
             let part = UnsafeMutableRawBufferPointer(rebasing: all[..<min(size, limit - offset)])
             return Result { () throws(ReplicationError) in
-                try SpoolFile.read(descriptor, into: part, at: offset, path: path)
+                try SpoolFiles.read(descriptor, path, into: part, at: offset)
             }
         }
         count = try read.get()

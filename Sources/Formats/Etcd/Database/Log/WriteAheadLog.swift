@@ -146,16 +146,8 @@ public struct WriteAheadLog: Sendable, Equatable {
         guard fstat(descriptor, &status) == 0 else {
             throw .unreadable(path: path, doing: "reading the size", errno: errno)
         }
-        var (size, failure) = (Int(status.st_size), Int32(0))
-        let bytes = [UInt8](unsafeUninitializedCapacity: size) { buffer, count in
-            while count < size {
-                let read = pread(descriptor, buffer.baseAddress?.advanced(by: count), size - count, off_t(count))
-                if read < 0 && errno == EINTR { continue }
-                if read < 0 { failure = errno }
-                if read <= 0 { size = count } else { count += read }
-            }
+        do { return try File.read(descriptor, path, range: 0..<Int(status.st_size)) } catch {
+            throw .unreadable(path: path, doing: "reading the file", errno: error.code)
         }
-        guard failure == 0 else { throw .unreadable(path: path, doing: "reading the file", errno: failure) }
-        return bytes
     }
 }

@@ -130,11 +130,7 @@ final class PageOutput {
 
     /// Deletes the file, unless another file has its path now.
     private func removeFile() {
-        var (own, named) = (stat(), stat())
-        guard fstat(descriptor, &own) == 0, stat(path, &named) == 0, own.st_ino == named.st_ino,
-            own.st_dev == named.st_dev
-        else { return }
-        LinkGuard.unlink(path)
+        if File.isSame(descriptor, path) { LinkGuard.unlink(path) }
     }
 
     private func flush() throws(DatabaseError) {
