@@ -86,6 +86,11 @@ struct BackupClaimTests {
                 try await setting.archive.delete(setting.id, of: "cdf818a4")
             }
             #expect(error?.code == .fenced)
+            try writeTextFile("\(setting.root)/default/orders/8e9e05c5/owner.json", #"{"formatVersion": 3}"#)
+            let later = await #expect(throws: ArchiveError.self) {
+                try await setting.archive.delete(setting.id, of: "cdf818a4")
+            }
+            #expect(later?.code == .laterFormat)
         }
     }
 
