@@ -1,3 +1,4 @@
+import Crypto
 import Etcd
 import Model
 import TestSupport
@@ -61,6 +62,11 @@ struct LogSegmentTests {
         #expect(throws: ArchiveError.self) { try LogSegment(bytes: bytes, as: LogSegmentName(after: 10, through: 11)) }
         let whole = try LogSegment(bytes: bytes, as: name)
         #expect(whole.leases.count == 50 && whole.clusterID == 7 && whole.incarnation == orders.incarnation)
+        var later = Array(bytes.dropLast(SHA256.byteCount))
+        later[LogSegmentWriter.formatName.count] += 1
+        later += SHA256.hash(later)
+        let refusal = #expect(throws: ArchiveError.self) { try LogSegment(bytes: later, as: name) }
+        #expect(refusal?.code == .laterFormat)
         for number in 0..<100 {
             var damaged = bytes
             if number % 3 == 0 {

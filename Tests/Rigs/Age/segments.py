@@ -47,7 +47,7 @@ def encrypted(key, nonce, data, associated):
 def sealed(data, identity, key_name, secret):
     salt = os.urandom(32)
     derived = hkdf(secret, salt, b'lodestone sealed stream 1')
-    header = b'LODESEA1' + struct.pack('>I', 4096) + salt + derived[32:]
+    header = b'LODESEA2' + struct.pack('>I', 4096) + salt + derived[32:]
     header += b''.join(struct.pack('>H', len(text)) + text.encode() for text in (key_name, identity))
     return header + encrypted(derived[:32], bytes(11) + b'\1', data, header)
 

@@ -101,11 +101,14 @@ public struct LogSegment: Sendable, Equatable {
         let subject = "segment \(wanted) of the change log"
         func fault(_ detail: String) -> ArchiveError { ArchiveError(.contradiction, subject, detail) }
         let end = bytes.count - SHA256.byteCount
-        guard end >= LogSegmentWriter.magic.count, bytes.starts(with: LogSegmentWriter.magic) else {
+        guard end >= LogSegmentWriter.magic.count, bytes.starts(with: LogSegmentWriter.formatName.utf8) else {
             throw fault("it does not start with the header of a segment")
         }
         guard isProven || Self.digest(of: bytes[..<end]).elementsEqual(bytes[end...]) else {
             throw fault("its bytes do not match the SHA-256 at its end")
+        }
+        guard bytes.starts(with: LogSegmentWriter.magic) else {
+            throw ArchiveError(.laterFormat, subject, "its format needs a newer version of Lodestone")
         }
         let hasEmptyRevision: Bool
         do {

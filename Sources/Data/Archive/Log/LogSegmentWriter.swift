@@ -16,7 +16,8 @@ public struct LogSegmentWriter: Sendable {
         public init(notBefore: Timestamp?) { self.notBefore = notBefore }
     }
 
-    static let magic = Array("lodestone-log 1\n".utf8)
+    static let formatName: String = "lodestone-log "
+    static let magic: [UInt8] = Array("\(formatName)1\n".utf8)
 
     /// The space that a large batch leaves for notes and later changes, because growing would copy the segment.
     private static let spare: Int = 32 << 20

@@ -141,7 +141,7 @@ package struct LogMerger: Sendable {
         segment: LogSegment, bytes: [UInt8], form: StoredForm
     )? {
         guard let revisions = LogSegmentName(objectName: name) else { return nil }
-        return try await Self.passing([.contradiction, .keyMissing, .wrongKey]) {
+        return try await Self.passing([.contradiction, .keyMissing, .wrongKey, .laterFormat]) {
             let (bytes, form): ([UInt8], StoredForm) = try LogSegment.unpack(
                 stored, of: key(name), keys: log.keys, limit: limit)
             return (try log.verify(bytes, as: revisions), bytes, form)

@@ -106,10 +106,7 @@ package struct RightsArchive: Sendable {
         let stored: [UInt8] = try await storage.read(entry.key).collect(upTo: sizeLimit, of: subject)
         let plain: (bytes: [UInt8], form: StoredForm) = try LogSegment.unpack(
             stored, of: entry.key, keys: keys, limit: sizeLimit, subject: subject)
-        guard let note = RightsNote.read(plain.bytes) else {
-            throw ArchiveError(.contradiction, subject, "it is not a valid document of format 1")
-        }
-        return (note, plain.form.key)
+        return (try RightsNote.read(plain.bytes, subject: subject), plain.form.key)
     }
 
     /// The time in the name of the backup to which an object belongs.

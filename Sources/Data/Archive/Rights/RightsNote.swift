@@ -43,11 +43,19 @@ package struct RightsNote: Structure {
         }
     }
 
-    /// Reads a document; nil if it is not valid, or of another format.
-    static func read(_ bytes: [UInt8]) -> RightsNote? {
+    /// Reads a stored document.
+    ///
+    /// - Throws: `ArchiveError` with the code `laterFormat` or `contradiction`.
+    static func read(_ bytes: [UInt8], subject: String) throws(ArchiveError) -> RightsNote {
+        let document: Value = (try? Value(json: bytes)) ?? .null
+        if let format = document["formatVersion"]?.integer, format > 1 {
+            throw .laterFormat(format, of: "it", subject)
+        }
         var decoding: Decoding = Decoding.ignoringUnknownFields
-        guard let document = try? Value(json: bytes), let note = decode(document, &decoding) else { return nil }
-        return note.isMalformed || note.formatVersion != 1 ? nil : note
+        guard let note = decode(document, &decoding), !note.isMalformed else {
+            throw ArchiveError(.contradiction, subject, "it is not a valid document of format 1")
+        }
+        return note
     }
 
     /// Whether another note says the same, at whatever time.
