@@ -20,7 +20,7 @@ struct ChoiceKeeper: Sendable {
                 keys = try await ClusterKeyring(store: store).all(of: name, in: namespace, and: wanted)
             }
             try await HistoryChoices(of: name, namespace: namespace, in: storage, keys: keys).keep(
-                cluster.acceptances, lastBackup: cluster.status.backup?.lastSuccessTime, time: .now)
+                cluster.status.acceptances, lastBackup: cluster.status.backup?.lastSuccessTime, time: .now)
         } catch let error as ArchiveError where !error.isRetryable {
             events.warning(
                 cluster, "ChoiceNotStored", "the storage may not know which clusters are abandoned: \(error)")

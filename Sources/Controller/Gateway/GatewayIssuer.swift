@@ -41,7 +41,7 @@ struct GatewayIssuer {
     func updateFront(_ stored: inout GatewayBook) throws {
         var book = stored
         if book.cluster != cluster.metadata.name {
-            book.isKept = book.server != nil && gateway.route?.cause != .user
+            book.isKept = book.server != nil && gateway.route?.cause.reason != .user
             book.cluster = cluster.metadata.name
         }
         let isAccepted = gateway.metadata.annotations[EtcdGateway.acceptedAuthority] == cluster.metadata.name

@@ -10,8 +10,6 @@ public struct EtcdBackup: SpecifiedResource {
     public static let verifyAnnotation = "lodestone.dev/verify"
     /// The annotation with the time until which the storage itself prevents retention from removing the backup.
     public static let keptUntilAnnotation = "lodestone.dev/kept-until"
-    /// The annotation with the finish time in milliseconds; released commands would reject a new field of the status.
-    public static let finishedAnnotation: String = "lodestone.dev/finished"
 
     @usableFromInline var parts: RecordParts<EtcdBackupSpec, EtcdBackupStatus> = RecordParts()
 
@@ -115,7 +113,7 @@ extension EtcdBackup {
 
     /// The reason of the condition Consistent for a withdrawn backup.
     package static let withdrawnReason: String = "Withdrawn"
-    /// The annotation with the ID of the member that must send the snapshot, whatever its data is.
+    /// The annotation that requests the snapshot from the member with this ID, whatever its data is.
     package static let memberAnnotation: String = "lodestone.dev/member"
 
     /// The reason of the condition Removed while the storage locks the files, as it is configured to.
@@ -145,6 +143,7 @@ public struct EtcdBackupStatus: Structure {
     public var attempts: Int64 = 0
     public var startTime: Timestamp?
     public var completionTime: Timestamp?
+    public var exactCompletionTime: Timestamp?
     /// When the storage last confirmed that the backup exists or is missing.
     public var checkedTime: Timestamp?
     public var verifiedTime: Timestamp?
@@ -192,6 +191,7 @@ public struct EtcdBackupStatus: Structure {
         Field("attempts", \.attempts, "The number of attempts."),
         Field("startTime", \.startTime, "When the backup started."),
         Field("completionTime", \.completionTime, "When the backup ended."),
+        Field("exactCompletionTime", \.exactCompletionTime, "When a good backup ended, with milliseconds."),
         Field("checkedTime", \.checkedTime, "When the storage last confirmed that the backup exists or is missing."),
         Field("verifiedTime", \.verifiedTime, "When all stored data was last read and verified against the manifest."),
         Field("verifyRequest", \.verifyRequest, "The last request for a full verification that was answered."),

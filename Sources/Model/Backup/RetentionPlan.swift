@@ -15,11 +15,8 @@ extension Retainable {
 
     /// Whether this backup was finished before another, or at the same time with a lower revision.
     public func isOlder(than other: Self) -> Bool {
-        guard finishTime == other.finishTime, heldRevision == other.heldRevision else {
-            return (finishTime, heldRevision) < (other.finishTime, other.heldRevision)
-        }
-        // A record parses its exact time from text, so only a tie asks for it.
-        return (exactFinishTime, name) < (other.exactFinishTime, other.name)
+        (finishTime, heldRevision, exactFinishTime, name)
+            < (other.finishTime, other.heldRevision, other.exactFinishTime, other.name)
     }
 }
 
@@ -27,9 +24,7 @@ extension EtcdBackup: Retainable {
     public var name: String { metadata.name }
     /// When the backup was finished, from its manifest.
     public var finishTime: Timestamp { status.completionTime ?? Timestamp(secondsSinceEpoch: 0) }
-    public var exactFinishTime: Timestamp {
-        metadata.annotations[Self.finishedAnnotation].flatMap { Timestamp($0) } ?? finishTime
-    }
+    public var exactFinishTime: Timestamp { status.exactCompletionTime ?? finishTime }
     /// The latest revision in the backup.
     ///
     /// A missing revision counts as the lowest.

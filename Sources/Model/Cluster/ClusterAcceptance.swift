@@ -19,19 +19,6 @@ package struct ClusterAcceptance: Structure {
 extension EtcdCluster {
     /// The annotation of a restore whose incarnation no person has named; it comes from the record of the source.
     package static let impliedIncarnationKey: String = "lodestone.dev/incarnation-from-record"
-    private static let acceptancesKey: String = "lodestone.dev/accepted-clusters"
-
-    /// The last acceptances, oldest first.
-    package var acceptances: [ClusterAcceptance] {
-        get {
-            guard let text = metadata.annotations[Self.acceptancesKey] else { return [] }
-            var decoding: Decoding = .ignoringUnknownFields
-            return ((try? Value(json: text))?.array ?? []).compactMap { ClusterAcceptance.decode($0, &decoding) }
-        }
-        set {
-            metadata.annotations[Self.acceptancesKey] = newValue.isEmpty ? nil : Array(newValue.suffix(8)).encoded.json
-        }
-    }
 
     /// Whether an Imported record has met more than one cluster.
     package var hasChangedCluster: Bool {

@@ -75,6 +75,8 @@ public struct EtcdClusterStatus: Structure {
     @Indirect public var recovery: ClusterRecoveryStatus?
     public var hibernation: ClusterHibernationStatus?
     @Indirect public var retirement: ClusterRetirement?
+    package var acceptances: [ClusterAcceptance] = []
+    package var inheritedAuthSecret: String?
     public var inspections: [InspectionSummary] = []
     public var conditions: [Condition] = []
     public var lastOperation: LastOperation?
@@ -132,6 +134,10 @@ public struct EtcdClusterStatus: Structure {
         Field("downgradingTo", \.downgradingTo, "The minor version of a downgrade that may be enabled in etcd."),
         Field("recovery", indirect: \._recovery, "The last recovery from the loss of the quorum."),
         Field("hibernation", \.hibernation, "What was stored before the members were stopped for hibernation."),
+        Field("acceptances", \.acceptances, "The last times that a user has accepted another cluster, oldest first."),
+        Field(
+            "inheritedAuthSecret", \.inheritedAuthSecret,
+            "The Secret of spec.auth that a standby has from its source; any other one is a user's choice, and stays."),
         Field("inspections", \.inspections, "The last verdict of each inspection.", .keyed(by: "type")),
         Field("conditions", \.conditions, "The conditions of the cluster.", .keyed(by: "type")),
         Field("lastOperation", \.lastOperation, "The last operation on the cluster."),

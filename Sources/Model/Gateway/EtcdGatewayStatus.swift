@@ -3,6 +3,7 @@ public struct EtcdGatewayStatus: Structure {
     public var observedGeneration: Int64?
     /// The cluster that gets the requests; nil until it has served once.
     public var route: GatewayRoute?
+    public var served: [String: Timestamp] = [:]
     public var endpoints: [String] = []
     public var readyInstances: Int = 0
     public var instances: [GatewayInstanceStatus] = []
@@ -17,6 +18,7 @@ public struct EtcdGatewayStatus: Structure {
     public static let fields: [Field<EtcdGatewayStatus>] = [
         Field("observedGeneration", \.observedGeneration, "The generation of the spec that was last fully applied."),
         Field("route", \.route, "The cluster that gets the requests, and those that the gateway has left."),
+        Field("served", \.served, "When the gateway began to serve each of its clusters, by the uid of their records."),
         Field("endpoints", \.endpoints, "The URLs for clients."),
         Field("readyInstances", \.readyInstances, "The number of instances that serve."),
         Field("instances", \.instances, "The instances."),

@@ -5,32 +5,26 @@ public struct GatewayRoute: Structure {
     /// It counts only if its epoch is higher than that of the status.
     public static let key: String = "lodestone.dev/route"
 
-    /// Why a gateway was switched.
-    ///
-    /// Records store the description, and released versions compare it, so it must not change.
-    public enum Cause: Hashable, Sendable, CustomStringConvertible {
-        case user
-        case migration(String)
-        case restore
+    public enum Reason: String, Choice {
+        case user = "User"
+        case migration = "Migration"
+        case restore = "Restore"
         /// The instances had a newer route than the record.
-        case lostSwitch
-        /// Any other text of an annotation; empty before the first switch.
-        case other(String)
+        case lostSwitch = "LostSwitch"
+    }
 
-        init(stored text: String) {
-            let name: String = String(text.drop { $0 != " " }.dropFirst())
-            let known: [Cause] = [.user, .migration(name), .restore, .lostSwitch]
-            self = known.first { $0.description == text } ?? .other(text)
-        }
+    /// Why a gateway was switched; empty before the first switch.
+    public struct Cause: Hashable, Sendable, CustomStringConvertible {
+        public static let user: Cause = Cause(reason: .user, description: "a user's request")
+        public static let restore: Cause = Cause(reason: .restore, description: "a restore of its data")
+        public static let lostSwitch: Cause = Cause(
+            reason: .lostSwitch, description: "a switch that the record had lost")
 
-        public var description: String {
-            switch self {
-            case .user: "a user's request"
-            case .migration(let name): "migration \(name)"
-            case .restore: "a restore of its data"
-            case .lostSwitch: "a switch that the record had lost"
-            case .other(let text): text
-            }
+        public var reason: Reason?
+        public var description: String = ""
+
+        public static func migration(_ name: String) -> Cause {
+            Cause(reason: .migration, description: "migration \(name)")
         }
     }
 
@@ -41,7 +35,7 @@ public struct GatewayRoute: Structure {
     public var continuesHistory: Bool = false
     /// The clusters that the gateway has left, the latest last.
     public var formerClusters: [String] = []
-    public var cause: Cause = .other("")
+    public var cause: Cause = Cause()
     public var time: Timestamp?
     /// The uid of the gateway's record; only in the annotation.
     public var gatewayUID: String = ""
@@ -55,11 +49,6 @@ public struct GatewayRoute: Structure {
         self = route
     }
 
-    private var storedCause: String {
-        get { cause.description }
-        set { cause = Cause(stored: newValue) }
-    }
-
     public static let fields: [Field<GatewayRoute>] = [
         Field("cluster", \.cluster, "The cluster that gets the requests.", required: true, .nonEmpty),
         Field("history", \.history, "Identifies the data of the cluster; a restore changes it."),
@@ -68,7 +57,8 @@ public struct GatewayRoute: Structure {
         Field(
             "formerClusters", \.formerClusters, "The clusters that the gateway has left; spec.clusterRef cannot return."
         ),
-        Field("cause", \.storedCause, "Why the gateway was last switched."),
+        Field("reason", \.cause.reason, "What has last switched the gateway."),
+        Field("cause", \.cause.description, "Why the gateway was last switched."),
         Field("time", \.time, "When the controller took this route."),
         Field("gatewayUID", \.gatewayUID, "The uid of the gateway's record; only in the annotation."),
     ]

@@ -40,6 +40,7 @@ public struct EtcdMigrationStatus: Structure {
     public var seeding: Int64 = 0
     public var reseedReason = ""
     public var refills: Int64 = 0
+    public var avoidedMembers: [String] = []
     /// When the last refill started, or when the next one will start; missing if there is no delay.
     public var nextFillTime: Timestamp?
     public var applied: Int64?
@@ -170,6 +171,7 @@ public struct EtcdMigrationStatus: Structure {
             "How many moved keys were deleted from the source; missing until all are deleted."),
         Field("gateways", \.gateways, "The gateways that the migration sends to another cluster."),
         Field("leases", \.leases, "The leases after a cut-over, a failover or a rollback."),
+        Field("avoidedMembers", \.avoidedMembers, "The IDs of the wrong members whose data the copy does not have."),
         Field("startTime", \.startTime, "When the migration started."),
         Field("completionTime", \.completionTime, "When the migration ended."),
         Field("failures", \.failures, "How many times the present phase failed and was retried."),

@@ -6,6 +6,7 @@ public struct MigrationLeases: Structure {
     public var arrivalEnd: Timestamp?
     public var carried: Int64?
     public var renewedAtSource: Int64?
+    public var renewedIDs: [String] = []
     public var ended: Int64 = 0
 
     public init() {}
@@ -18,6 +19,7 @@ public struct MigrationLeases: Structure {
         Field(
             "renewedAtSource", \.renewedAtSource,
             "How many leases clients still renew at the cluster that they should leave; missing if unknown."),
+        Field("renewedIDs", \.renewedIDs, "The IDs of up to 100 of those leases as last seen, in hexadecimal."),
         Field("ended", \.ended, "How many leases the move is known to have ended."),
     ]
 }

@@ -29,8 +29,11 @@ package enum RecordFormat {
         switch kind {
         case EtcdCluster.kind.name:
             [
-                nameStandby, nameGapCauses,
+                nameStandby, nameGapCauses, moveClusterAnnotations,
             ]
+        case EtcdBackup.kind.name: [moveBackupAnnotations]
+        case EtcdGateway.kind.name: [moveGatewayAnnotations, nameRouteReasons]
+        case EtcdMigration.kind.name: [moveMigrationAnnotations]
         default: []
         }
     }

@@ -251,7 +251,7 @@ package struct BackupStep: TimedStage {
     private mutating func succeed(_ stored: StoredBackup) -> Outcome {
         status.phase = .succeeded
         status.completionTime = stored.finishTime.wholeSeconds
-        step.record.metadata.annotations[EtcdBackup.finishedAnnotation] = stored.finishTime.text(fractionDigits: 3)
+        status.exactCompletionTime = stored.finishTime
         status.checkedTime = now.wholeSeconds
         status.startTime = stored.startTime.wholeSeconds
         status.lockedUntil = stored.lockedUntil

@@ -168,7 +168,8 @@ package struct ScheduleStep {
 
     /// Whether no backup has followed the last acceptance of a cluster; the next one stores the choice.
     private static func lacksChoice(of cluster: EtcdCluster, _ plan: BackupSchedulePlan, at now: Timestamp) -> Bool {
-        guard cluster.spec.backup?.suspend == false, let time = cluster.acceptances.last?.time, !time.isAhead(of: now)
+        guard cluster.spec.backup?.suspend == false, let time = cluster.status.acceptances.last?.time,
+            !time.isAhead(of: now)
         else { return false }
         return !plan.good.contains { $0.metadata.creationTimestamp ?? time >= time }
     }

@@ -4,9 +4,6 @@ import Model
 ///
 /// Any member can have sent a part of the copy, so a destination is refilled once for each member that a majority outvotes.
 struct SourceDoubt {
-    /// The annotation with the IDs of the members whose data the present copy is known not to have.
-    private static let annotation: String = "lodestone.dev/avoided-members"
-
     private let migration: EtcdMigration
     private let members: [DoubtedMember]
 
@@ -16,10 +13,7 @@ struct SourceDoubt {
 
     /// An outvoted member on which the migration has not acted yet.
     private var news: DoubtedMember? {
-        members.first {
-            $0.isOutvoted
-                && !(migration.metadata.annotations[Self.annotation] ?? "").split(separator: ",").contains($0.id[...])
-        }
+        members.first { $0.isOutvoted && !migration.status.avoidedMembers.contains($0.id) }
     }
 
     /// The decision that takes the place of the planned one before a cut-over; nil if that one stands.
@@ -50,7 +44,6 @@ struct SourceDoubt {
                 "the destination may have data of \(news.reason); keep the source, and compare their keys")
         default: return
         }
-        step.record.metadata.annotations[Self.annotation] = members.filter(\.isOutvoted).map(\.id).joined(
-            separator: ",")
+        step.record.status.avoidedMembers = members.filter(\.isOutvoted).map(\.id)
     }
 }

@@ -37,7 +37,7 @@ package struct ClusterIdentity {
         var acceptance: ClusterAcceptance = ClusterAcceptance()
         (acceptance.clusterID, acceptance.before) = (id, cluster.everLeftClusterIDs + [present])
         acceptance.time = time.wholeSeconds
-        cluster.acceptances.append(acceptance)
+        cluster.status.acceptances = cluster.status.acceptances.suffix(7) + [acceptance]
         leave(present, &cluster)
     }
 

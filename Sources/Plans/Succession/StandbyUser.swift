@@ -4,9 +4,6 @@ import Model
 ///
 /// The data of a standby has the users of its source at once, so the controller cannot log in with a former Secret.
 enum StandbyUser {
-    /// The annotation with the Secret that a standby has from its source; any other one is a user's choice, and stays.
-    static let inheritedKey: String = "lodestone.dev/inherited-auth"
-
     /// Whether the source has turned its users off too late: after a failover, the data of the copy still requires them.
     static func keepsUsers(_ cluster: EtcdCluster, from source: CopySource) -> Bool {
         source.isFailedOver && cluster.spec.auth?.enabled == true && source.settings.spec.auth?.enabled != true
@@ -20,8 +17,8 @@ enum StandbyUser {
             !restore.without.contains("auth"), !cluster.spec.paused, !keepsUsers(cluster, from: source)
         else { return }
         if let own = cluster.spec.auth?.secretRef.name {
-            if own == wanted.secretRef.name { step.record.metadata.annotations[inheritedKey] = own }
-            guard own == step.record.metadata.annotations[inheritedKey] else { return }
+            if own == wanted.secretRef.name { step.record.status.inheritedAuthSecret = own }
+            guard own == step.record.status.inheritedAuthSecret else { return }
         }
         guard cluster.spec.auth != wanted else { return }
         try facts.after(.readHeritage(source))

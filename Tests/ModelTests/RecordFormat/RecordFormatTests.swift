@@ -13,6 +13,48 @@ struct RecordFormatTests {
         #expect(RecordFormat.converted(json: record.jsonBytes) == nil, sourceLocation: sourceLocation)
     }
 
+    @Test(
+        "Status moves from annotations into fields",
+        arguments: [
+            (
+                "EtcdBackup", "finished", "2026-01-01T00:00:00.250Z",
+                #""exactCompletionTime": "2026-01-01T00:00:00.250Z""#
+            ),
+            (
+                "EtcdGateway", "served", #"{"a": "2026-01-01T00:00:00Z", "b": 1}"#,
+                #""served": {"a": "2026-01-01T00:00:00Z"}"#
+            ),
+            ("EtcdMigration", "avoided-members", "a1,b2", #""avoidedMembers": ["a1", "b2"]"#),
+            ("EtcdMigration", "renewed-leases", "1f,20", #""leases": {"renewedIDs": ["1f", "20"]}"#),
+            ("EtcdCluster", "inherited-auth", "root", #""inheritedAuthSecret": "root""#),
+            (
+                "EtcdCluster", "accepted-clusters", #"[{"clusterID": "a", "time": "2026-01-01T00:00:00Z"}, {}]"#,
+                #""acceptances": [{"clusterID": "a", "time": "2026-01-01T00:00:00Z"}]"#
+            ),
+        ])
+    func annotations(kind: String, key: String, text: String, field: String) throws {
+        let metadata: Value = ["annotations": ["lodestone.dev/\(key)": .string(text)]]
+        try Self.expect(
+            kind, #"{"metadata": \#(metadata.json), "status": {"leases": {"to": "b"}}}"#,
+            gets: #"{"metadata": {"annotations": null}, "status": {\#(field)}}"#)
+    }
+
+    @Test(
+        "The route of a gateway gets the reason of its cause, also that of a switch under way",
+        arguments: [
+            ("a user's request", "User"), ("migration move", "Migration"), ("a restore of its data", "Restore"),
+            ("a switch that the record had lost", "LostSwitch"), ("migrations are over", nil),
+        ] as [(String, String?)])
+    func route(cause: String, reason: String?) throws {
+        func gateway(_ reason: String?) -> String {
+            var route: Value = ["cluster": "next", "cause": .string(cause)]
+            route["reason"] = reason.map { Value.string($0) }
+            let annotations: Value = ["lodestone.dev/route": .string(route.json)]
+            return #"{"metadata": {"annotations": \#(annotations.json)}, "status": {"route": \#(route.json)}}"#
+        }
+        try Self.expect("EtcdGateway", gateway(nil), gets: gateway(reason))
+    }
+
     @Test("Withdrawals and a clock that was set back are named, and other gaps stay")
     func gaps() throws {
         func cluster(_ withdrawn: String, _ setback: String) -> String {

@@ -52,10 +52,10 @@ struct ClusterIdentityTests {
         record.metadata.annotations[EtcdCluster.acceptedClusterID] = "b"
         ClusterIdentity.leave("a", &record)
         _ = ClusterIdentity.settle(&record, by: seen(0xb))
-        #expect(record.acceptances.isEmpty)
+        #expect(record.status.acceptances.isEmpty)
         record.metadata.annotations[EtcdCluster.acceptedClusterID] = "a"
         for _ in 0..<2 { _ = ClusterIdentity.settle(&record, by: seen(0xa)) }
-        #expect(record.acceptances.map { [$0.clusterID] + $0.before } == [["a", "a", "b"]])
+        #expect(record.status.acceptances.map { [$0.clusterID] + $0.before } == [["a", "a", "b"]])
         #expect(record.formerClusterIDs == ["b"] && record.status.incarnation == "a")
     }
 

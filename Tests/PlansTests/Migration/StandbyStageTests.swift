@@ -137,7 +137,7 @@ struct StandbyStageTests {
         }
         var (cluster, settings) = (Self.standby(), SourceSettings())
         (cluster.spec.auth, settings.spec.auth) = (own.map(auth), auth("root"))
-        cluster.metadata.annotations[StandbyUser.inheritedKey] = inherited
+        cluster.status.inheritedAuthSecret = inherited
         var facts = SuccessionFacts(toleratesFailure: true)
         facts.source = CopySource(name: "orders", settings: settings)
         facts.heritage = Heritage(stored: cluster, settings: settings)
@@ -147,7 +147,7 @@ struct StandbyStageTests {
         }
         #expect(cluster.spec.auth == (follows ? auth("root") : own.map(auth)))
         let next = SuccessionStep.follow(cluster, facts, now: Self.now).record
-        #expect(next.metadata.annotations[StandbyUser.inheritedKey] == (follows ? "root" : inherited))
+        #expect(next.status.inheritedAuthSecret == (follows ? "root" : inherited))
     }
 
     @Test(

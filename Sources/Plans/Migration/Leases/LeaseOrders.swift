@@ -13,9 +13,6 @@ package struct LeaseOrders: Sendable, Equatable {
         case all
     }
 
-    /// The annotation with up to 100 IDs of the leases that clients were last seen to renew at the former cluster.
-    static let annotation: String = "lodestone.dev/renewed-leases"
-
     /// The name of the serving cluster.
     package var serving: String = ""
     /// Whether the former cluster has no record any more, is being deleted, or is retired and stopped.
@@ -33,7 +30,7 @@ package struct LeaseOrders: Sendable, Equatable {
     var wasQuiet: Bool = false
     /// How many leases the serving cluster must have, if sealed gateways have kept their clients away for long.
     var expected: Int64?
-    /// The leases of ``annotation``; a way back removes one that has ended before its next renewal can be seen.
+    /// The leases that were last seen renewed; a way back removes one that has ended before its next renewal.
     var renewed: [Int64] = []
 
     init() {}
@@ -48,9 +45,7 @@ package struct LeaseOrders: Sendable, Equatable {
             || former?.status.retirement?.state == .stopped
         isWhole = spec.selection.isEmpty
         isFormerInUse = spec.cutover.source != .frozen
-        renewed = (migration.metadata.annotations[Self.annotation] ?? "").split(separator: ",").compactMap {
-            Int64($0, radix: 16)
-        }
+        renewed = leases.renewedIDs.compactMap { Int64($0, radix: 16) }
         isLossy = status.hasFailedOver || status.phase == .rolledBack
         if !isLossy, status.isSwitchingGateways, now - (status.completionTime ?? now) > .seconds(3) {
             expected = status.proof?.leases

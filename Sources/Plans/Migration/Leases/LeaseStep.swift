@@ -12,7 +12,6 @@ enum LeaseStep {
         let (source, destination): (String, String) = (
             migration.spec.sourceRef.name, migration.spec.destinationRef.name
         )
-        migration.metadata.annotations[LeaseOrders.annotation] = nil
         // No client of a v2 store knows the leases that its keys get.
         guard migration.spec.method != .v2ToV3,
             phase == .completed || phase == .rolledBack && migration.makesPlainRollback
@@ -100,10 +99,7 @@ enum LeaseStep {
         // A job that starts carries nothing if the last one had finished.
         leases.carried = report?.carried ?? (leases.carried == 0 ? 0 : nil)
         leases.renewedAtSource = report?.renewed
-        if let report, report.renewed != nil {
-            let ids: String = report.renewedIDs.map { String($0, radix: 16) }.joined(separator: ",")
-            draft.step.record.metadata.annotations[LeaseOrders.annotation] = ids.isEmpty ? nil : ids
-        }
+        if let report, report.renewed != nil { leases.renewedIDs = report.renewedIDs.map { String($0, radix: 16) } }
         let hasNews: Bool = report?.ended ?? 0 > leases.ended
         leases.ended = max(leases.ended, report?.ended ?? 0)
         let condition: Condition = condition(leases, report, at: now)
