@@ -4,6 +4,9 @@ import Model
 ///
 /// Options can stand at any place: `--name value`, `--name=value`, `-n value`, `-nvalue` and `-n=value`. Short flags
 /// can be combined (`-Aw`). After `--`, words that begin with a dash are arguments, not options.
+///
+/// We use no library, because the same declarations also give the help, the reference and the completion of names from
+/// the controller.
 struct CommandParser<Root: Command> {
     private let options = Invocation<Root>.options
     private let operands = Root.operands

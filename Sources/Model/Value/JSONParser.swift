@@ -11,6 +11,8 @@ public struct JSONError: Error, Sendable, Equatable, CustomStringConvertible {
 }
 
 /// A strict JSON parser (RFC 8259): rejects duplicate names, invalid UTF-8, trailing text and deep nesting.
+///
+/// The toolchain's decoder loses the order of names, and accepts a name that is given twice.
 struct JSONParser {
     /// Documents with deeper nesting are rejected, because the parser is recursive; records need far fewer levels.
     static let maximumDepth = 200

@@ -1,6 +1,9 @@
 import Transport
 
 /// Unpacks the snapshot from a zip archive, as k3s and rancher write it (PKWARE, APPNOTE.TXT).
+///
+/// We do not use libarchive. The shared library loads 36 MB of ICU, which adds 2 ms to each start. The static zip
+/// reader needs liblzma and libbz2, and would get no security updates from the system.
 struct ZipArchive {
     private struct Entry {
         var name: String

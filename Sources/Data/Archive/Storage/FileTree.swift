@@ -1,7 +1,7 @@
 import Glibc
 import System
 
-/// File system operations of a storage, with errors that name the path.
+/// What a storage needs beyond `Files`: it may be on a network file system, and its errors are those of the archive.
 enum FileTree {
     /// A regular file that a directory walk found.
     struct Entry {

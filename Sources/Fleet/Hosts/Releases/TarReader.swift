@@ -3,6 +3,9 @@ import Model
 /// Reads a tar stream in pieces: ustar (POSIX.1-1988), with the long names of GNU tar and of pax.
 ///
 /// It creates no file, so the names in an archive decide nothing but what its caller does with them.
+///
+/// We do not use libarchive. The shared library loads 36 MB of ICU, which adds 2 ms to each start. A static one would
+/// get no security updates from the system.
 struct TarReader {
     /// The header of a file, a directory or a link.
     struct Entry: Equatable {

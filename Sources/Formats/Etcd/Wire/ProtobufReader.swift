@@ -4,7 +4,7 @@ import Model
 ///
 /// Every read is checked against the bounds, so damaged or malicious bytes cause an error and never a read outside the
 /// buffer. Only `array` and `string` copy bytes. The returned buffers are slices of the message and are valid only as
-/// long as the message.
+/// long as the message. This is why we use no library: generated code copies each key and each value.
 ///
 /// ```
 /// var reader = ProtobufReader(bytes)

@@ -1,4 +1,8 @@
+import Model
+
 /// Finds the fields of a JSON object one after the other, without decoding their values.
+///
+/// The parser would allocate for each field of each line, and would reject a line that was cut off.
 struct JSONFields {
     private var rest: Bytes
     /// Whether the closing brace was reached.
@@ -30,19 +34,9 @@ struct JSONFields {
     }
 
     private mutating func takeNested() -> Bytes? {
-        let first = rest.start
-        var depth = 0
-        while !rest.isEmpty {
-            let byte = rest[0]
-            if byte == .quote {
-                guard rest.takeString() != nil else { return nil }
-                continue
-            }
-            rest.start += 1
-            if byte.isAscii("[") || byte.isAscii("{") { depth += 1 }
-            if byte.isAscii("]") || byte.isAscii("}") { depth -= 1 }
-            if depth == 0 { return Bytes(first, rest.start) }
-        }
-        return nil
+        var scanner: JSONScanner = JSONScanner()
+        guard let length = scanner.end(in: rest.buffer) else { return nil }
+        defer { rest.start += length }
+        return rest.prefix(length)
     }
 }

@@ -3,6 +3,8 @@
 ///
 /// YAML needs a line `---` between two documents, and one escape sequence for each character. kubectl accepts such
 /// files too.
+///
+/// It does not use `JSONScanner`, because it rewrites the text between the brackets and inside strings.
 enum JSONRecords {
     private static let blanks = Set(" \t\r\n".utf8)
     /// What JSON has outside texts.

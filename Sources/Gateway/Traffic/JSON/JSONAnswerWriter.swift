@@ -4,6 +4,8 @@ import Model
 /// Translates the gRPC messages of an answer into JSON while they arrive, so that it holds at most one value.
 ///
 /// As in etcd, 64-bit numbers are strings, bytes are base64, and each message of a stream is a line `{"result":…}`.
+///
+/// The common writer needs a whole document, which can be as large as the keyspace.
 package struct JSONAnswerWriter {
     /// A message that has begun.
     private struct Level {

@@ -12,10 +12,7 @@ package struct JSONRequestReader {
 
     private let layout: Int
     private var text: [UInt8] = []
-    private var depth: Int = 0
-    private var values: Int = 0
-    private var isInString: Bool = false
-    private var isEscaped: Bool = false
+    private var scanner: JSONScanner = JSONScanner()
 
     package init(_ route: JSONRoute) { layout = route.request }
 
@@ -33,15 +30,15 @@ package struct JSONRequestReader {
             guard let first = input.first else { return nil }
             guard first == UInt8(ascii: "{") else { throw WebRefusal(400, "the request is not a JSON object") }
         }
-        let end = endOfObject(in: input)
+        let end = scanner.end(in: input)
         let length = end ?? input.count
-        guard text.count + length <= Self.longestObject, values <= Self.mostValues else {
+        guard text.count + length <= Self.longestObject, scanner.valueCount <= Self.mostValues else {
             throw WebRefusal(400, "etcdserver: request is too large")
         }
         text += input[..<length]
         input = UnsafeRawBufferPointer(rebasing: input[length...])
         guard end != nil else { return nil }
-        defer { (text, values) = ([], 0) }
+        defer { (text, scanner) = ([], JSONScanner()) }
         let object: Value
         do {
             object = try Value(exactJSON: text)
@@ -50,27 +47,6 @@ package struct JSONRequestReader {
         }
         let message = try Self.encode(object, as: layout, name: "the request")
         return [0] + [24, 16, 8, 0].map { UInt8(truncatingIfNeeded: message.count >> $0) } + message
-    }
-
-    private mutating func endOfObject(in input: UnsafeRawBufferPointer) -> Int? {
-        for index in input.indices {
-            let byte = input[index]
-            if isInString {
-                isInString = isEscaped || byte != UInt8(ascii: "\"")
-                isEscaped = !isEscaped && byte == UInt8(ascii: "\\")
-                continue
-            }
-            switch byte {
-            case UInt8(ascii: "\""): isInString = true
-            case UInt8(ascii: ","): values += 1
-            case UInt8(ascii: "{"), UInt8(ascii: "["): (depth, values) = (depth + 1, values + 1)
-            case UInt8(ascii: "}"), UInt8(ascii: "]"):
-                depth -= 1
-                if depth == 0 { return index + 1 }
-            default: break
-            }
-        }
-        return nil
     }
 
     private static func encode(_ value: Value, as layout: Int, name: String) throws(WebRefusal) -> [UInt8] {

@@ -6,6 +6,9 @@ import Synchronization
 /// Copies of a channel, and separate channels to the same endpoint, share their connections. Up to eight small and four
 /// large calls run at the same time, each on its own connection, which later calls use again. Calls of the lane `shared`
 /// use one connection together, and streams have separate ones. When the last copy is released, its idle connections are closed.
+///
+/// We write gRPC on libnghttp2, because a failed write may be retried only if it was not sent. Libraries for gRPC do
+/// not report that.
 public struct GRPCChannel: Sendable {
     public let endpoint: Endpoint
     private let engine: HTTPEngine
