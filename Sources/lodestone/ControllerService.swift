@@ -107,7 +107,7 @@ struct ControllerService {
         }
         if !sealing.isSwept {
             logger.warning(
-                "The store file still contains old copies of Secrets, unencrypted or encrypted with older keys. The "
+                "The store file still contains old copies of Secrets, encrypted with older keys. The "
                     + "disk is full or another process reads the file. The next start of the controller removes them")
         }
     }
@@ -130,8 +130,6 @@ struct ControllerService {
             engine: engine)
         try host.lockRoot()
         let formerTerm = FormerTerm(in: data).value
-        // Earlier versions wrote the term to a place that backups do not contain.
-        if formerTerm > 0, access("\(data)/api/term", F_OK) != 0 { try? FormerTerm(in: data).store(formerTerm) }
         let names = Set([command.listen.host, "127.0.0.1", "::1", "localhost"] + command.access.serverNames).sorted()
         let credentials = try APICredentials(in: data, hosts: names)
         let others = election.map { FormerLeaders(election: $0, credentials: credentials, engine: engine) }

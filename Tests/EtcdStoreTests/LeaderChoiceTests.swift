@@ -29,6 +29,14 @@ struct LeaderChoiceTests {
         #expect(LeaderChoice(among: all).mayLead(all[0]) == mayLead)
     }
 
+    @Test("A controller that is too old for the records needs an upgrade", arguments: ["1.3.0", "2.0.0"])
+    func outdated(version: String) {
+        var all = Self.controllers([nil, .recordsBehind])
+        all[1].version = version
+        let findings = LeaderChoice(among: all).findings(at: Self.now)
+        #expect(findings.map { $0.message.contains("upgrade it") } == [version == "1.3.0"])
+    }
+
     @Test("Missing controllers take over nothing, and are findings after a minute")
     func missing() {
         var all = Self.controllers([.machinesUnreachable, nil, nil])

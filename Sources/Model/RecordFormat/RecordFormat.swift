@@ -23,8 +23,8 @@ package enum RecordFormat {
 
     /// The steps for a kind; each subject has its own file.
     ///
-    /// An interrupted conversion starts again, so a step must leave its own result unchanged. Labels and owners have
-    /// indexes in the store, and no step may change them.
+    /// A step must leave today's form unchanged: an interrupted conversion starts again, and the record of a deleted
+    /// cluster has no format number. Labels and owners have indexes in the store, and no step may change them.
     private static func steps(for kind: String) -> [(inout Value) -> Void] {
         switch kind {
         case EtcdCluster.kind.name:

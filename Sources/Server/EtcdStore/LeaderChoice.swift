@@ -56,8 +56,14 @@ public struct LeaderChoice: Sendable {
             guard let obstacle = controller.obstacle, obstacle != .machinesUnreachable || !mayLead(controller) else {
                 return nil
             }
+            let severity: Severity = controller.role == .leader || able == 0 ? .critical : .warning
+            if let outdated = OutdatedProgram("controller \"\(controller.name)\"", version: controller.version) {
+                return Finding(
+                    .controllerUnfit, severity, "\(outdated); \(reserve)",
+                    remedy: "Upgrade Lodestone on the machine of \(controller.url).")
+            }
             return Finding(
-                .controllerUnfit, controller.role == .leader || able == 0 ? .critical : .warning,
+                .controllerUnfit, severity,
                 "controller \"\(controller.name)\" cannot work: \(controller.message); \(reserve)",
                 remedy: Self.remedy(for: obstacle, at: controller.url))
         }

@@ -156,7 +156,8 @@ package struct RemainsFinder: Sendable {
                 ?? {
                     var cluster = DeletedCluster()
                     (cluster.namespace, cluster.name) = (place.first ?? "", place.last ?? "")
-                    (cluster.uid, cluster.deletionTime, cluster.record) = (owner.clusterUID, entry.at, record)
+                    (cluster.uid, cluster.deletionTime) = (owner.clusterUID, entry.at)
+                    cluster.record = RecordFormat.converted(record)
                     clusters.append(cluster)
                     return clusters.count - 1
                 }()
