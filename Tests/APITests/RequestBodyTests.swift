@@ -16,30 +16,29 @@ struct RequestBodyTests {
         }
     }
 
-    @Test("Bodies with a byte-order mark or in UTF-16 are read in every format", arguments: Form.allCases)
-    func forms(form: Form) async throws {
+    @Test("JSON with a byte-order mark is read, and JSON in UTF-16 is refused")
+    func json() async throws {
         let api = try await APIFixture()
-        let json = Sample.cluster("json", ["metadata": ["annotations": ["note": "größer 中"]]])
-        let text = String(decoding: json.jsonBytes, as: UTF8.self)
-        let made = try await api.call("POST", Sample.clusters, bytes: form.bytes(text))
+        let text = Sample.cluster("json", ["metadata": ["annotations": ["note": "größer 中"]]]).json
+        let wide = try await api.call("POST", Sample.clusters, bytes: Form.littleUTF16.bytes(text))
+        #expect(wide.status == 400 && wide.message.hasSuffix("it is not UTF-8 text"), "\(wide.message)")
+        let made = try await api.call("POST", Sample.clusters, bytes: Form.markedUTF8.bytes(text))
         #expect(made.status == 201, "\(made.message)")
         #expect(made.json[path: "metadata", "annotations", "note"] == "größer 中")
+    }
+
+    @Test("YAML is read with a byte-order mark and in UTF-16", arguments: Form.allCases)
+    func forms(form: Form) async throws {
+        let api = try await APIFixture()
         let yaml =
             "apiVersion: lodestone.dev/v1alpha1\r\nkind: EtcdCluster\r\nmetadata:\r\n  name: yaml\r\n"
             + "spec:\r\n  version: \"3.4.23\"\r\n"
         let second = try await api.call("POST", Sample.clusters, bytes: form.bytes(yaml), type: "application/yaml")
         #expect(second.status == 201 && second.json[path: "spec", "version"] == "3.4.23", "\(second.message)")
-        let path = "\(Sample.clusters)/json"
-        for (type, patch) in [
-            ("application/merge-patch+json", #"{"spec": {"paused": true}}"#),
-            ("application/json-patch+json", #"[{"op": "replace", "path": "/spec/paused", "value": true}]"#),
-        ] {
-            let changed = try await api.call("PATCH", path, bytes: form.bytes(patch), type: type)
-            #expect(changed.status == 200 && changed.json[path: "spec", "paused"] == true, "\(changed.message)")
-        }
+        let path = "\(Sample.clusters)/yaml"
         let applied = try await api.call(
-            "PATCH", "\(path)?fieldManager=me&force=true", bytes: form.bytes("spec:\n  paused: false\n"),
+            "PATCH", "\(path)?fieldManager=me&force=true", bytes: form.bytes("spec:\n  paused: true\n"),
             type: "application/apply-patch+yaml")
-        #expect(applied.status == 200 && applied.json[path: "spec", "paused"] == false, "\(applied.message)")
+        #expect(applied.status == 200 && applied.json[path: "spec", "paused"] == true, "\(applied.message)")
     }
 }

@@ -87,13 +87,10 @@ struct SavedLogTests {
         expectSame(SampleLog.report(objects.map { json($0.sorted { $0.key < $1.key }) }))
     }
 
-    @Test("Encodings, line ends and the size of chunks change nothing", arguments: [1, 7, Int.max])
-    func encodings(chunk: Int) {
-        let text = SampleLog.json.joined(separator: "\r\n")
-        let little = text.utf16.flatMap { [UInt8($0 & 255), UInt8($0 >> 8)] }
-        let big = text.utf16.flatMap { [UInt8($0 >> 8), UInt8($0 & 255)] }
+    @Test("A byte-order mark, line ends and the size of chunks change nothing", arguments: [1, 7, Int.max])
+    func lineEnds(chunk: Int) {
         let forms: [[UInt8]] = [
-            [0xEF, 0xBB, 0xBF] + text.utf8, [0xFF, 0xFE] + little, little, [0xFE, 0xFF] + big,
+            [0xEF, 0xBB, 0xBF] + SampleLog.json.joined(separator: "\r\n").utf8,
             Array(SampleLog.json.joined(separator: "\r").utf8),
         ]
         for bytes in forms { expectSame(SampleLog.report(bytes, chunk: chunk)) }

@@ -158,7 +158,8 @@ struct ManifestReaderTests {
                 "~\n...\nx: 1\n",
                 "3: there is text after the end of the document; put a line \"---\" before the next document"
             ),
-            ("a: 1\nb: \u{0}\n", "2: the control character U+0000 is not allowed; check that this is a text file"),
+            ("a: 1\nb: \u{1}\n", "2: the control character U+0001 is not allowed; check that this is a text file"),
+            ("a\0:\0 \01\0", "1: the text is not valid UTF-8; save the file as UTF-8"),
             ("a: *b\n", "1: the alias *b has no anchor: add &b to an earlier value"),
             ("a: &b\n- *b\n", "2: the alias *b refers to a value that contains it"),
             ("a: &b {c: 1}\nd:\n  <<: *b\n", "3: the merge key << is not supported; write the fields without it"),

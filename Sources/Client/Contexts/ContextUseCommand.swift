@@ -59,7 +59,7 @@ struct CurrentContext {
     func write(_ name: String) throws {
         let text: String
         do {
-            text = String(decoding: SavedText.utf8(try InputFile.read(file.path, limit: 1 << 20)), as: UTF8.self)
+            text = try InputFile.untrimmedText(file.path)
         } catch {
             throw file.failure("cannot be read: \(error.reason)")
         }

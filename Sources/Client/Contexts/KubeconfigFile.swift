@@ -49,7 +49,7 @@ struct KubeconfigFile: KubeconfigOrigin {
         }
     }
 
-    func text(of data: [UInt8]) -> String? { String(validating: data, as: UTF8.self) }
+    func text(of data: [UInt8]) -> String? { String(utf8File: data) }
 
     /// Whether only the current user and root can write the file.
     var isOurs: Bool {

@@ -51,7 +51,7 @@ final class EditedFile: Sendable {
             throw CommandFailure(
                 "the editor \(editor) ended with code \(code); nothing was changed. The file is still in \(path)")
         }
-        return String(decoding: SavedText.utf8(try InputFile.read(path, limit: 16 << 20)), as: UTF8.self)
+        return try InputFile.untrimmedText(path, limit: 16 << 20)
     }
 
     func remove() {

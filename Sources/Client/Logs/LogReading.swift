@@ -24,6 +24,10 @@ extension LogReading {
             readable += lines.readable
             unreadable += lines.unreadable
             if lines == (0, 0) { warnings.append("\(file.label) is empty") }
+            if lines.readable == 0, analyzer.hasZeroByte {
+                failures.append("\(file.label) is not UTF-8 text; convert a log in UTF-16 with \"iconv -f UTF-16\"")
+                continue
+            }
             guard lines.readable == 0, lines.unreadable > 0 else { continue }
             warnings.append(
                 "\(file.label): no line is a whole log line of etcd (\(lines.unreadable) read); use the log as etcd, "

@@ -52,6 +52,7 @@ struct ClientFiles {
     /// Reads the entries with the authority, the certificate and the key.
     private static func read(_ keys: [String], of secret: Secret) throws(CommandFailure) -> [File] {
         let place: String = "Secret \"\(secret.metadata.name)\""
+        if let problem = secret.encodingProblem(of: keys) { throw CommandFailure("\(place) \(problem)") }
         var files: [File] = []
         for (key, variable) in zip(keys, ClientAccess.variables) {
             // A cluster that asks clients for no certificate needs only the first file.

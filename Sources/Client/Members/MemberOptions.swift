@@ -274,6 +274,6 @@ public struct MemberOptions: Sendable {
     }
 
     private func text(of path: String, _ session: Session) throws -> String {
-        String(decoding: SavedText.utf8(try InputFile.read(session.path(path), limit: 1 << 20)), as: UTF8.self)
+        try InputFile.untrimmedText(session.path(path))
     }
 }

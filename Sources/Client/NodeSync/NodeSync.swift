@@ -20,9 +20,7 @@ struct NodeSync {
         if !link.keepsFiles { request.node.files = [] }
         request.lineage = link.lineage
         for (key, path) in etcd.clientFiles.merging(link.certificates, uniquingKeysWith: { $1 }) {
-            request.certificates[key] = try files.bytes(path).map {
-                String(decoding: SavedText.utf8($0), as: UTF8.self)
-            }
+            request.certificates[key] = try files.text(path)
         }
         return (request, etcd)
     }

@@ -8,8 +8,8 @@ struct ChecksumList {
     /// The checksums in lower case, with the last parts of their paths.
     private var entries: [(sha256: String, name: String)] = []
 
-    init(_ bytes: [UInt8]) {
-        for line in String(decoding: SavedText.utf8(bytes), as: UTF8.self).split(whereSeparator: \.isNewline) {
+    init(_ text: String) {
+        for line in text.split(whereSeparator: \.isNewline) {
             let words = line.split { $0.isWhitespace || "()=*".contains($0) }
             guard words.first?.hasPrefix("#") == false,
                 let index = words.firstIndex(where: { Self.checksum($0) != nil }),

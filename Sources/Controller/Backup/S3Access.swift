@@ -41,6 +41,9 @@ struct S3Access {
             return try own.permanentKeys()
         }
         let keys = try await find(reference, field: "credentialsSecretRef")
+        if let problem = keys.encodingProblem(of: ["accessKeyID", "secretAccessKey", "sessionToken", "credentials"]) {
+            throw incomplete(reference, field: "credentialsSecretRef", problem)
+        }
         // Kstone keeps the credentials file of the AWS tools in the Secret.
         let profile = keys.text("credentials").flatMap { ProfileFile.entries(of: "default", in: $0) }
         // Secrets created from files end with a line feed, which belongs to no key.
@@ -57,8 +60,9 @@ struct S3Access {
 
     private func authority() async throws -> String? {
         guard let name = spec.caSecretRef?.name else { return nil }
-        guard let text = try await find(name, field: "caSecretRef").text("ca.crt"), !text.isEmpty else {
-            throw incomplete(name, field: "caSecretRef", "needs ca.crt")
+        let secret: Secret = try await find(name, field: "caSecretRef")
+        guard let text = secret.text("ca.crt"), !text.isEmpty else {
+            throw incomplete(name, field: "caSecretRef", secret.encodingProblem(of: ["ca.crt"]) ?? "needs ca.crt")
         }
         return text
     }

@@ -178,7 +178,7 @@ struct NotifierDelivery: Sendable {
 
     // MARK: Secrets
 
-    private func secret(_ reference: SecretReference) async throws -> Secret {
+    private func secret(_ reference: SecretReference, for key: String) async throws -> Secret {
         secretUsers.note(notifier, uses: reference.name, in: reference.namespace)
         guard
             let secret = try await store.find(Secret.self, named: reference.name, in: reference.namespace)
@@ -187,11 +187,12 @@ struct NotifierDelivery: Sendable {
                 description:
                     "Secret \"\(reference.name)\" does not exist in namespace \(reference.namespace); create it")
         }
-        return secret
+        guard let problem = secret.encodingProblem(of: [key]) else { return secret }
+        throw Failure(description: "Secret \"\(reference.name)\" \(problem)")
     }
 
     private func line(_ key: String, of reference: SecretReference) async throws -> String {
-        guard let text = try await secret(reference).line(key), !text.isEmpty else {
+        guard let text = try await secret(reference, for: key).line(key), !text.isEmpty else {
             throw Failure(description: "Secret \"\(reference.name)\" has no value \"\(key)\"; add it")
         }
         return text
@@ -209,7 +210,7 @@ struct NotifierDelivery: Sendable {
 
     private func authority(_ reference: SecretReference?) async throws -> String? {
         guard let reference else { return nil }
-        guard let text = try await secret(reference).text("ca.crt"), !text.isEmpty else {
+        guard let text = try await secret(reference, for: "ca.crt").text("ca.crt"), !text.isEmpty else {
             throw Failure(description: "Secret \"\(reference.name)\" has no value \"ca.crt\"; add it")
         }
         return text
@@ -218,7 +219,7 @@ struct NotifierDelivery: Sendable {
     /// The header that identifies the controller.
     private func credentials(_ reference: SecretReference?) async throws -> [(name: String, value: String)] {
         guard let reference else { return [] }
-        if let token = try await secret(reference).line("token"), !token.isEmpty {
+        if let token = try await secret(reference, for: "token").line("token"), !token.isEmpty {
             return [("Authorization", "Bearer \(token)")]
         }
         let user = try await line("username", of: reference)

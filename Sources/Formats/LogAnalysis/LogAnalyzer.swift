@@ -1,3 +1,4 @@
+import Glibc
 package import Model
 
 /// Reads etcd's logs in one pass and in constant memory, and reports slow and large requests, and events.
@@ -36,9 +37,8 @@ package final class LogAnalyzer {
     private var splitter: LineSplitter = LineSplitter()
     private var reader: LineReader
     private var counter: LineCounter
-    /// The first bytes of a file, until there are enough to show its encoding.
-    private var head: [UInt8]?
-    private var wideText: WideText?
+    /// Whether the last file has a zero byte, as each file in UTF-16 has.
+    package private(set) var hasZeroByte: Bool = false
 
     /// Creates an analyzer; `now` gives the year to times that have none.
     package init(_ options: Options, now: Timestamp) {
@@ -47,25 +47,20 @@ package final class LogAnalyzer {
 
     /// Begins a file; its name is the source of all lines that name none.
     package func begin(_ name: String) {
-        (splitter, head, wideText) = (LineSplitter(), [], nil)
+        splitter = LineSplitter()
+        hasZeroByte = false
         counter.begin(name)
     }
 
     /// Reads the next bytes of the file.
     package func add(_ chunk: UnsafeRawBufferPointer) {
-        guard var first = head else { return decode(chunk) }
-        first.append(contentsOf: chunk)
-        head = first.count < 4 ? first : nil
-        guard head == nil else { return }
-        wideText = WideText(head: first)
-        first.withUnsafeBytes { decode($0) }
+        if !hasZeroByte, let start = chunk.baseAddress { hasZeroByte = memchr(start, 0, chunk.count) != nil }
+        Self.read(chunk, &splitter, &reader, &counter)
     }
 
     /// Ends the file, and returns how many of its lines are etcd's and how many cannot be read.
     @discardableResult
     package func end() -> (readable: Int64, unreadable: Int64) {
-        head?.withUnsafeBytes { decode($0) }
-        head = nil
         splitter.finish { Self.read($0, &reader, &counter) }
         for _ in 0..<reader.finish() { counter.add(LineReader.Line(entry: .unreadable(.cut))) }
         return counter.end()
@@ -73,11 +68,6 @@ package final class LogAnalyzer {
 
     /// The result for all files that have ended.
     package var report: LogReport { counter.report }
-
-    private func decode(_ chunk: UnsafeRawBufferPointer) {
-        guard let text = wideText?.utf8(chunk) else { return Self.read(chunk, &splitter, &reader, &counter) }
-        text.withUnsafeBytes { Self.read($0, &splitter, &reader, &counter) }
-    }
 
     private static func read(
         _ text: UnsafeRawBufferPointer, _ splitter: inout LineSplitter, _ reader: inout LineReader,

@@ -69,8 +69,13 @@ public struct Secret: Resource {
     package var isMasked: Bool { data.values.contains(Base64.encode(Array(Self.mask.utf8))) }
 
     /// A value as text; nil if it is missing or not UTF-8.
-    public func text(_ key: String) -> String? {
-        bytes(key).flatMap { String(validating: SavedText.utf8($0), as: UTF8.self) }
+    public func text(_ key: String) -> String? { bytes(key).flatMap { String(utf8File: $0) } }
+
+    /// A clause about the first of these values that exists but is not UTF-8; nil if there is none.
+    package func encodingProblem(of keys: [String]) -> String? {
+        keys.first { text($0) == nil && bytes($0) != nil }.map {
+            "has a value \"\($0)\" that is not UTF-8 text; save the value as UTF-8"
+        }
     }
 
     /// A value of one line, such as a name or a password; nil if it is missing or not UTF-8.

@@ -1,4 +1,14 @@
+import FoundationEssentials
+
 extension String {
+    /// The text of a file in UTF-8, without byte-order marks at the start of its lines, where joined files have them.
+    ///
+    /// Nil for other bytes. That includes zero bytes, because UTF-16 without a mark passes as UTF-8.
+    package init?(utf8File bytes: [UInt8]) {
+        guard !bytes.contains(0) else { return nil }
+        self.init(bytes: bytes.contains(0xEF) ? bytes.replacing("\n\u{FEFF}".utf8, with: [10]) : bytes, encoding: .utf8)
+    }
+
     /// The text without white space at its start and end.
     package var trimmed: String {
         var rest = self[...]

@@ -72,7 +72,7 @@ struct KubeconfigTests {
         let error = await #expect(throws: CommandFailure.self) {
             try await kubeconfig(text(cluster: "{certificate-authority-data: /0NB}"))
         }
-        #expect(error?.description.hasSuffix("certificate-authority-data that is not valid base64") == true)
+        #expect(error?.description.hasSuffix("certificate-authority-data that is not UTF-8 text") == true)
     }
 
     private func authorization(_ kubeconfig: Kubeconfig) async throws -> String? {

@@ -40,7 +40,9 @@ struct LogsAnalyzeCommandTests {
 
             try writeTextFile("\(directory)/notes.txt", "no log\n")
             try writeFile([0x28, 0xB5, 0x2F, 0xFD, 0], to: "\(directory)/c.zst")
+            try writeFile("a line\r\n".utf8.flatMap { [$0, 0] }, to: "\(directory)/wide.log")
             for (arguments, cause) in [
+                ("wide.log", "wide.log is not UTF-8 text"),
                 ("notes.txt", "no line is a whole log line of etcd"), ("c.zst", "zstdcat"), (".", "is a directory"),
                 ("missing.log", "missing.log: no such file"), ("a.log --top 0", "--top"),
                 ("a.log --member m", "needs a cluster"),

@@ -8,26 +8,23 @@ struct ChecksumListTests {
     private static let (own, other) = (String(repeating: "ab", count: 32), String(repeating: "cd", count: 32))
 
     @Test(
-        "Each tool's form and each encoding gives the same checksum",
+        "Each tool's form gives the same checksum",
         arguments: [
             "\(other)  etcd-v3.5.30-linux-arm64.tar.gz\n\(own)  \(name)\n",
-            "\u{FEFF}\(own.uppercased()) *release\\\(name)\r\n\(other) *x.zip\r\n",
+            "\(own.uppercased()) *release\\\(name)\r\n\(other) *x.zip\r\n",
             "SHA256 (\(name)) = \(own)\rSHA256 (x.zip) = \(other)",
             "-----BEGIN PGP SIGNED MESSAGE-----\nHash: SHA256\n\n# \(other) \(name)\n\(own)\t./\(name) \n",
         ])
     func forms(text: String) {
-        let wide: [UInt8] = [0xFF, 0xFE] + text.utf16.flatMap { [UInt8($0 & 255), UInt8($0 >> 8)] }
-        for bytes in [Array(text.utf8), wide] {
-            let found = ChecksumList(bytes).checksums(for: Self.name)
-            #expect(found.all == [Self.own] && found.isListed)
-        }
+        let found = ChecksumList(text).checksums(for: Self.name)
+        #expect(found.all == [Self.own] && found.isListed)
     }
 
     @Test("A renamed file may have any listed checksum, and other digests do not count")
     func unlisted() {
-        let found = ChecksumList(Array("\(Self.own)\n\(Self.other)  x.zip\n".utf8)).checksums(for: "etcd (1).tar.gz")
+        let found = ChecksumList("\(Self.own)\n\(Self.other)  x.zip\n").checksums(for: "etcd (1).tar.gz")
         #expect(found.all == [Self.own, Self.other] && !found.isListed)
-        #expect(ChecksumList(Array("\(Self.own)\(Self.own)  \(Self.name)".utf8)).checksums(for: Self.name).all.isEmpty)
+        #expect(ChecksumList("\(Self.own)\(Self.own)  \(Self.name)").checksums(for: Self.name).all.isEmpty)
         #expect(ChecksumList.checksum(" sha256:\(Self.own.uppercased())\r") == Self.own)
     }
 

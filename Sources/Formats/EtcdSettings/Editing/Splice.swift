@@ -15,7 +15,7 @@ struct Splice {
                 text += file.text[done..<splice.span.range.lowerBound] + splice.text.utf8
                 done = splice.span.range.upperBound
             }
-            contents[path] = file.encoded(text + file.text[done...])
+            contents[path] = file.mark + text + file.text[done...]
         }
         return contents
     }

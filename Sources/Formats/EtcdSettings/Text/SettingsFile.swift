@@ -1,23 +1,23 @@
 import Model
 
-/// A file with settings, as text in UTF-8 without a byte-order mark.
+/// A file with settings, without its byte-order mark; bytes that are not UTF-8, as in a comment, survive an edit.
 package final class SettingsFile: Sendable {
     package let path: String
     let text: [UInt8]
     /// The byte-order mark with which the file is written again; empty for none.
-    private let mark: [UInt8]
+    let mark: [UInt8]
 
-    private static let littleEndian: [UInt8] = [0xFF, 0xFE]
-    private static let bigEndian: [UInt8] = [0xFE, 0xFF]
+    private static let utf8Mark: [UInt8] = [0xEF, 0xBB, 0xBF]
 
     package init(_ path: String, _ bytes: [UInt8]) {
         self.path = path
-        text = SavedText.utf8(bytes)
+        var rest: ArraySlice<UInt8> = bytes[...]
+        while rest.starts(with: Self.utf8Mark) { rest.removeFirst(Self.utf8Mark.count) }
+        text = Array(rest)
         // systemd ignores a variable behind a mark. Without the mark, it reads what was read here.
         let first: ArraySlice<UInt8> = text.prefix { $0 != UInt8(ascii: "=") }
         let beginsWithVariable: Bool = first.count < text.count && String(decoding: first, as: UTF8.self).isVariableName
-        let marks: [[UInt8]] = beginsWithVariable ? [] : [[0xEF, 0xBB, 0xBF], Self.littleEndian, Self.bigEndian]
-        mark = marks.first { bytes.starts(with: $0) } ?? []
+        mark = beginsWithVariable || text.count == bytes.count ? [] : Self.utf8Mark
     }
 
     /// The line ending of its first line.
@@ -34,14 +34,4 @@ package final class SettingsFile: Sendable {
 
     /// Whether it belongs to a package, whose next upgrade replaces it.
     var isPackaged: Bool { path.contains("/lib/systemd/system/") }
-
-    /// Another text in the encoding of this file.
-    func encoded(_ text: [UInt8]) -> [UInt8] {
-        guard mark == Self.littleEndian || mark == Self.bigEndian else { return mark + text }
-        return mark
-            + String(decoding: text, as: UTF8.self).utf16.flatMap { unit -> [UInt8] in
-                let bytes: [UInt8] = [UInt8(unit >> 8), UInt8(unit & 0xFF)]
-                return mark == Self.bigEndian ? bytes : bytes.reversed()
-            }
-    }
 }

@@ -80,7 +80,7 @@ struct LibYAMLProblem {
 
     /// The message for bytes that are not text.
     static func aboutBytes(_ problem: String, value: Int) -> String {
-        guard problem == "control characters are not allowed" else {
+        guard problem == "control characters are not allowed", value != 0 else {
             return "the text is not valid UTF-8; save the file as UTF-8"
         }
         let digits = String(value, radix: 16, uppercase: true)

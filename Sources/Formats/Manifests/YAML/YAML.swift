@@ -39,8 +39,8 @@ package struct DocumentStream {
     ///   - bytes: The text.
     ///   - hasLists: Whether a document may be a list of records, which can be longer than a record.
     package init(_ bytes: [UInt8], hasLists: Bool = false) {
-        // A text over the limit is rejected before it is read.
-        let text = bytes.count > 2 * YAML.maximumSize ? bytes : SavedText.utf8(bytes)
+        // libyaml reads UTF-16 by itself, and reports the line of bytes that are not text.
+        let text: [UInt8] = String(utf8File: bytes).map { Array($0.utf8) } ?? bytes
         self.bytes = text
         composer = YAMLComposer(JSONRecords.separated(text), hasLists: hasLists)
     }

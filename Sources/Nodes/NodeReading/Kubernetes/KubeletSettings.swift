@@ -19,10 +19,10 @@ package struct KubeletSettings: Sendable, Equatable {
     /// A file that cannot be read counts as empty.
     package init(_ files: NodeFiles, host: String) {
         func text(_ path: String) -> String {
-            String(decoding: SavedText.utf8((try? files.bytes(files.path(path))) ?? []), as: UTF8.self)
+            String(decoding: (try? files.bytes(files.path(path))) ?? [], as: UTF8.self)
         }
         let lines: [Substring] = (NodeLayout.kubeletSettings + Self.extraFlags).flatMap {
-            text($0).split(whereSeparator: \.isNewline)
+            text($0).trimmingPrefix("\u{FEFF}").split(whereSeparator: \.isNewline)
         }
         let words: [Substring] = lines.filter { !String($0).trimmed.hasPrefix("#") }.flatMap { line in
             line.replacing("=--", with: " --").split { $0.isWhitespace || $0 == "\"" || $0 == "'" }

@@ -78,7 +78,7 @@ struct CertificateFileReader {
     }
 
     private func text(_ path: String) -> String? {
-        (try? files.bytes(path)).map { String(decoding: SavedText.utf8($0), as: UTF8.self) }
+        (try? files.bytes(path)).map { String(decoding: $0, as: UTF8.self) }
     }
 
     private static func validity(of certificates: [Certificate]) -> ClosedRange<Timestamp>? {

@@ -34,7 +34,7 @@ package struct PeerSurvey: Sendable {
     package mutating func identify(as node: NodeDescription, in files: NodeFiles) {
         // A file that cannot be read shows as a failure of TLS.
         func text(_ file: String?) -> String? {
-            file.flatMap { try? files.bytes($0) }.map { String(decoding: SavedText.utf8($0), as: UTF8.self) }
+            file.flatMap { try? files.bytes($0) }.map { String(decoding: $0, as: UTF8.self) }
         }
         func options(_ authority: String?, _ certificate: String?, _ key: String?) -> TLSOptions {
             var tls: TLSOptions = TLSOptions()

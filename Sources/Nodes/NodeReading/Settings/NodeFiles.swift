@@ -102,7 +102,20 @@ package struct NodeFiles: Sendable {
 
     /// A file with settings of etcd; nil if it does not exist.
     func settings(_ file: String) throws(NodeFailure) -> SettingsFile? {
-        try bytes(file).map { SettingsFile(file, $0) }
+        guard let bytes = try bytes(file) else { return nil }
+        guard !bytes.contains(0) else { throw Self.notText(file) }
+        return SettingsFile(file, bytes)
+    }
+
+    /// The text of a file; nil if it does not exist.
+    package func text(_ file: String) throws(NodeFailure) -> String? {
+        guard let bytes = try bytes(file) else { return nil }
+        guard let text = String(utf8File: bytes) else { throw Self.notText(file) }
+        return text
+    }
+
+    private static func notText(_ file: String) -> NodeFailure {
+        NodeFailure("\(file.inert) is not UTF-8 text; save it as UTF-8")
     }
 
     /// The flags in a configuration file of etcd; nil if it does not exist.

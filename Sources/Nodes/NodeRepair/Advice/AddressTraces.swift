@@ -38,7 +38,7 @@ struct AddressTraces: Sendable, Equatable {
     }
 
     private mutating func add(_ path: String, _ bytes: [UInt8], ifItHas address: String) {
-        let text: String = String(decoding: SavedText.utf8(bytes), as: UTF8.self)
+        let text: String = String(decoding: bytes, as: UTF8.self)
         if CertificateChain(text)?.covers(address) == true { certificates.append(path) }
         // etcd reads its initial cluster only while it has no data.
         let lines: [Substring] = text.split(whereSeparator: \.isNewline).filter {

@@ -78,7 +78,7 @@ enum RequestBody {
         case .apply:
             // Clients send JSON with the content type of YAML. JSON is valid YAML, except for a few characters in
             // texts.
-            if let plain = try? Value(json: SavedText.utf8(request.body)) {
+            if let plain = try? json(request.body) {
                 document = plain
             } else {
                 document = try yaml(request.body)
@@ -111,8 +111,11 @@ enum RequestBody {
     }
 
     private static func json(_ bytes: [UInt8]) throws(APIStatus) -> Value {
+        guard let text = String(utf8File: bytes) else {
+            throw APIStatus(.badRequest, "the request body is not valid JSON: it is not UTF-8 text")
+        }
         do {
-            return try Value(json: SavedText.utf8(bytes))
+            return try Value(json: text)
         } catch {
             throw APIStatus(.badRequest, "the request body is not valid JSON: \(error)")
         }

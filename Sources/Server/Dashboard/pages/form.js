@@ -1,6 +1,5 @@
 // The fields of a form, each with its help and a place for its problem.
 import { h, fill } from "./h.js";
-import { savedText } from "./manifests.js";
 
 /** A bundle of all public authorities has a fifth of this size. */
 const largestFile = 1 << 20;
@@ -31,9 +30,10 @@ export function formFields() {
       const [file] = picker.files;
       picker.value = "";
       if (!file) return;
-      const content = file.size <= largestFile && await file.arrayBuffer().catch(() => null), text = content ? savedText(new Uint8Array(content)) : "";
-      if (!content) return mark(key, content === null ? `${file.name} cannot be read.` : `${file.name} is larger than 1 MiB, so it is no certificate or key.`);
-      if (!text.includes("-----BEGIN ")) return mark(key, `${file.name} is not in the format PEM. Convert it with openssl.`);
+      if (file.size > largestFile) return mark(key, `${file.name} is larger than 1 MiB, so it is no certificate or key.`);
+      const text = await file.text().catch(() => null);
+      if (text === null) return mark(key, `${file.name} cannot be read.`);
+      if (!text.includes("-----BEGIN ")) return mark(key, `${file.name} is not in the format PEM. Convert it with openssl, or save it as UTF-8.`);
       area.value = text;
       area.dispatchEvent(new Event("input", { bubbles: true }));
     } });

@@ -62,9 +62,3 @@ export function accessProblems(values) {
     (ca || certificate) && endpointsOf(values).some((one) => one.startsWith("http://")) && ["endpoints", "Certificates are used only with https://. Change the URL, or remove the certificates."],
   ].filter(Boolean);
 }
-
-/** The text of a file as an editor may have saved it: UTF-8 or UTF-16, with any line ends. */
-export function savedText(bytes) {
-  const encoding = bytes[0] === 0xfe || bytes[0] === 0 ? "utf-16be" : bytes[0] === 0xff || bytes[1] === 0 ? "utf-16le" : "utf-8";
-  return new TextDecoder(encoding).decode(bytes).replace(/\r\n?/g, "\n");
-}

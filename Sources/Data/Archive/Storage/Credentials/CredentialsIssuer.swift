@@ -117,7 +117,8 @@ struct CredentialsIssuer: Sendable {
             case .errors: continue
             case .late: throw failure("it did not end within \(Self.processLimit.goText)")
             case .ended(.code(0)):
-                guard let document = try? Value(json: SavedText.utf8(output)), document["Version"]?.integer == 1 else {
+                guard let text = String(utf8File: output) else { throw failure("its output is not UTF-8 text") }
+                guard let document = try? Value(json: text), document["Version"]?.integer == 1 else {
                     throw failure("it printed no JSON with \"Version\": 1")
                 }
                 return try Self.read(subject) { document[$0]?.string }
@@ -149,7 +150,7 @@ struct CredentialsIssuer: Sendable {
     }
 
     private static func token(in file: String, _ subject: String) throws(ArchiveError) -> String {
-        guard let text = try? S3CredentialsSource.text(of: file), !text.isEmpty else {
+        guard let text = try S3CredentialsSource.text(of: file), !text.isEmpty else {
             throw ArchiveError(
                 .misconfigured, subject, "\(file) is empty or cannot be read", remedy: "check the file and its owner")
         }

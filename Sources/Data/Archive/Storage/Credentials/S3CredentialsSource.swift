@@ -28,7 +28,7 @@ package struct S3CredentialsSource: Sendable {
             (settings["role_arn"], settings["role_session_name"]) = (
                 given("AWS_ROLE_ARN"), given("AWS_ROLE_SESSION_NAME")
             )
-            return .webIdentity(role(settings), tokenFile: file)
+            return .webIdentity(try role(settings), tokenFile: file)
         }
         if let named = given("AWS_PROFILE") { return try origin(of: named, after: []) }
         if let found = try origin(in: entries(of: "default") ?? [:], ["default"]) ?? container { return found }
@@ -43,22 +43,22 @@ package struct S3CredentialsSource: Sendable {
     }
 
     /// The value of a variable without the white space around it; nil if it is empty.
-    func given(_ name: String) -> String? { environment[name].map(Self.trimmed).flatMap { $0.isEmpty ? nil : $0 } }
+    func given(_ name: String) -> String? { (environment[name]?.trimmed).flatMap { $0.isEmpty ? nil : $0 } }
 
-    /// The text of a file without the white space around it.
-    static func text(of path: String) throws(ArchiveError) -> String {
-        trimmed(String(decoding: SavedText.utf8(try FileReader.bytes(of: path, upTo: 1 << 20)), as: UTF8.self))
-    }
-
-    private static func trimmed(_ text: String) -> String {
-        String(text.drop(while: \.isWhitespace).reversed().drop(while: \.isWhitespace).reversed())
+    /// The text of a file without the white space around it; nil if the file cannot be read.
+    static func text(of path: String) throws(ArchiveError) -> String? {
+        guard let bytes = try? FileReader.bytes(of: path, upTo: 1 << 20) else { return nil }
+        guard let text = String(utf8File: bytes) else {
+            throw ArchiveError(.misconfigured, path, "it is not UTF-8 text", remedy: "save it as UTF-8")
+        }
+        return text.trimmed
     }
 
     private func origin(of name: String, after chain: [String]) throws(ArchiveError) -> CredentialsOrigin {
         guard !chain.contains(name) else {
             throw problem("the profile \"\(name)\" is its own source_profile", "name a profile with credentials")
         }
-        guard let entries = entries(of: name) else {
+        guard let entries = try entries(of: name) else {
             throw problem("no profile \"\(name)\" can be read from \(files.joined(separator: " or "))")
         }
         guard let found = try origin(in: entries, chain + [name]) else {
@@ -75,17 +75,17 @@ package struct S3CredentialsSource: Sendable {
             entries["aws_access_key_id"], entries["aws_secret_access_key"], entries["aws_session_token"])
         // The keys of a source profile end a chain of roles.
         if chain.count > 1, let keys { return keys }
-        if let file = entries["web_identity_token_file"] { return .webIdentity(role(entries), tokenFile: file) }
+        if let file = entries["web_identity_token_file"] { return .webIdentity(try role(entries), tokenFile: file) }
         let own: CredentialsOrigin? = keys ?? entries["credential_process"].map { .process($0) }
         // Tools that log in write the keys of a role into its profile.
         guard entries["role_arn"] != nil, keys == nil || entries["aws_session_token"] == nil else { return own }
         if let source = entries["source_profile"] {
-            if source == chain.last, let own { return .assumed(role(entries), by: own) }
-            return .assumed(role(entries), by: try origin(of: source, after: chain))
+            if source == chain.last, let own { return .assumed(try role(entries), by: own) }
+            return .assumed(try role(entries), by: try origin(of: source, after: chain))
         }
         let source: String? = entries["credential_source"]
         if let base = source == "Environment" ? keysOfEnvironment : source == "EcsContainer" ? container : nil {
-            return .assumed(role(entries), by: base)
+            return .assumed(try role(entries), by: base)
         }
         if let own { return own }
         throw problem(
@@ -94,10 +94,12 @@ package struct S3CredentialsSource: Sendable {
                 + "EcsContainer; the instance metadata service is not supported")
     }
 
-    private func role(_ entries: [String: String]) -> CredentialsOrigin.Role {
+    private func role(_ entries: [String: String]) throws(ArchiveError) -> CredentialsOrigin.Role {
         let region: String = S3Region.named(in: environment) ?? entries["region"] ?? S3StorageSpec().region
         // The order of the AWS tools: the environment before the files, and the service before all services.
-        let services: [String: String]? = entries["services"].flatMap { self.entries(of: $0, kind: "services") }
+        let services: [String: String]? = try entries["services"].flatMap { (name) throws(ArchiveError) in
+            try self.entries(of: name, kind: "services")
+        }
         let urls: [String?] = [
             given("AWS_ENDPOINT_URL_STS"), given("AWS_ENDPOINT_URL"), services?["sts.endpoint_url"],
             entries["endpoint_url"],
@@ -136,10 +138,9 @@ package struct S3CredentialsSource: Sendable {
         ].map { $0.hasPrefix("~/") ? home + $0.dropFirst() : $0 }
     }
 
-    private func entries(of name: String, kind: String = "profile") -> [String: String]? {
-        let found: [[String: String]] = files.compactMap {
-            ProfileFile.entries(of: name, kind: kind, in: (try? Self.text(of: $0)) ?? "")
-        }
+    private func entries(of name: String, kind: String = "profile") throws(ArchiveError) -> [String: String]? {
+        let texts: [String?] = try files.map(Self.text)
+        let found: [[String: String]] = texts.compactMap { ProfileFile.entries(of: name, kind: kind, in: $0 ?? "") }
         return found.isEmpty ? nil : found.reduce([:]) { $0.merging($1) { first, _ in first } }
     }
 
