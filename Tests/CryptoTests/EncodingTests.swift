@@ -16,16 +16,6 @@ struct EncodingTests {
         #expect(Hex.decode(text) == nil)
     }
 
-    @Test("An identifier has the form of a version 4 UUID and is unique")
-    func identifiers() throws {
-        let made = (0..<1_000).map { _ in UUIDv4.make() }
-        #expect(Set(made).count == made.count)
-        let form = try Regex("[0-9a-f]{8}-[0-9a-f]{4}-4[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}")
-        for identifier in made {
-            #expect(identifier.wholeMatch(of: form) != nil, "\(identifier)")
-        }
-    }
-
     @Test("Comparison in constant time gives correct results")
     func comparison() {
         #expect(ConstantTime.areEqual([], []))

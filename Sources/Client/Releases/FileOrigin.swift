@@ -1,3 +1,4 @@
+import FoundationEssentials
 import Model
 import System
 import Transport
@@ -12,12 +13,17 @@ struct FileOrigin {
     /// Whether the file itself is the proof, so that no unencrypted connection to another machine may carry it.
     var needsEncryption: Bool = false
 
-    private var isURL: Bool { place.firstRange(of: "://") != nil }
+    private var isURL: Bool { place.contains("://") }
 
     /// The path, or the URL without what can be a credential.
     var shown: String {
-        guard isURL, let url = WebAddress(place) else { return place.inert }
-        return "\(url.scheme)://\(url.server)\(url.target.prefix { $0 != "?" })".inert
+        guard isURL else { return place.inert }
+        guard var url = URLComponents(string: place) else { return "the URL" }
+        url.user = nil
+        url.password = nil
+        url.query = nil
+        url.fragment = nil
+        return url.string ?? "the URL"
     }
 
     /// The last part of the path.
@@ -34,30 +40,29 @@ struct FileOrigin {
         }
         let engine = HTTPEngine()
         defer { engine.shutdown() }
-        var next = WebAddress(place)
+        var next: URL? = URL(string: place, encodingInvalidCharacters: false)
         for _ in 0...Self.redirectLimit {
-            guard let url = next, ["http", "https"].contains(url.scheme) else {
-                throw failure("only http and https URLs are supported")
-            }
-            guard !url.hasUser else { throw failure("a URL with a user is not supported; download the file first") }
+            guard let url = next else { throw failure("the URL has characters that are not allowed") }
+            guard url.user() == nil else { throw failure("a URL with a user is not supported; download the file first") }
+            let (server, target): (String, Substring) = Endpoint.split(String(url.absoluteString.prefix { $0 != "#" }))
+            let path: String = target.hasPrefix("/") ? String(target) : "/\(target)"
             do {
-                var endpoint = try Endpoint(url: "\(url.scheme)://\(url.server)")
+                var endpoint = try Endpoint(url: server)
                 let isLoopback = ["localhost", "127.0.0.1", "::1"].contains(endpoint.host)
-                guard url.scheme == "https" || isLoopback || !needsEncryption else {
+                guard endpoint.scheme == .https || isLoopback || !needsEncryption else {
                     throw failure("checksums need https; or download the file first")
                 }
                 if !isLoopback { endpoint.proxy = .ofEnvironment }
                 let answer = try await HTTPClient(engine: engine, endpoint: endpoint).stream(
-                    HTTPClientRequest(path: url.target, timeout: .seconds(60), idleTimeout: .seconds(60)))
+                    HTTPClientRequest(path: path, timeout: .seconds(60), idleTimeout: .seconds(60)))
                 defer { answer.cancel() }
                 guard (300..<400).contains(answer.status), let location = answer.head.header("Location") else {
                     return try await body(of: answer, limit: limit)
                 }
-                next = url.resolving(location)
+                next = URL(string: location, relativeTo: url)
             } catch let error as HTTPClientError {
                 guard error.kind != .cancelled else { throw CancellationError() }
-                throw failure(
-                    error.kind == .invalidRequest ? "the URL has characters that are not allowed" : "\(error)")
+                throw failure("\(error)")
             } catch let error as EndpointError {
                 throw failure("\(error)")
             }
@@ -78,33 +83,4 @@ struct FileOrigin {
     }
 
     private func failure(_ reason: String) -> CommandFailure { CommandFailure("cannot download \(shown): \(reason)") }
-}
-
-/// The parts of a URL that a download needs.
-private struct WebAddress {
-    let scheme: String
-    /// The host and the port.
-    let server: String
-    let hasUser: Bool
-    /// The path and the query.
-    let target: String
-
-    init?(_ url: String) {
-        guard let separator = url.firstRange(of: "://") else { return nil }
-        let rest = url[separator.upperBound...].prefix { $0 != "#" }
-        let authority = rest.prefix { $0 != "/" && $0 != "?" }
-        let path = rest[authority.endIndex...]
-        (scheme, hasUser) = (url[..<separator.lowerBound].lowercased(), authority.contains("@"))
-        server = String(authority.split(separator: "@", omittingEmptySubsequences: false).last ?? "")
-        target = path.hasPrefix("/") ? String(path) : "/\(path)"
-    }
-
-    /// The URL in the header `Location` (RFC 3986, 5.2).
-    func resolving(_ location: String) -> WebAddress? {
-        if location.hasPrefix("//") { return WebAddress("\(scheme):\(location)") }
-        if location.prefix(while: { $0 != "/" && $0 != "?" }).hasSuffix(":") { return WebAddress(location) }
-        let directory = target.prefix { $0 != "?" }.split(separator: "/", omittingEmptySubsequences: false).dropLast()
-        let path = location.hasPrefix("/") ? location : "\(directory.joined(separator: "/"))/\(location)"
-        return WebAddress("\(scheme)://\(server)\(path)")
-    }
 }

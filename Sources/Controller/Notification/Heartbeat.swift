@@ -16,10 +16,9 @@ package struct Heartbeat: Component {
         /// Reads a URL; nil if it is invalid.
         package init?(url: String) {
             let text: Substring = url.drop(while: \.isWhitespace).prefix { !$0.isWhitespace && $0 != "#" }
-            guard let start = text.firstRange(of: "://")?.upperBound else { return nil }
-            let rest: Substring = text[start...].drop { $0 != "/" && $0 != "?" }
+            let (server, rest): (String, Substring) = Endpoint.split(String(text))
             let tls: TLSOptions? = text.lowercased().hasPrefix("https:") ? TLSOptions() : nil
-            guard var found = try? Endpoint(url: String(text[..<rest.startIndex]), tls: tls) else { return nil }
+            guard var found = try? Endpoint(url: server, tls: tls) else { return nil }
             found.proxy = HostName.isLoopback(found.host) ? .never : .ofEnvironment
             (endpoint, path) = (found, rest.hasPrefix("/") ? String(rest) : "/\(rest)")
         }

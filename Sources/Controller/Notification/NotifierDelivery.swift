@@ -135,21 +135,19 @@ struct NotifierDelivery: Sendable {
         _ body: [UInt8], to url: String, _ credentials: [(name: String, value: String)], _ authority: String?,
         key: String = "", _ isAccepted: (ReceiverAnswer) -> Bool = { !$0.isError }
     ) async throws -> String {
-        // The path is not a part of an endpoint.
-        let scheme = url.hasPrefix("https://") ? 8 : 7
-        let path = url.dropFirst(scheme).firstIndex { "/?".contains($0) } ?? url.endIndex
+        let (server, target): (String, Substring) = Endpoint.split(url)
         let isEncrypted = url.hasPrefix("https://")
         var endpoint: Endpoint
         do throws(EndpointError) {
             endpoint = try Endpoint(
-                url: String(url[..<path]),
+                url: server,
                 tls: isEncrypted ? authority.map { TLSOptions(certificateAuthority: $0) } : nil)
         } catch {
             throw Failure(description: error.description)
         }
         let isHere = endpoint.host == "localhost" || endpoint.host == "::1" || endpoint.host.hasPrefix("127.")
         endpoint.proxy = isHere ? .never : .ofEnvironment
-        let rest = String(url[path...])
+        let rest = String(target)
         // PagerDuty limits each routing key by itself.
         let receiver: String = "\(url) \(key)"
         if let remaining = pauses.remaining(of: receiver) {

@@ -177,28 +177,17 @@ public struct S3StorageSpec: Structure {
 
         /// Parses a URL; nil if it is not a scheme, a host and optionally a port.
         init?(_ url: String) {
-            guard let scheme = ["http://", "https://"].first(where: { url.hasPrefix($0) }) else { return nil }
-            isEncrypted = scheme == "https://"
-            var rest = url.dropFirst(scheme.count)
-            if rest.last == "/" { rest.removeLast() }
-            // An IPv6 address is in brackets, because it contains colons.
-            let end =
-                rest.first == "[" ? rest.firstIndex(of: "]").map { rest.index(after: $0) } : rest.firstIndex(of: ":")
-            host = String(rest[..<(end ?? rest.endIndex)])
-            let port = rest[(end ?? rest.endIndex)...]
-            let isPort =
-                port.isEmpty || port.first == ":" && Int(port.dropFirst()).map { (1...65535).contains($0) } ?? false
-            let name = host.hasPrefix("[") && host.hasSuffix("]") ? String(host.dropFirst().dropLast()) : host
-            let isName = name.utf8.allSatisfy {
-                isNameByte($0) || $0 == UInt8(ascii: "_") || (name != host && $0 == UInt8(ascii: ":"))
-            }
-            guard isPort, isName, !name.isEmpty else { return nil }
+            guard let server = ServerURL(url), server.isHTTP,
+                server.host.utf8.allSatisfy({ isNameByte($0) || "_:".utf8.contains($0) })
+            else { return nil }
+            isEncrypted = server.scheme == "https"
+            host = server.host
         }
 
-        var isLoopback: Bool { host == "localhost" || host == "[::1]" || (isAddress && host.hasPrefix("127.")) }
+        var isLoopback: Bool { host == "localhost" || host == "::1" || (isAddress && host.hasPrefix("127.")) }
 
         var isAddress: Bool {
-            host.hasPrefix("[")
+            host.contains(":")
                 || host.split(separator: ".").count == 4 && host.split(separator: ".").allSatisfy { UInt8($0) != nil }
         }
     }

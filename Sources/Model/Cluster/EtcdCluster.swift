@@ -365,14 +365,7 @@ public struct EtcdClusterSpec: Structure {
     }
 
     static func isURL(_ text: String) -> Bool {
-        guard let scheme = ["http://", "https://"].first(where: { text.hasPrefix($0) }) else { return false }
-        let rest = text.dropFirst(scheme.count)
-        guard let colon = rest.lastIndex(of: ":"), let port = Int(rest[rest.index(after: colon)...]) else {
-            return false
-        }
-        let host = rest[..<colon]
-        return (1...65535).contains(port) && !host.isEmpty
-            && host.utf8.allSatisfy { $0 > 0x20 && $0 != UInt8(ascii: "/") && $0 != UInt8(ascii: "@") }
+        ServerURL(text).map { $0.isHTTP && $0.port != nil && !text.hasSuffix("/") } ?? false
     }
 }
 

@@ -18,14 +18,6 @@ package enum HostName {
 extension MemberStatus {
     /// The host of a member's URL; nil if it is invalid.
     package static func host(of url: String) -> String? {
-        guard let scheme = ["http://", "https://"].first(where: url.lowercased().hasPrefix) else { return nil }
-        let authority = url.dropFirst(scheme.count).dropLast(url.hasSuffix("/") ? 1 : 0)
-        let isBracketed = authority.first == "["
-        let host = isBracketed ? authority.dropFirst().prefix { $0 != "]" } : authority.prefix { $0 != ":" }
-        let port = authority.dropFirst(host.count + (isBracketed ? 2 : 0))
-        guard !host.isEmpty, !isBracketed || authority.contains("]"), !host.contains(where: "/?#@ ".contains),
-            port.isEmpty || port.first == ":" && UInt16(port.dropFirst()) ?? 0 > 0
-        else { return nil }
-        return String(host)
+        ServerURL(url).flatMap { ["http", "https"].contains($0.scheme.lowercased()) ? $0.host : nil }
     }
 }

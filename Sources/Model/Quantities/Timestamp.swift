@@ -1,4 +1,5 @@
 import CPlatform
+import Glibc
 
 /// A time in UTC with nanoseconds, in the text format of RFC 3339.
 public struct Timestamp: Sendable, Hashable, Comparable, CustomStringConvertible {
@@ -65,6 +66,8 @@ public struct Timestamp: Sendable, Hashable, Comparable, CustomStringConvertible
     public var description: String { text(fractionDigits: 0) }
 
     /// The time with 0 to 9 fractional digits.
+    ///
+    /// Each record has several times, and `strftime` alone takes longer than all of this.
     public func text(fractionDigits: Int) -> String {
         let date = CivilDate(secondsSinceEpoch: secondsSinceEpoch)
         var text: [UInt8] = []
@@ -91,6 +94,8 @@ public struct Timestamp: Sendable, Hashable, Comparable, CustomStringConvertible
     }
 
     /// Parses RFC 3339 with any time zone; nil if the text is invalid, or the time is before 1685 or after 2255.
+    ///
+    /// `Date` would drop nanoseconds, and `strptime` accepts missing digits and 31 February.
     public init?(_ text: String) {
         let bytes = Array(text.utf8)
         guard bytes.count >= 20, bytes[4] == UInt8(ascii: "-"), bytes[7] == UInt8(ascii: "-"),
@@ -105,9 +110,10 @@ public struct Timestamp: Sendable, Hashable, Comparable, CustomStringConvertible
         }
         guard let year = number(0..<4), let month = number(5..<7), let day = number(8..<10),
             let hour = number(11..<13), let minute = number(14..<16), let second = number(17..<19),
-            (1...12).contains(month), (1...CivilDate.days(inMonth: month, of: year)).contains(day), hour < 24,
-            minute < 60, second < 61
+            (1...12).contains(month), hour < 24, minute < 60, second < 61
         else { return nil }
+        let midnight: Int64 = CivilDate.daysSinceEpoch(year: year, month: month, day: day) * 86400
+        guard (1...28).contains(day) || CivilDate(secondsSinceEpoch: midnight).day == day else { return nil }
         var index = 19
         var nanoseconds: Int64 = 0
         if bytes[index] == UInt8(ascii: ".") {
@@ -129,8 +135,7 @@ public struct Timestamp: Sendable, Hashable, Comparable, CustomStringConvertible
             offset = (hours * 3600 + minutes * 60) * (bytes[index] == UInt8(ascii: "+") ? 1 : -1)
         default: return nil
         }
-        let seconds =
-            CivilDate.daysSinceEpoch(year: year, month: month, day: day) * 86400 + hour * 3600 + minute * 60 + second
+        let seconds = midnight + hour * 3600 + minute * 60 + second
         // Nanoseconds in 64 bits cover the years 1678 to 2262.
         guard (seconds - offset).magnitude < 9_000_000_000 else { return nil }
         nanosecondsSinceEpoch = (seconds - offset) * 1_000_000_000 + nanoseconds
@@ -160,6 +165,8 @@ extension Timestamp: FieldValue {
 }
 
 /// A date and time of the proleptic Gregorian calendar in UTC.
+///
+/// libc converts only the date, and at noon, because it counts leap seconds if the machine's zone is below `right/`.
 public struct CivilDate: Sendable, Hashable {
     public var year: Int64
     /// The month, from 1.
@@ -173,40 +180,28 @@ public struct CivilDate: Sendable, Hashable {
     /// The day of the week, from Sunday, 0.
     public var weekday: Int64
 
-    /// Creates the date of a time (the algorithm is Howard Hinnant's `civil_from_days`).
+    /// Creates the date of a time.
     public init(secondsSinceEpoch: Int64) {
-        let days = secondsSinceEpoch >= 0 ? secondsSinceEpoch / 86400 : (secondsSinceEpoch - 86399) / 86400
-        let rest = secondsSinceEpoch - days * 86400
-        let shifted = days + 719_468
-        let era = (shifted >= 0 ? shifted : shifted - 146_096) / 146_097
-        let dayOfEra = shifted - era * 146_097
-        let yearOfEra = (dayOfEra - dayOfEra / 1460 + dayOfEra / 36524 - dayOfEra / 146_096) / 365
-        let dayOfYear = dayOfEra - (365 * yearOfEra + yearOfEra / 4 - yearOfEra / 100)
-        let monthFromMarch = (5 * dayOfYear + 2) / 153
-        day = dayOfYear - (153 * monthFromMarch + 2) / 5 + 1
-        month = monthFromMarch < 10 ? monthFromMarch + 3 : monthFromMarch - 9
-        year = yearOfEra + era * 400 + (month <= 2 ? 1 : 0)
+        let rest: Int64 = (secondsSinceEpoch % 86400 + 86400) % 86400
+        var noon: time_t = time_t(secondsSinceEpoch - rest + 43200)
+        var date: tm = tm()
+        gmtime_r(&noon, &date)
+        year = Int64(date.tm_year) + 1900
+        month = Int64(date.tm_mon) + 1
+        day = Int64(date.tm_mday)
         hour = rest / 3600
         minute = rest / 60 % 60
         second = rest % 60
-        weekday = ((days + 4) % 7 + 7) % 7
+        weekday = Int64(date.tm_wday)
     }
 
-    /// The number of days from 1970-01-01 to a date.
+    /// The number of days from 1970-01-01 to a date; a day after the end of its month counts on into the next.
     public static func daysSinceEpoch(year: Int64, month: Int64, day: Int64) -> Int64 {
-        let shiftedYear = month <= 2 ? year - 1 : year
-        let era = (shiftedYear >= 0 ? shiftedYear : shiftedYear - 399) / 400
-        let yearOfEra = shiftedYear - era * 400
-        let dayOfYear = (153 * (month > 2 ? month - 3 : month + 9) + 2) / 5 + day - 1
-        let dayOfEra = yearOfEra * 365 + yearOfEra / 4 - yearOfEra / 100 + dayOfYear
-        return era * 146_097 + dayOfEra - 719_468
-    }
-
-    public static func days(inMonth month: Int64, of year: Int64) -> Int64 {
-        switch month {
-        case 2: year % 4 == 0 && (year % 100 != 0 || year % 400 == 0) ? 29 : 28
-        case 4, 6, 9, 11: 30
-        default: 31
-        }
+        var date: tm = tm()
+        date.tm_year = Int32(clamping: year - 1900)
+        date.tm_mon = Int32(clamping: month - 1)
+        date.tm_mday = Int32(clamping: day)
+        date.tm_hour = 12
+        return Int64(timegm(&date) - 43200) / 86400
     }
 }

@@ -1,3 +1,5 @@
+import FoundationEssentials
+
 /// The address of a server: scheme, host, port and TLS options.
 public struct Endpoint: Sendable, Hashable, CustomStringConvertible {
     /// Whether the connection is encrypted.
@@ -69,11 +71,42 @@ public struct Endpoint: Sendable, Hashable, CustomStringConvertible {
     ///   - tls: the TLS options, only with https.
     /// - Throws: `EndpointError` with the problem of the URL.
     public init(url: String, tls: TLSOptions? = nil) throws(EndpointError) {
-        let parts = try EndpointURL(url)
-        if tls != nil, parts.scheme == .http {
-            throw .tlsWithoutHTTPS(url)
+        guard url.contains("://") else { throw .missingScheme(url) }
+        guard !url.contains("@") else { throw .credentials }
+        guard let scheme = Scheme(rawValue: url.prefix { $0 != ":" }.lowercased()) else { throw .unsupportedScheme(url) }
+        let (server, target): (String, Substring) = Self.split(url)
+        guard target.isEmpty || target == "/" else { throw .path(url) }
+        guard let parts = URLComponents(string: server) else {
+            // The library names no cause. The port is the cause if the URL is valid without it.
+            let front: String = String(server[..<(server.lastIndex(of: ":") ?? server.endIndex)])
+            let hasHost: Bool = server.contains("]") || Self.bareHost(URLComponents(string: front)?.host ?? "") != nil
+            throw hasHost ? .port(url) : .host(url)
         }
-        self.init(scheme: parts.scheme, host: parts.host, port: parts.port, tls: tls)
+        // The library adds or removes escapes, as in the zone of `[fe80::1%eth0]`.
+        let written: String = (server.contains(parts.encodedHost ?? "") ? parts.encodedHost : parts.host) ?? ""
+        guard let host = Self.bareHost(written) else { throw .host(url) }
+        let port: Int = parts.port ?? (server.hasSuffix(written) ? scheme.defaultPort : 0)
+        guard (1...65535).contains(port) else { throw .port(url) }
+        guard tls == nil || scheme == .https else { throw .tlsWithoutHTTPS(url) }
+        self.init(scheme: scheme, host: host, port: port, tls: tls)
+    }
+
+    /// Divides a URL before its path, query or fragment.
+    ///
+    /// `URLComponents` would change the target: after one character such as `[`, it encodes all escapes a second time.
+    package static func split(_ url: String) -> (server: String, target: Substring) {
+        let start: String.Index = url.firstRange(of: "://")?.upperBound ?? url.startIndex
+        let target: Substring = url[start...].drop { !"/?#".contains($0) }
+        return (String(url[..<target.startIndex]), target)
+    }
+
+    /// The host without brackets; nil if it is neither a name nor an IP address.
+    private static func bareHost(_ host: String) -> String? {
+        let isBracketed: Bool = host.hasPrefix("[") && host.hasSuffix("]") && host.contains(":")
+        let name: String = isBracketed ? String(host.dropFirst().dropLast()) : host
+        let signs: String = isBracketed ? "-._:%" : "-._"
+        let isValid: Bool = name.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || signs.contains($0)) }
+        return isValid && !name.isEmpty ? name : nil
     }
 
     /// Creates an endpoint without a URL, for a probe.
@@ -106,90 +139,6 @@ public struct Endpoint: Sendable, Hashable, CustomStringConvertible {
 
     private func authority(of name: String) -> String {
         name.utf8.contains(UInt8(ascii: ":")) ? "[\(name)]:\(port)" : "\(name):\(port)"
-    }
-}
-
-/// The checked parts of an endpoint's URL.
-private struct EndpointURL {
-    let scheme: Endpoint.Scheme
-    let host: String
-    let port: Int
-
-    init(_ url: String) throws(EndpointError) {
-        guard let separator = url.firstRange(of: "://") else {
-            throw .missingScheme(url)
-        }
-        guard let scheme = Endpoint.Scheme(rawValue: url[..<separator.lowerBound].lowercased()) else {
-            throw .unsupportedScheme(url)
-        }
-        var authority = url[separator.upperBound...]
-        if authority.contains("@") {
-            throw .credentials
-        }
-        if authority.last == "/" {
-            authority.removeLast()
-        }
-        if authority.contains(where: { "/?#".contains($0) }) {
-            throw .path(url)
-        }
-        let (host, port) = try Self.split(authority, of: url)
-        self.scheme = scheme
-        self.host = host
-        self.port =
-            try port.map { (text) throws(EndpointError) in try Self.number(text, of: url) } ?? scheme.defaultPort
-    }
-
-    private static func split(
-        _ authority: Substring, of url: String
-    ) throws(EndpointError) -> (host: String, port: Substring?) {
-        let host: Substring
-        let rest: Substring
-        if authority.first == "[" {
-            guard let end = authority.firstIndex(of: "]") else {
-                throw .host(url)
-            }
-            host = authority[authority.index(after: authority.startIndex)..<end]
-            rest = authority[authority.index(after: end)...]
-            guard host.contains(":"), host.utf8.allSatisfy(isAddressByte) else {
-                throw .host(url)
-            }
-        } else {
-            let colon = authority.firstIndex(of: ":") ?? authority.endIndex
-            host = authority[..<colon]
-            rest = authority[colon...]
-            guard !host.isEmpty, host.utf8.allSatisfy(isNameByte) else {
-                throw .host(url)
-            }
-        }
-        if rest.isEmpty {
-            return (String(host), nil)
-        }
-        guard rest.first == ":" else {
-            throw .port(url)
-        }
-        return (String(host), rest.dropFirst())
-    }
-
-    private static func number(_ text: Substring, of url: String) throws(EndpointError) -> Int {
-        guard text.utf8.allSatisfy({ UInt8(ascii: "0")...UInt8(ascii: "9") ~= $0 }), let port = Int(text),
-            1...65535 ~= port
-        else {
-            throw .port(url)
-        }
-        return port
-    }
-
-    private static func isNameByte(_ byte: UInt8) -> Bool {
-        switch byte {
-        case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),
-            UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "-"), UInt8(ascii: "."), UInt8(ascii: "_"):
-            true
-        default: false
-        }
-    }
-
-    private static func isAddressByte(_ byte: UInt8) -> Bool {
-        isNameByte(byte) || byte == UInt8(ascii: ":") || byte == UInt8(ascii: "%")
     }
 }
 

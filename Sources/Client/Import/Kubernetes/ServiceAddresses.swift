@@ -9,6 +9,8 @@ import Transport
 /// the names are those of https://kubernetes.io/docs/concepts/services-networking/dns-pod-service/.
 struct ServiceAddresses: Sendable, Equatable {
     /// A URL in a flag of etcd, whose host may still contain a variable of a script.
+    ///
+    /// No URL parser reads such a host, as in `${POD%%-*}` or `${POD:-etcd}`.
     private struct FlagURL {
         let scheme: String
         let host: String

@@ -23,11 +23,8 @@ package enum MemberChoice {
 
     /// etcd's rule (`types.NewURLs`): a known scheme, a host and a port, and no path.
     private static func isPeerURL(_ text: String) -> Bool {
-        let parts = text.split(separator: "://")
-        guard parts.count == 2, ["http", "https", "unix", "unixs"].contains(parts[0]) else { return false }
-        let address = parts[1].split(separator: ":")
-        return address.count > 1 && address.last.flatMap { UInt16($0) } != nil
-            && !parts[1].contains { $0 == "/" || $0.isWhitespace }
+        guard let url = ServerURL(text), url.port != nil, !text.hasSuffix("/") else { return false }
+        return ["http", "https", "unix", "unixs"].contains(url.scheme)
     }
 
     /// The IDs and names of the voting members of a record; none if the controller has not seen both for each.

@@ -1,4 +1,5 @@
 import Model
+import Transport
 
 /// Hides the path and the query of a webhook's URL, which are the credential of many receivers.
 ///
@@ -19,8 +20,7 @@ enum NotifierMask {
 
     /// The spaces make the result no URL, so a copy of the masked record is refused.
     private static func masked(url: String) -> String {
-        let start: String.Index = url.firstRange(of: "://")?.upperBound ?? url.startIndex
-        guard let end = url[start...].firstIndex(where: "/?#".contains), url[end...] != "/" else { return url }
-        return "\(url[..<end])/(masked: needs the right to change the notifier)"
+        let (server, target): (String, Substring) = Endpoint.split(url)
+        return target.isEmpty || target == "/" ? url : "\(server)/(masked: needs the right to change the notifier)"
     }
 }

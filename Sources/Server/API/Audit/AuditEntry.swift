@@ -1,4 +1,4 @@
-import Crypto
+import FoundationEssentials
 import Model
 import Transport
 
@@ -32,7 +32,7 @@ struct AuditEntry: Sendable {
     var omitted = 0
 
     init(_ request: HTTPServerRequest, at time: Timestamp) {
-        id = UUIDv4.make()
+        id = UUID().uuidString.lowercased()
         self.time = time
         method = request.method
         address = request.client.address
@@ -57,7 +57,7 @@ struct AuditEntry: Sendable {
 
     /// Creates the entry of a request that was refused before it was read.
     init(_ refused: HTTPRefusedRequest, at time: Timestamp) {
-        id = UUIDv4.make()
+        id = UUID().uuidString.lowercased()
         self.time = time
         method = refused.method
         address = refused.client.address
@@ -71,7 +71,7 @@ struct AuditEntry: Sendable {
 
     /// Creates the entry of a write that the controller has made for a user.
     init(_ action: AccessAttributes, of requester: Requester, at time: Timestamp) {
-        (id, method, status) = (UUIDv4.make(), ["create": "POST", "delete": "DELETE"][action.verb] ?? "PATCH", 200)
+        (id, method, status) = (UUID().uuidString.lowercased(), ["create": "POST", "delete": "DELETE"][action.verb] ?? "PATCH", 200)
         (self.action, self.requester, self.time) = (action, requester, time)
     }
 

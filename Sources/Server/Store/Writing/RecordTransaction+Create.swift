@@ -1,3 +1,4 @@
+import FoundationEssentials
 internal import Model
 
 extension RecordTransaction {
@@ -10,7 +11,7 @@ extension RecordTransaction {
         try name(&draft)
         try requireNamespace(of: draft)
         try requireOwners(of: draft, beyond: [])
-        draft.metadata.uid = Self.newIdentity()
+        draft.metadata.uid = UUID().uuidString.lowercased()
         draft.metadata.creationTimestamp = now.wholeSeconds
         draft.metadata.deletionTimestamp = nil
         draft.metadata.generation = draft.spec == nil ? nil : 1
@@ -69,21 +70,5 @@ extension RecordTransaction {
     private static func randomSuffix() -> String {
         let alphabet = Array("bcdfghjklmnpqrstvwxz2456789")
         return String((0..<5).map { _ in alphabet[Int.random(in: alphabet.indices)] })
-    }
-
-    /// Returns a random UUID (RFC 4122, version 4).
-    private static func newIdentity() -> String {
-        let high = UInt64.random(in: 0 ... .max) & ~0xF000 | 0x4000
-        let low = UInt64.random(in: 0 ... .max) & ~(3 << 62) | 2 << 62
-        let digits = [high, low].map { half in
-            let text = String(half, radix: 16)
-            return String(repeating: "0", count: 16 - text.count) + text
-        }.joined()
-        var text = ""
-        for (index, digit) in digits.enumerated() {
-            if [8, 12, 16, 20].contains(index) { text.append("-") }
-            text.append(digit)
-        }
-        return text
     }
 }
