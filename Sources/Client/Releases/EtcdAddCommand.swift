@@ -102,7 +102,10 @@ struct EtcdAddCommand: Command {
         var expected = (all: [sha256.flatMap(ChecksumList.checksum)].compactMap(\.self), isListed: true)
         let list = sums.map { FileOrigin(place: $0, needsEncryption: true) }
         if let list {
-            expected = ChecksumList(try await list.read(limit: 1 << 20, in: session)).checksums(for: origin.name)
+            guard let text = String(utf8File: try await list.read(limit: 1 << 20, in: session)) else {
+                throw CommandFailure("\(list.shown) is not UTF-8 text; use the file SHA256SUMS of the release")
+            }
+            expected = ChecksumList(text).checksums(for: origin.name)
             guard !expected.all.isEmpty else {
                 throw CommandFailure("\(list.shown) contains no SHA-256; use the file SHA256SUMS of the release")
             }

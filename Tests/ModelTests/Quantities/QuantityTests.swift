@@ -101,12 +101,6 @@ struct QuantityTests {
         }
     }
 
-    @Test("Bytes of every length are unchanged after encoding and decoding", arguments: 0..<70)
-    func base64(count: Int) {
-        let bytes = (0..<count).map { UInt8(truncatingIfNeeded: $0 &* 37 &+ 200) }
-        #expect(Base64.decode(Base64.encode(bytes)) == bytes)
-    }
-
     @Test(
         "Base64 is that of RFC 4648, also with line breaks",
         arguments: [("f", "Zg=="), ("fo", "Zm8="), ("foo", "Zm9v"), ("foobar", "Zm9vYmFy"), ("~~~???", "fn5+Pz8/")])

@@ -1,5 +1,6 @@
 public import Model
 import Synchronization
+import Transport
 
 /// Estimates the clock of a server whose answers contain its time in whole seconds.
 ///
@@ -42,16 +43,8 @@ public final class EtcdV2Clock: Sendable {
     ///
     /// It also reads the obsolete forms `Saturday, 21-Nov-26 17:09:43 GMT` and `Sat Nov 21 17:09:43 2026`.
     package static func moment(httpDate text: String) -> Timestamp? {
-        var words: [Substring] = text.split(whereSeparator: { " :-".contains($0) })
-        if words.count == 7 { words = [0, 2, 1, 6, 3, 4, 5].map { words[$0] } + ["GMT"] }
-        if words.count == 8, words[3].count == 2 { words[3] = "20" + words[3] }
-        let months = ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"]
-        guard words.count == 8, words[7] == "GMT", let day = Int64(words[1]),
-            let month = months.firstIndex(of: String(words[2])), let year = Int64(words[3]),
-            let hour = Int64(words[4]), let minute = Int64(words[5]), let second = Int64(words[6]),
-            (1970...2200).contains(year), [day, hour, minute, second].allSatisfy({ (0...60).contains($0) })
-        else { return nil }
-        let days = CivilDate.daysSinceEpoch(year: year, month: Int64(month + 1), day: day)
-        return Timestamp(secondsSinceEpoch: days * 86400 + hour * 3600 + minute * 60 + second)
+        // The upper limit keeps differences in nanoseconds in range.
+        let seconds: Int64 = CurlText.seconds(httpDate: text)
+        return (0..<7_000_000_000).contains(seconds) ? Timestamp(secondsSinceEpoch: seconds) : nil
     }
 }

@@ -15,7 +15,6 @@ final class LibYAMLParser {
         input = .allocate(capacity: max(bytes.count, 1))
         _ = input.update(fromContentsOf: bytes)
         precondition(yaml_parser_initialize(parser) == 1, "libyaml fails here only if memory is exhausted")
-        yaml_parser_set_encoding(parser, YAML_UTF8_ENCODING)
         yaml_parser_set_input_string(parser, input.baseAddress, bytes.count)
     }
 
@@ -75,9 +74,11 @@ final class LibYAMLParser {
             let line = 1 + before.count { $0 == UInt8(ascii: "\n") }
             return YAMLError(line: line, message: LibYAMLProblem.aboutBytes(problem, value: Int(state.problem_value)))
         }
+        // libyaml has converted its buffer to UTF-8, and its scanner stops at the wrong character.
+        let unread = UnsafeBufferPointer(start: state.buffer.pointer, count: min(4, state.unread))
         let libraryProblem = LibYAMLProblem(
             problem: problem, context: state.context.map { String(cString: $0) } ?? "",
-            contextLine: state.context_mark.line + 1, character: character(at: state.problem_mark),
+            contextLine: state.context_mark.line + 1, character: String(decoding: unread, as: UTF8.self).first,
             falseSpaceLine: falseSpaceLine(before: state.problem_mark))
         return YAMLError(line: state.problem_mark.line + 1, message: libraryProblem.message)
     }

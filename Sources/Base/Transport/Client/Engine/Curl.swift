@@ -1,10 +1,37 @@
 // The only file that uses libcurl, for HTTP/1.1 and e-mail. All code here runs on the engine's thread, except
-// `sendMail`.
+// `sendMail` and `CurlText`.
 import CCurl
 import HTTP2
 
 /// libcurl's `CURL *` and `CURLM *`, which are `void *` in every release unless `CURL_STRICTER` is defined.
 private typealias CurlHandle = UnsafeMutableRawPointer
+
+/// libcurl's functions for text, which need no handle and run on any thread.
+package enum CurlText {
+    /// Percent-encodes all bytes but the unreserved characters.
+    static func escaped(_ bytes: ArraySlice<UInt8>) -> String {
+        // libcurl limits the size of one call, and takes a size of 0 for a C string.
+        stride(from: bytes.startIndex, to: bytes.endIndex, by: 1 << 20).reduce(into: "") { text, start in
+            let part: [CChar] = bytes[start...].prefix(1 << 20).map(CChar.init(truncatingIfNeeded:))
+            guard let escaped = curl_easy_escape(nil, part, Int32(part.count)) else { preconditionFailure("no memory") }
+            defer { curl_free(escaped) }
+            text += String(cString: escaped)
+        }
+    }
+
+    /// Decodes percent-encoding; invalid escapes stay unchanged.
+    static func unescaped(_ text: String) -> [UInt8] {
+        var count: Int32 = 0
+        guard let bytes = curl_easy_unescape(nil, text, Int32(text.utf8.count), &count) else {
+            preconditionFailure("no memory")
+        }
+        defer { curl_free(bytes) }
+        return Array(UnsafeRawBufferPointer(start: bytes, count: Int(count)))
+    }
+
+    /// The seconds since 1970 of a date in any of the three forms of HTTP; -1 for other text.
+    package static func seconds(httpDate text: String) -> Int64 { Int64(curl_getdate(text, nil)) }
+}
 
 /// A libcurl transfer handle, which can be reused after `clear()`.
 final class CurlEasy {
