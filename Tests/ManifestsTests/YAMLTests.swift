@@ -36,7 +36,9 @@ struct YAMLTests {
         let wrong = "a: 1\nb: *c\n".utf16.flatMap { [UInt8($0 >> 8), UInt8($0 & 0xFF)] }
         let error = #expect(throws: YAMLError.self) { try YAML.documents([0xFE, 0xFF] + wrong) }
         #expect(error?.line == 2 && error?.message.hasPrefix("the alias *c has no anchor") == true)
-        let tab = #expect(throws: YAMLError.self) { try YAML.documents([0xFF, 0xFE] + "a:\n\tb: 1".utf8.flatMap { [$0, 0] }) }
+        let tab = #expect(throws: YAMLError.self) {
+            try YAML.documents([0xFF, 0xFE] + "a:\n\tb: 1".utf8.flatMap { [$0, 0] })
+        }
         #expect(tab?.message == "the indentation contains a tab; use spaces")
     }
 

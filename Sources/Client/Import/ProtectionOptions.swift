@@ -64,7 +64,9 @@ struct ProtectionOptions: Sendable {
             CommandOption(
                 "storage-path", \.storage.path, placeholder: "DIRECTORY",
                 "Directory for the backups on the controller's machine; its own backup directory if not given"),
-        ] + RestoreStorageOptions.options.filter { $0.name != "storage-path" }.map { $0.within(\.storage) }
+        ] + storageOptions
+    private static let storageOptions: [CommandOption<ProtectionOptions>] =
+        RestoreStorageOptions.options.filter { $0.name != "storage-path" }.map { $0.within(\.storage) }
 
     /// The problem of a combination; nil if it is valid.
     var complaint: String? {

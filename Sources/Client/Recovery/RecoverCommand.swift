@@ -83,8 +83,10 @@ struct RecoverCommand: Command {
                 "wait", \.waits, "Wait until the cluster serves; --wait=false returns when the work has begun"),
             CommandOption("timeout", \.timeout, "Maximum time to wait"),
             CommandOption("output", short: "o", \.output, "Format of the choices"),
-        ] + PastOptions.options.filter { $0.name != "from-backup" }.map { $0.within(\.past) }
-        + shared
+        ] + pastOptions + shared
+
+    private static let pastOptions: [CommandOption<RecoverCommand>] =
+        PastOptions.options.filter { $0.name != "from-backup" }.map { $0.within(\.past) }
 
     private static let shared: [CommandOption<RecoverCommand>] =
         NodeRecoveryOptions.options.map { $0.within(\RecoverCommand.node) }

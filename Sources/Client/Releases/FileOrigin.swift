@@ -43,7 +43,9 @@ struct FileOrigin {
         var next: URL? = URL(string: place, encodingInvalidCharacters: false)
         for _ in 0...Self.redirectLimit {
             guard let url = next else { throw failure("the URL has characters that are not allowed") }
-            guard url.user() == nil else { throw failure("a URL with a user is not supported; download the file first") }
+            guard url.user() == nil else {
+                throw failure("a URL with a user is not supported; download the file first")
+            }
             let (server, target): (String, Substring) = Endpoint.split(String(url.absoluteString.prefix { $0 != "#" }))
             let path: String = target.hasPrefix("/") ? String(target) : "/\(target)"
             do {

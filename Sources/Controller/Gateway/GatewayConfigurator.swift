@@ -138,7 +138,10 @@ struct GatewayConfigurator: Sendable {
                 secret == nil
                 ? ("SecretMissing", "does not exist; create it")
                 : keys.contains { text($0) == nil }
-                    ? ("SecretIncomplete", secret?.encodingProblem(of: keys) ?? "needs \(keys.joined(separator: " and "))")
+                    ? (
+                        "SecretIncomplete",
+                        secret?.encodingProblem(of: keys) ?? "needs \(keys.joined(separator: " and "))"
+                    )
                     : texts.problem.map { ("SecretInvalid", "cannot be used: \($0)") }
             guard let trouble else { return secret }
             let description = "spec.tls.\(field): Secret \"\(reference.name)\" \(trouble.text)"

@@ -96,7 +96,9 @@ struct CertificateReader {
         guard let secret = try await access.secrets(of: cluster).find(reference.name) else {
             throw problem("SecretMissing", "does not exist; create it")
         }
-        if let text = secret.encodingProblem(of: ["ca.crt", "tls.crt", "tls.key"]) { throw problem("SecretInvalid", text) }
+        if let text = secret.encodingProblem(of: ["ca.crt", "tls.crt", "tls.key"]) {
+            throw problem("SecretInvalid", text)
+        }
         guard let authorities = secret.text("ca.crt"), let own = secret.text("tls.crt"),
             let key = secret.text("tls.key")
         else { throw problem("SecretIncomplete", "needs ca.crt, tls.crt and tls.key, because members use them") }

@@ -80,7 +80,8 @@ extension ClusterTarget {
         guard let tls = cluster.spec.tls else { return nil }
         var options = TLSOptions(serverName: tls.serverName, skipsVerification: tls.insecureSkipVerify)
         guard let reference = tls.secretRef else { return options }
-        let secret = try find(reference, field: "spec.tls.secretRef", texts: ["ca.crt", "tls.crt", "tls.key"], of: cluster, secrets)
+        let secret = try find(
+            reference, field: "spec.tls.secretRef", texts: ["ca.crt", "tls.crt", "tls.key"], of: cluster, secrets)
         options.certificateAuthority = secret.text("ca.crt")
         options.clientCertificate = secret.text("tls.crt")
         options.clientKey = secret.text("tls.key")
@@ -118,7 +119,8 @@ extension ClusterTarget {
         of cluster: EtcdCluster, _ secrets: [String: Secret]
     ) throws(AccessProblem) -> EtcdCredentials? {
         guard let auth = cluster.spec.auth else { return nil }
-        let secret = try find(auth.secretRef, field: "spec.auth.secretRef", texts: ["username", "password"], of: cluster, secrets)
+        let secret = try find(
+            auth.secretRef, field: "spec.auth.secretRef", texts: ["username", "password"], of: cluster, secrets)
         guard let user = secret.line("username"), let password = secret.line("password") else {
             throw AccessProblem(
                 reason: "SecretIncomplete",
@@ -128,11 +130,13 @@ extension ClusterTarget {
     }
 
     private static func find(
-        _ reference: LocalReference, field: String, texts: [String], of cluster: EtcdCluster, _ secrets: [String: Secret]
+        _ reference: LocalReference, field: String, texts: [String], of cluster: EtcdCluster,
+        _ secrets: [String: Secret]
     ) throws(AccessProblem) -> Secret {
         if let secret = secrets[reference.name] {
             guard let problem = secret.encodingProblem(of: texts) else { return secret }
-            throw AccessProblem(reason: "SecretInvalid", description: "\(field): Secret \"\(reference.name)\" \(problem)")
+            throw AccessProblem(
+                reason: "SecretInvalid", description: "\(field): Secret \"\(reference.name)\" \(problem)")
         }
         throw AccessProblem(
             reason: "SecretMissing",

@@ -57,7 +57,9 @@ package struct UserPasswords: Equatable, Sendable {
                 let message: String = FixedPhrase.subject(field).before("Secret \"\(name)\" \(text)")
                 return .invalid(AccessProblem(reason: reason, description: message))
             }
-            if let text = secret.encodingProblem(of: ["username", "password"]) { return problem("SecretInvalid", text) }
+            if let text = secret.encodingProblem(of: ["username", "password"]) {
+                return problem("SecretInvalid", text)
+            }
             if let other = secret.line("username"), other != user {
                 return problem("SecretInvalid", "is for the user \(other), but must be for \(user); correct username")
             }

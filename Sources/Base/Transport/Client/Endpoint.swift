@@ -73,7 +73,9 @@ public struct Endpoint: Sendable, Hashable, CustomStringConvertible {
     public init(url: String, tls: TLSOptions? = nil) throws(EndpointError) {
         guard url.contains("://") else { throw .missingScheme(url) }
         guard !url.contains("@") else { throw .credentials }
-        guard let scheme = Scheme(rawValue: url.prefix { $0 != ":" }.lowercased()) else { throw .unsupportedScheme(url) }
+        guard let scheme = Scheme(rawValue: url.prefix { $0 != ":" }.lowercased()) else {
+            throw .unsupportedScheme(url)
+        }
         let (server, target): (String, Substring) = Self.split(url)
         guard target.isEmpty || target == "/" else { throw .path(url) }
         guard let parts = URLComponents(string: server) else {

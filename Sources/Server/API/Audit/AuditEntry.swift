@@ -71,7 +71,9 @@ struct AuditEntry: Sendable {
 
     /// Creates the entry of a write that the controller has made for a user.
     init(_ action: AccessAttributes, of requester: Requester, at time: Timestamp) {
-        (id, method, status) = (UUID().uuidString.lowercased(), ["create": "POST", "delete": "DELETE"][action.verb] ?? "PATCH", 200)
+        (id, method, status) = (
+            UUID().uuidString.lowercased(), ["create": "POST", "delete": "DELETE"][action.verb] ?? "PATCH", 200
+        )
         (self.action, self.requester, self.time) = (action, requester, time)
     }
 
