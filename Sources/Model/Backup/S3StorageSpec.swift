@@ -17,7 +17,6 @@ public struct S3StorageSpec: Structure {
     public var caSecretRef: LocalReference?
     public var allowInsecure = false
     @Declinable public var lock: S3Lock?
-    /// Optional, so that records without it are stored as earlier releases read them.
     public var appendOnly: Bool?
 
     public init() {}

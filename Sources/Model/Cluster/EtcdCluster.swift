@@ -401,6 +401,7 @@ extension EtcdCluster {
 extension EtcdCluster {
     /// The label of a Secret that an import and the nodes may change; its value is the name of the cluster.
     package static let importLabel: String = "lodestone.dev/imported-for"
+    // These two are annotations, because the sync of a node changes them together with the spec, in one write.
     private static let formerIDsKey: String = "lodestone.dev/former-cluster-ids"
     private static let formerSizeKey: String = "lodestone.dev/former-size"
 
