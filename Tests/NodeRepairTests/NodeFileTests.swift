@@ -80,7 +80,7 @@ struct NodeFileTests {
         try Self.write([Self.server: "old", parked: "old"], in: root, NodeFileWish())
         let former = try Self.write([Self.server: "new", Self.etcd: "new"], in: root, NodeFileWish(mode: .replace))
         #expect(former.map(readTextFile) == ["old", "old"] && readTextFile(root + parked) == "new")
-        #expect(try InputFile.names(in: root + NodeLayout.manifests) == ["kube-apiserver.yaml"])
+        #expect(try Files.visibleNames(in: root + NodeLayout.manifests) == ["kube-apiserver.yaml"])
         var status = stat()
         try #require(stat(root + Self.server, &status) == 0)
         #expect(status.st_mode & 0o7777 == 0o640 && status.st_mtim.tv_sec == 1000)

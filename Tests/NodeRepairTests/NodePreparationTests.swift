@@ -135,7 +135,7 @@ struct NodePreparationTests {
 
         let options = NodePreparation.Wish(member: member, address: "192.0.2.9")
         let preparation = try NodePreparation(on: new, sets: [set], version: nil, options)
-        #expect(!InputFile.exists(new.root))
+        #expect(!File.exists(new.root))
         set.files.removeAll { $0.path == "/s/ca-key.pem" }
         #expect(throws: NodeFailure.self) { try NodePreparation(on: new, sets: [set], version: nil, options) }
         try preparation.write(at: .now)

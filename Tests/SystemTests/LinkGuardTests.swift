@@ -31,10 +31,10 @@ struct LinkGuardTests {
         ]
         for row in table {
             let site = try Site(link: row.link, folder: row.folder, mode: row.mode, target: row.target)
-            #expect(((try? InputFile.readFound(site.link + "/kept", limit: 9)) == [1]) == row.reads, "\(row)")
+            #expect(((try? Files.readFound(site.link + "/kept", limit: 9)) == [1]) == row.reads, "\(row)")
             var reason: String?
             do {
-                try OutputFile.writePrivate(site.link + "/new", [2])
+                try Files.writePrivate(site.link + "/new", [2])
             } catch {
                 reason = error.reason
             }
@@ -61,7 +61,7 @@ struct LinkGuardTests {
             let code = call() < 0 ? errno : 0
             #expect(code == ELOOP, "call \(index)")
         }
-        #expect(throws: FileError.self) { try OutputFile.replace(outer + "/kept", with: [2]) }
+        #expect(throws: FileError.self) { try Files.rewrite(outer + "/kept", with: [2]) }
         #expect(try File.names(in: site.outside) == ["kept"] && File.read(site.outside + "/kept") == [1])
         #expect(try FileAttributes(of: site.outside) == before)
         // The link itself can be removed.
@@ -75,10 +75,10 @@ struct LinkGuardTests {
         let descriptor = try File.open(site.outside + "/kept", O_RDONLY)
         defer { close(descriptor) }
         try File.removeTree(site.outside)
-        #expect(try InputFile.readFound("/proc/self/fd/\(descriptor)", limit: 9) == [1])
+        #expect(try Files.readFound("/proc/self/fd/\(descriptor)", limit: 9) == [1])
         try #require(symlink("folder/link", site.outside) == 0)
         #expect(throws: FileError(site.link, "too many levels of symbolic links")) {
-            try InputFile.readFound(site.link, limit: 9)
+            try Files.readFound(site.link, limit: 9)
         }
     }
 }

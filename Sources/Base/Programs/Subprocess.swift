@@ -79,7 +79,7 @@ package struct Subprocess: Sendable {
     private var executable: String? {
         if program.contains("/") {
             let path = program.hasPrefix("/") ? program : "\(directory)/\(program)"
-            return InputFile.exists(path) ? path : nil
+            return File.exists(path) ? path : nil
         }
         return environment["PATH", default: "/usr/local/bin:/usr/bin:/bin"].split(separator: ":").lazy
             .map { "\($0)/\(program)" }.first { access($0, X_OK) == 0 && !File.isDirectory($0) }

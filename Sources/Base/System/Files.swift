@@ -248,6 +248,8 @@ package enum Files<Failure: SystemFailure> {
         return stat(path, &status) == 0 && status.st_mode & S_IFMT == S_IFDIR
     }
 
+    package static func exists(_ path: String) -> Bool { access(path, F_OK) == 0 }
+
     /// Whether a name is taken, also by a link that leads nowhere.
     package static func isTaken(_ path: String) -> Bool {
         var status: stat = stat()

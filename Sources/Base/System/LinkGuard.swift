@@ -94,7 +94,7 @@ package enum LinkGuard {
         do throws(PathWalk.Stop) {
             let place: PathWalk.Place = try PathWalk.place(of: path, followsLast: true, isForReading: false)
             let found: String = place.isKernelLink ? File.target(ofLink: place.path) ?? path : place.path
-            return InputFile.exists(found) ? found : path
+            return File.exists(found) ? found : path
         } catch {
             if let link = error.link { throw FileError(path, link.description) }
             return path

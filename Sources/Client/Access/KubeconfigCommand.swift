@@ -75,7 +75,7 @@ struct KubeconfigCommand: Command {
 
     func run(in session: Session) async throws -> ExitCode {
         let output: String? = format == nil ? self.output : nil
-        if let output, !isForced, InputFile.exists(session.path(output)) {
+        if let output, !isForced, File.exists(session.path(output)) {
             throw CommandFailure("\(output) exists already; use --force to overwrite it")
         }
         let known = try connection.kubeconfig(in: session)
@@ -127,7 +127,7 @@ struct KubeconfigCommand: Command {
             return .success
         }
         do throws(FileError) {
-            try OutputFile.writePrivate(session.path(output), Array(config.yaml.utf8))
+            try Files.writePrivate(session.path(output), Array(config.yaml.utf8))
         } catch {
             throw CommandFailure("cannot write \(output): \(error.reason)")
         }
@@ -143,7 +143,7 @@ struct KubeconfigCommand: Command {
             let text =
                 tokenFile == "-"
                 ? String(decoding: try session.readInput(), as: UTF8.self).trimmed
-                : try InputFile.text(session.path(tokenFile))
+                : try Files.text(session.path(tokenFile))
             guard !text.isEmpty, !text.contains(where: \.isWhitespace) else {
                 throw CommandFailure(
                     "\(tokenFile == "-" ? "standard input" : tokenFile) must contain one token and nothing else")

@@ -45,7 +45,7 @@ public struct Session: Sendable {
             workingDirectory: directory.map { String(cString: $0) } ?? "/",
             program: ProgramName(path: CommandLine.arguments.first ?? ""),
             input: { () throws(FileError) in
-                try InputFile.read(descriptor: STDIN_FILENO, named: "stdin", limit: 16 << 20)
+                try Files.read(descriptor: STDIN_FILENO, named: "stdin", limit: 16 << 20)
             })
         session.machine = NodeFiles()
         return session
@@ -123,7 +123,7 @@ public struct Session: Sendable {
     /// Reads the environment variables of the process from `/proc/self/environ`.
     private static func processEnvironment() -> [String: String] {
         var variables: [String: String] = [:]
-        guard let bytes = try? InputFile.read("/proc/self/environ", limit: 16 << 20) else { return variables }
+        guard let bytes = try? Files.read("/proc/self/environ", limit: 16 << 20) else { return variables }
         for entry in bytes.split(separator: 0) {
             let parts = entry.split(separator: UInt8(ascii: "="), maxSplits: 1, omittingEmptySubsequences: false)
             guard parts.count == 2 else { continue }

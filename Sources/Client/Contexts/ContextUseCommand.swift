@@ -59,7 +59,7 @@ struct CurrentContext {
     func write(_ name: String) throws {
         let text: String
         do {
-            text = try InputFile.untrimmedText(file.path)
+            text = try Files.untrimmedText(file.path)
         } catch {
             throw file.failure("cannot be read: \(error.reason)")
         }
@@ -79,7 +79,7 @@ struct CurrentContext {
         // If the edited line does not give the wanted content, the whole file is rewritten. This happens with JSON.
         let isRight = (try? YAML.documents(Array(edited.utf8)).first) == wanted
         do throws(FileError) {
-            try OutputFile.replace(file.path, with: Array((isRight ? edited : wanted.yaml).utf8))
+            try Files.rewrite(file.path, with: Array((isRight ? edited : wanted.yaml).utf8))
         } catch {
             throw file.failure("cannot be written: \(error.reason)")
         }

@@ -21,7 +21,7 @@ struct KubeconfigFile: KubeconfigOrigin {
     /// The content of the file; nil if it is empty.
     func read() throws -> Value? {
         do {
-            let bytes = try InputFile.read(path, limit: 1 << 20)
+            let bytes = try Files.read(path, limit: 1 << 20)
             guard let root = try YAML.documents(bytes).first, root != .null else { return nil }
             guard root.members != nil else { throw failure("is not a kubeconfig: it has no fields") }
             return root
@@ -43,7 +43,7 @@ struct KubeconfigFile: KubeconfigOrigin {
     /// The text of a file that the kubeconfig refers to.
     func content(of name: String) throws(CommandFailure) -> String {
         do {
-            return try InputFile.text(resolve(name))
+            return try Files.text(resolve(name))
         } catch {
             throw failure("refers to a file that cannot be read: \(error)")
         }

@@ -18,7 +18,7 @@ struct KubeconfigSet: Sendable {
         self.place = place
         for name in place.files {
             let file = KubeconfigFile(path: session.path(name), shownAs: name)
-            guard place.kind == .named || InputFile.exists(file.path) else { continue }
+            guard place.kind == .named || File.exists(file.path) else { continue }
             guard let root = try file.read() else {
                 guard place.kind == .shared else { throw file.failure("is empty") }
                 continue

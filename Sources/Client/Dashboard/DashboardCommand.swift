@@ -36,7 +36,7 @@ struct DashboardCommand: Command {
         guard !isOnlyPrinted, hasDesktop, let directory = session.environment["XDG_RUNTIME_DIR"], !directory.isEmpty
         else { return .success }
         let page = "\(directory)/lodestone-ui.html"
-        try OutputFile.writePrivate(page, Self.redirection(to: address))
+        try Files.writePrivate(page, Self.redirection(to: address))
         let browser = Subprocess(
             "xdg-open", [page], environment: session.environment, directory: session.workingDirectory)
         var problem = "xdg-open failed"

@@ -66,7 +66,7 @@ struct DiagnoseCommand: Command {
             throw CommandFailure("the archive is larger than 1 GiB; use --since")
         }
         try requireNewFile()
-        try OutputFile.writePrivate(path, bytes)
+        try Files.writePrivate(path, bytes)
         session.result?.add([
             "file": .string(file), "size": .integer(Int64(bytes.count)),
             "missing": .array(archive.missing.map { ["path": .string($0.path), "reason": .string($0.note)] }),

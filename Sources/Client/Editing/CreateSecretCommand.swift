@@ -79,7 +79,7 @@ struct CreateSecretCommand: Command {
         for (key, text) in literals.compactMap({ Self.pair($0) }) { secret.data[key] = Base64.encode(Array(text.utf8)) }
         for (key, path) in paths {
             let bytes: [UInt8] =
-                try path == "-" ? session.readInput() : InputFile.read(session.path(path), limit: 1 << 20)
+                try path == "-" ? session.readInput() : Files.read(session.path(path), limit: 1 << 20)
             secret.data[key] = Base64.encode(bytes)
         }
         if dryRun == .client {

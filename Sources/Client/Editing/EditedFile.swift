@@ -30,7 +30,7 @@ final class EditedFile: Sendable {
     ///
     /// - Returns: the text after the editor has ended.
     func edit(_ text: String, in session: Session) async throws -> String {
-        try OutputFile.writePrivate(path, Array(text.utf8))
+        try Files.writePrivate(path, Array(text.utf8))
         let chosen = ["VISUAL", "EDITOR"].lazy.compactMap { session.environment[$0] }.first { !$0.isEmpty }
         // Without a terminal vi would wait for input without end.
         guard chosen != nil || isatty(STDIN_FILENO) == 1 else {
@@ -51,7 +51,7 @@ final class EditedFile: Sendable {
             throw CommandFailure(
                 "the editor \(editor) ended with code \(code); nothing was changed. The file is still in \(path)")
         }
-        return try InputFile.untrimmedText(path, limit: 16 << 20)
+        return try Files.untrimmedText(path, limit: 16 << 20)
     }
 
     func remove() {

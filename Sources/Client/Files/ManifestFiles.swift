@@ -42,7 +42,7 @@ struct ManifestFiles {
 
     private mutating func readDirectory(_ directory: String) throws(FileError) {
         let prefix = directory.hasSuffix("/") ? directory : directory + "/"
-        for name in try InputFile.names(in: session.path(directory)) {
+        for name in try Files.visibleNames(in: session.path(directory)) {
             if File.isDirectory(session.path(prefix + name)) {
                 if isRecursive { try readDirectory(prefix + name) }
             } else if [".yaml", ".yml", ".json"].contains(where: { name.hasSuffix($0) }) {
@@ -53,7 +53,7 @@ struct ManifestFiles {
 
     private mutating func readFile(_ name: String) throws(FileError) {
         do throws(FileError) {
-            let bytes = try InputFile.read(session.path(name), limit: YAML.maximumSize)
+            let bytes = try Files.read(session.path(name), limit: YAML.maximumSize)
             sources.append(ManifestSource(file: name, bytes: bytes))
         } catch {
             throw FileError(name, error.reason)

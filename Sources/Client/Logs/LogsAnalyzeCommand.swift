@@ -81,7 +81,7 @@ struct LogsAnalyzeCommand: Command {
         let reading: LogReading
         if let cluster {
             reading = try await read(cluster, analysis, in: session)
-        } else if sources.count == 1, !InputFile.exists(session.path(sources[0])),
+        } else if sources.count == 1, !File.exists(session.path(sources[0])),
             case let name = RecordName.bare(sources[0], of: EtcdCluster.kind),
             name != sources[0] || Self.isCluster(name, in: session)
         {
@@ -109,7 +109,7 @@ struct LogsAnalyzeCommand: Command {
 
     /// Whether an argument is not a file, and can be the name of a cluster.
     private static func isCluster(_ name: String, in session: Session) -> Bool {
-        name != "-" && !InputFile.exists(session.path(name))
+        name != "-" && !File.exists(session.path(name))
             && name.allSatisfy { $0.isASCII && ($0.isLowercase || $0.isNumber || $0 == "-") }
     }
 

@@ -135,7 +135,7 @@ struct EndpointsCommand: Command {
     private func write(_ files: [ClientFiles.File], to directory: String) throws -> [String] {
         if LinkGuard.mkdir(directory, 0o700) != 0, errno != EEXIST { throw FileError(directory, errno: errno) }
         return try files.map { name, text in
-            try OutputFile.writePrivate("\(directory)/\(name)", Array(text.utf8))
+            try Files.writePrivate("\(directory)/\(name)", Array(text.utf8))
             return "\(directory)/\(name)"
         }
     }

@@ -10,11 +10,11 @@ struct ExportedFiles {
 
     /// Reads tls.crt in a directory; nil if it contains no certificate.
     init?(in directory: String) {
-        guard let bytes = try? InputFile.read("\(directory)/tls.crt", limit: 1 << 20),
+        guard let bytes = try? Files.read("\(directory)/tls.crt", limit: 1 << 20),
             let certificate = try? Certificate(pem: String(decoding: bytes, as: UTF8.self)),
             let path = File.resolved(directory)
         else { return nil }
-        let name: [UInt8] = (try? InputFile.read("/proc/sys/kernel/hostname", limit: 256)) ?? []
+        let name: [UInt8] = (try? Files.read("/proc/sys/kernel/hostname", limit: 256)) ?? []
         export = CertificateExport(
             machine: String(decoding: name.dropLast(), as: UTF8.self), directory: path,
             issued: Timestamp(secondsSinceEpoch: certificate.notBefore.components.seconds),

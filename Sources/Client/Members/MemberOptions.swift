@@ -104,7 +104,7 @@ public struct MemberOptions: Sendable {
         var options = self
         if let etcd = try distribution.read(in: session) {
             if let server = etcd.server, let data = etcd.dataDirectory, endpoints.isEmpty,
-                InputFile.exists("\(data)/\(RancherServer.tombstone)")
+                File.exists("\(data)/\(RancherServer.tombstone)")
             {
                 try session.warnOnce(server.removal)
             }
@@ -274,6 +274,6 @@ public struct MemberOptions: Sendable {
     }
 
     private func text(of path: String, _ session: Session) throws -> String {
-        try InputFile.untrimmedText(session.path(path))
+        try Files.untrimmedText(session.path(path))
     }
 }

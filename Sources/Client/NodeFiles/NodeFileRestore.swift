@@ -104,7 +104,7 @@ struct NodeFileRestore: Sendable {
     private func startsPods(of set: NodeFileSet) -> Bool {
         guard let data = set.dataDirectory.map(layout.files.path) else { return installed == nil }
         return installed?.dataDirectory == nil
-            && (target?.split(separator: "/") == data.split(separator: "/") || InputFile.exists("\(data)/member"))
+            && (target?.split(separator: "/") == data.split(separator: "/") || File.exists("\(data)/member"))
     }
 
     /// Plans the files without the data, which has the names of the members.

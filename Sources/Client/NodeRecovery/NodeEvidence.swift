@@ -76,7 +76,7 @@ struct NodeEvidence {
         link = command.link(in: preparation.files)
         let credentials: EtcdCredentials? = try options.access.credentials(in: session, command: RecoverCommand.name)
         for case let file? in [options.access.certificate, options.access.key] {
-            _ = try InputFile.text(session.path(file))
+            _ = try Files.text(session.path(file))
         }
         nodeSurvey = Self.survey(
             of: preparation, on: machine, link, PeerSurvey(engine: engine, credentials: credentials), options, session)

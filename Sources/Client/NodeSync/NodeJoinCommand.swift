@@ -102,7 +102,7 @@ struct NodeJoinCommand: Command {
         let engine: HTTPEngine = HTTPEngine()
         defer { engine.shutdown() }
         (link.controller.servers, link.controller.serverName) = (servers, serverName)
-        link.controller.authority = try authorityFile.map { try InputFile.untrimmedText(session.path($0)) }
+        link.controller.authority = try authorityFile.map { try Files.untrimmedText(session.path($0)) }
         if let fingerprint, authorityFile == nil { try await link.controller.pin(fingerprint, on: engine, in: session) }
         let client: APIClient = try link.controller.client(on: engine, in: session)
         _ = try await client.text("/livez")

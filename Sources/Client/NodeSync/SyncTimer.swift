@@ -42,7 +42,7 @@ struct SyncTimer {
         let stem: String = "\(link.root)/etc/systemd/system/\(Self.name)"
         let present: [Substring] = String(decoding: (try? File.read("\(stem).service")) ?? [], as: UTF8.self).split(
             separator: "\"")
-        if !keepingProgram || present.count < 2 || !InputFile.exists(String(present[1])) {
+        if !keepingProgram || present.count < 2 || !File.exists(String(present[1])) {
             try Files<FileError>.replace("\(stem).service", with: Array(service.utf8), mode: 0o644)
             var status: stat = stat()
             if ControllerSetup.loss(ofTemporary: program) != nil || stat(program, &status) == 0 && status.st_uid != 0 {

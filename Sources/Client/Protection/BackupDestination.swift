@@ -60,7 +60,7 @@ struct BackupDestination: Sendable {
             return LocalReference(name: name)
         }
         if let file = options.authorityFile {
-            s3.caSecretRef = add("\(name)-ca", ["ca.crt": try InputFile.text(session.path(file))])
+            s3.caSecretRef = add("\(name)-ca", ["ca.crt": try Files.text(session.path(file))])
         }
         // The keys of this shell must not replace a role or a Secret that a user has chosen for the bucket.
         let isKnown: Bool = former?.bucket == s3.bucket && former?.endpoint == s3.endpoint

@@ -22,7 +22,7 @@ struct NodeRelease {
     /// The same programs give the same bytes, so a restored controller accepts them for its record of the release.
     func archive(version: String) throws -> [UInt8] {
         let (link, limit): (String, Int) = ("\(process.directory)/exe", Int(EtcdRelease.sizeLimit.bytes))
-        let server: [UInt8] = try InputFile.read(link, limit: limit)
+        let server: [UInt8] = try Files.read(link, limit: limit)
         var programs: [(path: String, bytes: [UInt8])] = [("etcd", server)]
         let folder: String = "\(process.directory)/root" + File.parent(File.target(ofLink: link) ?? "/")
         for name in ["etcdctl", "etcdutl"] {

@@ -36,7 +36,7 @@ struct FileOrigin {
         guard isURL else {
             let path = session.path(place)
             guard File.size(path) ?? 0 <= limit else { throw FileError(path, "is larger than \(limit >> 20) MiB") }
-            return try InputFile.read(path, limit: limit)
+            return try Files.read(path, limit: limit)
         }
         let engine = HTTPEngine()
         defer { engine.shutdown() }

@@ -107,7 +107,7 @@ package struct LocationOptions: Sendable {
             environment: session.environment,
             remedy: "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or name a profile in AWS_PROFILE")
         let renewal: RenewedCredentials = RenewedCredentials(source, engine: engine)
-        let trusted: String? = try authority.map { try InputFile.text(session.path($0)) }
+        let trusted: String? = try authority.map { try Files.text(session.path($0)) }
         func place(_ names: [String]) throws -> StoragePlace {
             var place: S3Place = try S3Place(
                 url: endpoint, certificateAuthority: trusted, bucket: bucket, prefix: names.joined(separator: "/"),

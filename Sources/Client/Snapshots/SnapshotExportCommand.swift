@@ -51,7 +51,7 @@ struct SnapshotExportCommand: Command {
         do {
             let words = file.split(separator: "/").map(String.init)
             let isRecord = words.count == 2 && RegisteredKind.named(words[0])?.kind == EtcdCluster.kind
-            if isRecord, !InputFile.exists(session.path(file)) {
+            if isRecord, !File.exists(session.path(file)) {
                 let connection = try await source.connection.connect(in: session)
                 try await write(source.feed(of: words[1], connection), session)
             } else if let connection = await clusterConnection(in: session) {
@@ -70,7 +70,7 @@ struct SnapshotExportCommand: Command {
     /// The connection to the controller if FILE does not exist and is the name of a cluster there.
     private func clusterConnection(in session: Session) async -> Connection? {
         // After any error, the command reports the missing file.
-        guard !file.contains("/"), !InputFile.exists(session.path(file)), file != "-",
+        guard !file.contains("/"), !File.exists(session.path(file)), file != "-",
             let connection = try? await source.connection.connect(in: session)
         else { return nil }
         let query = RecordQuery(EtcdCluster.kind, namespace: connection.namespace, name: file)
@@ -78,7 +78,7 @@ struct SnapshotExportCommand: Command {
     }
 
     private func write(_ feed: @escaping StatePart.Feed, _ session: Session) async throws {
-        guard !InputFile.exists(session.path(target)) else {
+        guard !File.exists(session.path(target)) else {
             throw CommandFailure("\(target) exists already; name a new file")
         }
         let state = try await StateFile.export(feed, to: session.path(target))

@@ -24,7 +24,7 @@ struct EditingCommandTests {
     }
 
     private func leftovers(_ fixture: ControllerFixture) throws -> [String] {
-        try InputFile.names(in: fixture.directory.path).filter { $0.hasPrefix("lodestone-edit-") }
+        try Files.visibleNames(in: fixture.directory.path).filter { $0.hasPrefix("lodestone-edit-") }
     }
 
     @Test("The changes made in the editor are stored, and no others")

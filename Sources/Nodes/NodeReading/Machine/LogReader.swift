@@ -45,7 +45,7 @@ struct LogReader {
     private var namedFile: String? {
         guard case .service = node.starter else { return nil }
         return NodeDescription.list(node.flags["log-outputs"]).first { $0.hasPrefix("/") && !$0.hasPrefix("/dev/") }
-            .map(files.path).flatMap { InputFile.exists($0) ? $0 : nil }
+            .map(files.path).flatMap { File.exists($0) ? $0 : nil }
     }
 
     /// The kubelet writes a file for each start of a container, and a directory for each version of a manifest.

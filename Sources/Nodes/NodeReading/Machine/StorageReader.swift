@@ -21,7 +21,7 @@ struct StorageReader {
         var lacks: [MachineFacts.Lack] = unmounted.map(MachineFacts.Lack.mount)
         guard case .service(_, let program, _) = node.starter else { return lacks }
         if program.hasPrefix("/"), access(files.path(program), X_OK) != 0 {
-            lacks.append(InputFile.exists(files.path(program)) ? .rightToExecute(program) : .program(program))
+            lacks.append(File.exists(files.path(program)) ? .rightToExecute(program) : .program(program))
         }
         if let user, FileOwner(argument: user) == nil { lacks.append(.user(user)) }
         return lacks
@@ -60,7 +60,7 @@ struct StorageReader {
         for path in named where !File.isDirectory(path) && !rights.allows(S_IROTH, at: path) { add(path, .file) }
         // A recovery gives an empty directory to the user.
         let used: [String] = [data, "\(data)/member", File.parent(disk.database), disk.database] + disk.logFiles
-        if InputFile.exists(disk.database), !used.allSatisfy({ rights.allows(S_IROTH | S_IWOTH, at: $0) }) {
+        if File.exists(disk.database), !used.allSatisfy({ rights.allows(S_IROTH | S_IWOTH, at: $0) }) {
             for directory in [data, node.logDirectory].compactMap({ $0.flatMap(File.resolved) }) {
                 add(directory, .data)
             }

@@ -20,7 +20,7 @@ package struct MemberDisk: Sendable {
         // An etcd that was started meanwhile on no data has left no raft snapshot.
         let isHeld: Bool =
             File.isDirectory(own + Self.heldMark)
-            && (InputFile.exists("\(own)/\(Self.copyMark)")
+            && (File.exists("\(own)/\(Self.copyMark)")
                 || !Self.names("\(own)/snap").contains { $0.hasSuffix(".snap") })
         func place(_ path: String) -> String {
             isHeld && File.isDirectory(path + Self.heldMark) ? path + Self.heldMark : path

@@ -7,7 +7,7 @@ extension NodeFacts.Disk {
     /// Verifies the data; this blocks the thread.
     package init(reading disk: MemberDisk, stored: StoredMembers? = nil) {
         self.init(identity: disk.identity, members: (stored ?? disk.stored)?.members ?? [], text: "no database")
-        guard InputFile.exists(disk.database) else { return }
+        guard File.exists(disk.database) else { return }
         do throws(DatabaseError) {
             let file: DatabaseFile = try DatabaseFile(path: disk.database, isLockIgnored: true)
             let summary: DatabaseSummary = try file.summary()

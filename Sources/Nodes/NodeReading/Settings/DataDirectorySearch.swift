@@ -14,7 +14,7 @@ package struct DataDirectorySearch {
     static let usual: [String] = ["/var/lib/etcd", "/var/lib/etcd/default", "/var/lib/etcd/default.etcd"]
 
     /// Whether a directory has the data of a member.
-    package static func hasData(_ directory: String) -> Bool { InputFile.exists("\(directory)/member/snap") }
+    package static func hasData(_ directory: String) -> Bool { File.exists("\(directory)/member/snap") }
 
     /// The revision of the data in a directory; nil if no key was ever written there.
     package static func revision(in directory: String) -> Int64? {

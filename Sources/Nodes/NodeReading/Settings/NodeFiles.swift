@@ -12,7 +12,7 @@ package struct NodeFiles: Sendable {
     package var root: String
     /// Reads a file by its path on this machine.
     var read: @Sendable (String) throws(FileError) -> [UInt8] = { (path) throws(FileError) in
-        try InputFile.readFound(path, limit: 1 << 20)
+        try Files.readFound(path, limit: 1 << 20)
     }
     /// Lists the files of a directory on this machine, sorted; none if it does not exist.
     var list: @Sendable (String) throws(FileError) -> [String] = { (path) throws(FileError) in
@@ -51,7 +51,7 @@ package struct NodeFiles: Sendable {
         do {
             return try bytes(file) != nil
         } catch {
-            return InputFile.exists(file)
+            return File.exists(file)
         }
     }
 

@@ -21,7 +21,7 @@ package struct NodeReader: Sendable {
         for name in ["k3s", "rke2"] {
             let server: String = files.path(
                 (try? RancherSettings(of: name, files))?.serverDirectory ?? "/var/lib/rancher/\(name)/server")
-            if InputFile.exists(server) || files.exists("\(server)/token") { return name }
+            if File.exists(server) || files.exists("\(server)/token") { return name }
         }
         return (try? read(kubeadm.distribution))?.dataDirectory == nil ? nil : kubeadm.distribution
     }

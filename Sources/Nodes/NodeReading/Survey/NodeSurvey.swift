@@ -42,7 +42,7 @@ package struct NodeSurvey: Sendable {
         let disk: MemberDisk = disk
         let stored: StoredMembers? = try await BlockingTask.run { disk.stored }
         facts.disk = NodeFacts.Disk(identity: disk.identity, members: stored?.members ?? [], text: "in use")
-        if facts.disk.identity == nil || !InputFile.exists(disk.database) {
+        if facts.disk.identity == nil || !File.exists(disk.database) {
             facts.disk.isDeleted = true
             facts.disk.text = "deleted while etcd runs"
         }

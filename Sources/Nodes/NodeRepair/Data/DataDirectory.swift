@@ -56,10 +56,10 @@ package final class DataDirectory: Sendable {
 
     /// Refuses the directory above or below a data directory, where etcd would not find the restored data.
     package static func requireRightLevel(_ path: String) throws(NodeFailure) {
-        guard !InputFile.exists("\(path)/snap/db") else {
+        guard !File.exists("\(path)/snap/db") else {
             throw NodeFailure("\(path) is the subdirectory \"member\" of a data directory; use \(File.parent(path))")
         }
-        guard !InputFile.exists("\(path)/member") else { return }
+        guard !File.exists("\(path)/member") else { return }
         let below: [String] = ((try? File.entries(of: path)) ?? []).sorted().map { "\(path)/\($0)" }
         guard let inner = below.first(where: DataDirectorySearch.hasData) else { return }
         throw NodeFailure(
@@ -80,10 +80,10 @@ package final class DataDirectory: Sendable {
     }
 
     /// Whether the present data has no write-ahead log here, as with etcd's `--wal-dir`.
-    package var lacksLog: Bool { InputFile.exists(database) && !File.isDirectory("\(member)/wal") }
+    package var lacksLog: Bool { File.exists(database) && !File.isDirectory("\(member)/wal") }
 
     /// Whether k3s or RKE2 has marked the member as removed; it would then discard the whole directory at its start.
-    package var hasTombstone: Bool { InputFile.exists(tombstone) }
+    package var hasTombstone: Bool { File.exists(tombstone) }
 
     /// Makes the draft the member's data, and renames a tombstone.
     ///

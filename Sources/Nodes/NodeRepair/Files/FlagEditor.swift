@@ -84,7 +84,7 @@ package struct FlagEditor {
             }
             let kept: String = FormerFile.name(of: FormerFile.hidden(path), at: time)
             if !File.isTaken(kept) { try Self.keep(former, of: path, as: kept) }
-            try OutputFile.replace(path, with: bytes)
+            try Files.rewrite(path, with: bytes)
         }
     }
 
@@ -108,7 +108,7 @@ package struct FlagEditor {
             try Files<FileError>.makeDirectory(directory)
             guard LinkGuard.chmod(directory, 0o755) == 0 else { throw FileError(directory, errno: errno) }
         }
-        try OutputFile.replace(path, with: bytes)
+        try Files.rewrite(path, with: bytes)
         guard LinkGuard.chmod(path, 0o644) == 0 else { throw FileError(path, errno: errno) }
     }
 }

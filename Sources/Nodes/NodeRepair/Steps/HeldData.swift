@@ -40,7 +40,7 @@ package struct HeldData: Sendable {
     /// Moves the former data to its fixed name, and frees the place that etcd uses.
     func hold() throws {
         if !disk.isHeld { _ = try release() }
-        let isCopy: Bool = InputFile.exists("\(member)/\(MemberDisk.copyMark)")
+        let isCopy: Bool = File.exists("\(member)/\(MemberDisk.copyMark)")
         for part in parts {
             if !File.isDirectory(part + MemberDisk.heldMark) {
                 try Files<FileError>.makeDirectory(part)

@@ -1,7 +1,7 @@
 import Model
 import System
 
-extension InputFile {
+extension Files where Failure == FileError {
     /// Reads the text of a file of at most 1 MiB, without white space at its start and end.
     static func text(_ path: String) throws(FileError) -> String { try untrimmedText(path).trimmed }
 

@@ -4,7 +4,7 @@ import System
 import TestSupport
 import Testing
 
-struct OutputFileTests {
+struct WholeFileTests {
     /// An access control list in the format of Linux, with which the user 12345 may read.
     private static let accessList: [UInt8] = [
         2, 0, 0, 0, 1, 0, 6, 0, 255, 255, 255, 255, 2, 0, 4, 0, 57, 48, 0, 0, 4, 0, 0, 0, 255, 255, 255, 255,
@@ -29,7 +29,7 @@ struct OutputFileTests {
         try #require(symlink(path, directory.file("link")) == 0)
         let former = try #require(try FileAttributes(of: path))
 
-        try OutputFile.replace(directory.file("link"), with: [2])
+        try Files.rewrite(directory.file("link"), with: [2])
         #expect(try File.read(path) == [2])
         #expect(try FileAttributes(of: path) == former)
         #expect(File.attribute("user.note", of: path) == "kept")
@@ -42,7 +42,7 @@ struct OutputFileTests {
         let path = directory.file("settings")
         try File.append([1], to: path)
         try set("system.posix_acl_default", Self.accessList, on: directory.path)
-        try OutputFile.replace(path, with: [2])
+        try Files.rewrite(path, with: [2])
         #expect(File.attribute("system.posix_acl_access", of: path) == nil)
         #expect(try File.names(in: directory.path) == ["settings"])
     }
