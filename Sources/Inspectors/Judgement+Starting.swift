@@ -2,7 +2,7 @@ import Model
 
 extension Judgement {
     /// The message while the members of a new cluster start.
-    public static let startingMessage: String = FixedPhrase.membersStarting.description
+    public static let startingMessage: String = "the members are starting"
 
     /// The findings that a cluster has while its members start.
     private static let expectedWhileStarting: Set<FindingCode> = [

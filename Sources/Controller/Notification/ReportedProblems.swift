@@ -101,7 +101,7 @@ enum ReportedProblems {
         var joined: [Problem] = []
         for finding in findings {
             var id = place
-            (id.code, id.object) = (finding.code, finding.silentHost ?? "")
+            (id.code, id.object) = (finding.code, finding.host)
             guard let index = joined.firstIndex(where: { $0.id == id }) else {
                 joined.append(Problem(id: id, finding: finding))
                 continue

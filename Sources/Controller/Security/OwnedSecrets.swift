@@ -34,7 +34,7 @@ struct OwnedSecrets {
                 description:
                     "Secret \"\(name)\" in namespace \"\(namespace)\" exists, but does not belong to "
                     + "this \(owner.kind == EtcdGateway.kind.name ? "gateway" : "cluster"). "
-                    + "\(FixedPhrase.secretNameTaken); rename or delete the Secret")
+                    + "Lodestone needs the name; rename or delete the Secret")
         }
         return secret
     }

@@ -57,8 +57,8 @@ struct UserWork: Job {
         for (user, roles) in wanted.users.sorted(by: { $0.key < $1.key }) {
             guard let missing = roles.subtracting(known).min() else { continue }
             throw AccessProblem(
-                reason: "RoleMissing",
-                description: "spec.auth.users: \(user) has the \(FixedPhrase.missingRole(missing)) which does not "
+                reason: "RoleMissing", subject: missing,
+                description: "spec.auth.users: \(user) has the role \"\(missing)\", which does not "
                     + "exist; add it to spec.auth.roles")
         }
         let plan = UserPlan(wanted: wanted, book: book, users: present, roles: granted)

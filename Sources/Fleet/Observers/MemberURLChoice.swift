@@ -22,7 +22,7 @@ extension DialledMember {
 extension EvidenceFailure {
     /// The failure if another member answers at the URL.
     static func otherMember(_ id: MemberID) -> EvidenceFailure {
-        EvidenceFailure(.otherMember, "another member, \(id), \(FixedPhrase.otherMember)")
+        EvidenceFailure(.otherMember, "another member, \(id), answers at this URL")
     }
 }
 

@@ -48,6 +48,8 @@ public struct EtcdClusterStatus: Structure {
     public var doubtedMembers: [DoubtedMember] = []
     public var interludes: [Interlude] = []
     public var readyMembers = 0
+    /// How many of several voting members still have their data; nil while they are a majority.
+    public var membersWithData: Int?
     public var members: [MemberStatus] = []
     /// The members that stay learners, by name; `members` does not contain them.
     public var learners: [MemberStatus] = []
@@ -69,6 +71,8 @@ public struct EtcdClusterStatus: Structure {
     @Indirect public var maintenance: ClusterMaintenanceStatus?
     @Indirect public var autopilot: ClusterAutopilotStatus?
     public var tls: ClusterTLSStatus?
+    @Indirect public var auth: ClusterAuthStatus?
+    @Indirect public var placement: ClusterPlacementStatus?
     @Indirect public var rollout: ClusterRolloutStatus?
     /// The minor version of a downgrade that may be enabled in etcd; nil if there is none.
     public var downgradingTo: String?
@@ -103,6 +107,9 @@ public struct EtcdClusterStatus: Structure {
             "interludes", \.interludes,
             "The periods in which the cluster followed another one on a way back; they restore only by revision."),
         Field("readyMembers", \.readyMembers, "The number of voting members that serve linearizable reads."),
+        Field(
+            "membersWithData", \.membersWithData,
+            "How many of several voting members still have their data; missing while they are a majority."),
         Field("members", \.members, "The members, by name."),
         Field("learners", \.learners, "The members of spec.learners, by name. Clients must not use their endpoints."),
         Field(
@@ -130,6 +137,8 @@ public struct EtcdClusterStatus: Structure {
         Field("maintenance", indirect: \._maintenance, "The compaction and the defragmentation of the databases."),
         Field("autopilot", indirect: \._autopilot, "What the autopilot has decided and advises."),
         Field("tls", \.tls, "The certificates of a Local cluster with TLS."),
+        Field("auth", indirect: \._auth, "What keeps the users from being applied."),
+        Field("placement", indirect: \._placement, "Machines that a user's choice keeps free of new members."),
         Field("rollout", indirect: \._rollout, "The last change of all members to other settings, such as an upgrade."),
         Field("downgradingTo", \.downgradingTo, "The minor version of a downgrade that may be enabled in etcd."),
         Field("recovery", indirect: \._recovery, "The last recovery from the loss of the quorum."),
@@ -170,6 +179,7 @@ public struct LastOperation: Structure {
     public var state = ""
     public var description = ""
     public var lastUpdateTime: Timestamp?
+    public var awaitedHosts: [String] = []
 
     public init() {}
 
@@ -185,6 +195,7 @@ public struct LastOperation: Structure {
         Field("state", \.state, "The state: Processing, Succeeded or Error."),
         Field("description", \.description, "Details about the operation."),
         Field("lastUpdateTime", \.lastUpdateTime, "When the state or the description last changed."),
+        Field("awaitedHosts", \.awaitedHosts, "The silent machines for which a deletion waits."),
     ]
 }
 
@@ -192,6 +203,7 @@ public struct RecordedError: Structure {
     public var code = ""
     public var description = ""
     public var observedAt: Timestamp?
+    public var member: String = ""
 
     public init() {}
 
@@ -204,17 +216,17 @@ public struct RecordedError: Structure {
     private static let exitCode: String = "MemberExited"
 
     package init(exitOf member: String, _ cause: String, at time: Timestamp) {
-        self.init(code: Self.exitCode, description: FixedPhrase.subject(member).before(cause), at: time)
+        self.init(code: Self.exitCode, description: "\(member): \(cause)", at: time)
+        self.member = member
     }
 
-    package func isExit(of member: String) -> Bool {
-        code == Self.exitCode && FixedPhrase.subject(member).begins(description)
-    }
+    package func isExit(of member: String) -> Bool { code == Self.exitCode && self.member == member }
 
     public static let fields: [Field<RecordedError>] = [
         Field("code", \.code, "The type of error, in one word for programs."),
         Field("description", \.description, "The error message."),
         Field("observedAt", \.observedAt, "When the error last occurred."),
+        Field("member", \.member, "The member whose process has ended, for the code MemberExited."),
     ]
 }
 
@@ -222,7 +234,7 @@ extension [RecordedError] {
     /// Inserts an error at the front, or updates the time of the newest one if it is the same; keeps ten.
     public mutating func record(_ error: RecordedError) {
         if let first, first.code == error.code, first.description == error.description {
-            self[0].observedAt = error.observedAt
+            self[0] = error
             return
         }
         insert(error, at: 0)

@@ -1,12 +1,4 @@
 extension MemberStatus {
-    /// The ID of another cluster for which the member answers; nil if it does not.
-    ///
-    /// It is stored as the message.
-    public var foreignClusterID: String? {
-        get { FixedPhrase.foreignCluster.rest(of: message) }
-        set { message = newValue.map(FixedPhrase.foreignCluster.before) ?? "" }
-    }
-
     /// Updates the status with the results of a member's probes; values without a new result stay unchanged.
     public mutating func update(from member: MemberHealth) {
         name = member.name
@@ -15,6 +7,8 @@ extension MemberStatus {
             self.id = id
             keyCount = nil
         }
+        foreignClusterID = nil
+        otherMemberAnswers = nil
         let isServing = member.isServing
         if isServing, !member.acceptsOnlyTLS { oneWayStarts = nil }
         guard let sample = member.status.answer?.answer else {
@@ -26,7 +20,9 @@ extension MemberStatus {
                 return
             }
             phase = member.connection.answer == nil ? .unreachable : .unhealthy
-            message = (member.connection.failure ?? member.status.failure)?.message ?? ""
+            let failure: EvidenceFailure? = member.connection.failure ?? member.status.failure
+            if failure?.failureClass == .otherMember { otherMemberAnswers = true }
+            message = failure?.message ?? ""
             return
         }
         role = member.isLearner ? .learner : sample.leader == sample.memberID ? .leader : .follower

@@ -79,6 +79,10 @@ public struct MemberStatus: Structure {
     public var servingTime: Timestamp?
     /// Since when its process runs but does not serve.
     public var unhealthyTime: Timestamp?
+    /// The ID of another cluster for which the member answers; nil if it does not.
+    public var foreignClusterID: String?
+    /// True if its URL leads to another member; nil otherwise.
+    public var otherMemberAnswers: Bool?
     public var message = ""
 
     public var keyCount: KeyCount? {
@@ -93,7 +97,7 @@ public struct MemberStatus: Structure {
     public var isVoter: Bool { role != .learner && !isJoining }
 
     /// Whether the member's state is unknown, because its URL leads to another member.
-    package var isHidden: Bool { phase == .unreachable && FixedPhrase.otherMember.occurs(in: message) }
+    package var isHidden: Bool { phase == .unreachable && otherMemberAnswers == true }
 
     public init() {}
 
@@ -142,6 +146,8 @@ public struct MemberStatus: Structure {
         Field("startTime", \.startTime, "When the process was last started, if Lodestone runs the member."),
         Field("servingTime", \.servingTime, "When the present process was first seen serving."),
         Field("unhealthyTime", \.unhealthyTime, "Since when the process runs but does not serve."),
+        Field("foreignClusterID", \.foreignClusterID, "The ID of another cluster for which the member answers."),
+        Field("otherMemberAnswers", \.otherMemberAnswers, "True if the member's URL leads to another member."),
         Field("message", \.message, "The reason for the phase."),
     ]
 }

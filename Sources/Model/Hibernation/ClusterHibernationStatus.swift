@@ -5,6 +5,7 @@ public struct ClusterHibernationStatus: Structure {
     public var revision: Int64?
     /// Why the members still run; empty once they are stopped.
     public var message = ""
+    public var awaitedHosts: [String] = []
 
     public init() {}
 
@@ -13,5 +14,6 @@ public struct ClusterHibernationStatus: Structure {
         Field("time", \.time, "When the members were stopped."),
         Field("revision", \.revision, "The revision at which the members were stopped."),
         Field("message", \.message, "Why the members still run; empty once they are stopped."),
+        Field("awaitedHosts", \.awaitedHosts, "The silent machines on which members may still run."),
     ]
 }

@@ -56,6 +56,8 @@ public struct Finding: Structure {
     public var members: [String] = []
     /// The members of the finding `LoadUneven` with far more goroutines or memory than the others.
     public var leakingMembers: [String] = []
+    /// The machine of the finding `HostSilent`; empty for other findings.
+    public var host: String = ""
     /// The check of the checkup that found it; empty for other inspections.
     public var check = ""
     /// The problem, with figures, and what it means: one line of text without commands, whatever names it contains.
@@ -84,18 +86,6 @@ public struct Finding: Structure {
         remedySteps = remedy
     }
 
-    /// Creates the finding `HostSilent`; `predicate` continues the sentence after the name.
-    package init(silentHost name: String, members: [String], _ predicate: String, remedy: Remedy) {
-        let message: String = FixedPhrase.silentHost.before("\"\(name)\" \(predicate)")
-        self.init(.hostSilent, .warning, members: members, message, remedy: remedy)
-    }
-
-    /// The host of the finding `HostSilent`, also of one that another controller has sent; nil for other findings.
-    package var silentHost: String? {
-        guard code == .hostSilent else { return nil }
-        return FixedPhrase.silentHost.rest(of: message)?.split(separator: "\"").first.map(String.init)
-    }
-
     /// Messages quote errors and conditions, in which a command and a name look alike; they get plain quotes.
     private static func plain(_ message: String) -> String {
         var bytes: String = message
@@ -115,6 +105,7 @@ public struct Finding: Structure {
         Field("severity", \.severity, "The severity: Critical, Warning or Info."),
         Field("members", \.members, "The affected members; none if the whole cluster is affected."),
         Field("leakingMembers", \.leakingMembers, "The members that may have a leak, for the code LoadUneven."),
+        Field("host", \.host, "The machine that does not answer, for the code HostSilent."),
         Field("check", \.check, "The check of a Checkup that found the problem."),
         Field("message", \.message, "The problem, with figures."),
         Field("remedy", \.remedy, "The remedy: a command, or one step."),

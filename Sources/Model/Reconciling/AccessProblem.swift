@@ -4,8 +4,11 @@ public struct AccessProblem: Error, Sendable, Equatable, CustomStringConvertible
     public let reason: String
     /// The field, the problem and the remedy.
     public let description: String
+    /// The user or the role that the reason is about; nil for other problems.
+    public let subject: String?
 
-    public init(reason: String, description: String) {
+    public init(reason: String, subject: String? = nil, description: String) {
+        self.subject = subject
         self.reason = reason
         self.description = description
     }

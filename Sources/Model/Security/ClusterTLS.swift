@@ -43,6 +43,8 @@ public struct ClusterTLSStatus: Structure {
     public var authorityExpires: Timestamp?
     /// When the first certificate of a member or client expires.
     public var expires: Timestamp?
+    public var reason: String = ""
+    public var memberWithoutCertificate: String?
     /// What prevents the renewal; empty if nothing does.
     public var message = ""
 
@@ -57,6 +59,10 @@ public struct ClusterTLSStatus: Structure {
         Field("trust", \.trust, "The fingerprint of the authorities that members and clients trust."),
         Field("authorityExpires", \.authorityExpires, "When the authority expires."),
         Field("expires", \.expires, "When the first certificate of a member or client expires."),
+        Field("reason", \.reason, "Why certificates could not be issued or stored, in one word for programs."),
+        Field(
+            "memberWithoutCertificate", \.memberWithoutCertificate,
+            "The new member that gets its certificate only after the change of TLS has ended."),
         Field("message", \.message, "The problem that prevents the renewal."),
     ]
 }

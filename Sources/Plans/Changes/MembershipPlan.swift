@@ -54,8 +54,8 @@ struct MembershipPlan {
                     reason: "MembersMissing",
                     "\(member.name) joins the cluster when all present members serve\(situation.missing)")
         }
-        if let message = situation.status.tls?.message, message == CertificateStep.lack(of: member) {
-            return .hold(reason: "CertificatesMissing", message)
+        if situation.status.tls?.memberWithoutCertificate == member.name {
+            return .hold(reason: "CertificatesMissing", CertificateStep.lack(of: member))
         }
         return .act(ClusterAction(.join, member.name, for: cause, because: "\(member.name) is a new member"))
     }

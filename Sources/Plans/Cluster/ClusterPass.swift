@@ -52,10 +52,15 @@ package struct ClusterPass {
     /// When the pass began; all its steps use this time.
     package var now: Timestamp { observed.now }
 
+    /// The silent hosts of the members, for which a failed stop waits.
+    func awaitedHosts(of cluster: EtcdCluster) -> [String] {
+        cluster.hostedMembers.byHost.map(\.name).filter(silentHosts.contains)
+    }
+
     /// The message of a failed stop, with the command that gives up each silent host of the members.
     func namingSilentHosts(of cluster: EtcdCluster, after failure: String, work: String, risk: String) -> String {
-        cluster.hostedMembers.byHost.map(\.name).filter(silentHosts.contains).reduce(failure) { message, host in
-            "\(message.withoutFullStop). The \(work) \(FixedPhrase.awaitedHost(host)) \(risk). "
+        awaitedHosts(of: cluster).reduce(failure) { message, host in
+            "\(message.withoutFullStop). The \(work) waits for machine \(host), \(risk). "
                 + "If it never returns, run `lodestone host remove \(shell: host) --force`"
         }
     }

@@ -31,6 +31,7 @@ package enum PlacementStage: ClusterStage {
         for (index, member) in cluster.status.members.enumerated() {
             cluster.status.members[index].node = placement.host(of: member)?.podStatus?.node ?? ""
         }
+        cluster.status.placement = placement.status
         let limit = (cluster.spec.placement ?? ClusterPlacement()).replaceAfter
         guard let verdict = placement.verdict(on: cluster.plannedMembers, replaceAfter: limit) else {
             return cluster.status.conditions.removeAll { $0.type == .placed }

@@ -64,6 +64,7 @@ package enum DisposalStage: ClusterStage {
             of: cluster, after: "EtcdCluster \(cluster.displayName) cannot be deleted: \(error)", work: "deletion",
             risk: "which may hold data")
         step.record.status.lastOperation = LastOperation(type: "Delete", state: "Error", description: message, at: now)
+        step.record.status.lastOperation?.awaitedHosts = pass.awaitedHosts(of: cluster)
         step.error("DeletionBlocked", message, at: now)
         // Some members may have been stopped, and nothing observes the others any more.
         guard step.record.status.conditions[.available]?.status == .true else { return step }

@@ -63,6 +63,7 @@ package enum StopStage: ClusterStage {
             risk: "where a member may still run")
         if cluster.status.hibernation?.message != message { step.error("NotHibernated", message, at: pass.now) }
         step.record.status.hibernation?.message = message
+        step.record.status.hibernation?.awaitedHosts = pass.awaitedHosts(of: cluster)
         step.record.status.phase = .unknown
         step.record.status.showMembers(as: .unreachable)
         return step
@@ -138,6 +139,7 @@ extension EtcdClusterStatus {
         for index in members.indices {
             (members[index].phase, members[index].role) = (shown, .unknown)
             (members[index].pid, members[index].unhealthyTime, members[index].message) = (nil, nil, "")
+            members[index].otherMemberAnswers = nil
         }
         for index in learners.indices {
             (learners[index].phase, learners[index].pid, learners[index].unhealthyTime) = (shown, nil, nil)
@@ -150,6 +152,7 @@ extension EtcdClusterStatus {
     fileprivate mutating func showHibernation(at now: Timestamp, generation: Int64?) {
         phase = .hibernated
         hibernation?.message = ""
+        hibernation?.awaitedHosts = []
         showMembers(as: .stopped)
         let since = hibernation?.time.map { " since \($0)" } ?? ""
         let message = "the members are stopped\(since) because spec.hibernated is true"

@@ -140,28 +140,60 @@ package struct Placement: Equatable, Sendable {
     }
 
     /// Why a host gets no member; nil if it may.
-    package func objection(to host: HostView) -> String? {
-        if isHomebound, !host.isOwn { return "is not the controller's machine, where this cluster runs" }
-        if let hiddenMember, !host.isOwn {
-            return "cannot reach \(hiddenMember), which listens on a loopback address"
+    package func objection(to host: HostView) -> String? { exclusion(of: host)?.description }
+
+    /// The first machines that a user has closed, or that lack a label; nil if there are none.
+    package var status: ClusterPlacementStatus? {
+        guard pool.isEmpty else { return nil }
+        var status: ClusterPlacementStatus = ClusterPlacementStatus()
+        for host in hosts.reversed() {
+            switch exclusion(of: host) {
+            case .drained, .cordoned: status.closedHost = host.name
+            case .lacksLabel: status.hostWithoutLabels = host.name
+            case .other, nil: break
+            }
         }
-        if isLeavingLoopback { return shortage(of: host, []) ?? lack(of: host) }
-        if host.pool != pool { return pool.isEmpty ? "is a Pod" : "is not in pool \(pool)" }
-        if host.isDrained { return FixedPhrase.drained.description }
-        if host.isEnding { return "ends" }
-        if host.isTemporary, !isHomebound {
-            return "is one of several controllers; let machines with `lodestone host` run the members"
-        }
-        if host.isCordoned { return FixedPhrase.cordoned.description }
-        if let label = selector.sorted(by: { $0.key < $1.key }).first(where: { host.labels[$0.key] != $0.value }) {
-            return FixedPhrase.lacksLabel.before("\(label.key)=\(label.value)")
-        }
-        if let shortage = shortage(of: host, []) { return shortage }
-        if isMeantForLearners(host) { return "has the labels of spec.learners.hostSelector" }
-        return lack(of: host)
+        return status == ClusterPlacementStatus() ? nil : status
     }
 
     // MARK: Rules
+
+    private enum Exclusion {
+        case drained
+        case cordoned
+        case lacksLabel(key: String, value: String)
+        case other(String)
+
+        var description: String {
+            switch self {
+            case .drained: "is drained"
+            case .cordoned: "is cordoned"
+            case .lacksLabel(let key, let value): "does not have the label \(key)=\(value)"
+            case .other(let text): text
+            }
+        }
+    }
+
+    private func exclusion(of host: HostView) -> Exclusion? {
+        if isHomebound, !host.isOwn { return .other("is not the controller's machine, where this cluster runs") }
+        if let hiddenMember, !host.isOwn {
+            return .other("cannot reach \(hiddenMember), which listens on a loopback address")
+        }
+        if isLeavingLoopback { return (shortage(of: host, []) ?? lack(of: host)).map(Exclusion.other) }
+        if host.pool != pool { return .other(pool.isEmpty ? "is a Pod" : "is not in pool \(pool)") }
+        if host.isDrained { return .drained }
+        if host.isEnding { return .other("ends") }
+        if host.isTemporary, !isHomebound {
+            return .other("is one of several controllers; let machines with `lodestone host` run the members")
+        }
+        if host.isCordoned { return .cordoned }
+        if let label = selector.sorted(by: { $0.key < $1.key }).first(where: { host.labels[$0.key] != $0.value }) {
+            return .lacksLabel(key: label.key, value: label.value)
+        }
+        if let shortage = shortage(of: host, []) { return .other(shortage) }
+        if isMeantForLearners(host) { return .other("has the labels of spec.learners.hostSelector") }
+        return lack(of: host).map(Exclusion.other)
+    }
 
     /// Why a member could not start on a host; nil if nothing shows that.
     private func lack(of host: HostView) -> String? {

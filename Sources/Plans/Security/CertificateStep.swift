@@ -112,6 +112,8 @@ package enum CertificateStep {
         let objection: String = lacking.map(lack(of:)) ?? facts?.objection ?? ""
         if !objection.isEmpty, objection != status.message { step.warning("CertificatesMissing", objection) }
         (status.message, status.clientSecret) = (objection, cluster.clientSecret)
+        status.reason = ""
+        status.memberWithoutCertificate = lacking?.name
         step.record.status.tls = status
         return step
     }
@@ -119,7 +121,7 @@ package enum CertificateStep {
     /// The message of `status.tls` while a new member has no certificate.
     static func lack(of member: MemberStatus) -> String {
         "\(member.name) cannot get a certificate that the other members accept before the change of TLS has ended; "
-            + "\(FixedPhrase.lowerSize) until then"
+            + "lower spec.size until then"
     }
 
     /// Shows why the certificates could not be issued, stored or distributed.
@@ -128,6 +130,8 @@ package enum CertificateStep {
         var status: ClusterTLSStatus = cluster.status.tls ?? ClusterTLSStatus()
         if status.message != "\(error)" { step.warning("CertificatesMissing", "\(error)") }
         status.message = "\(error)"
+        status.reason = (error as? AccessProblem)?.reason ?? ""
+        status.memberWithoutCertificate = nil
         step.record.status.tls = status
         return step
     }

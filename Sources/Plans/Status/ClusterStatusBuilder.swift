@@ -40,6 +40,7 @@ package struct ClusterStatusBuilder {
         updateInspections(&cluster.status)
         let quorum = voters(cluster) / 2 + 1
         let phase = self.phase(cluster)
+        cluster.status.membersWithData = voters(cluster) > 1 ? minorityWithData(cluster) : nil
         // Ready can be False while all members serve, but findings and retries need the time at which an outage began.
         if cluster.status.phase == .running, phase != .running {
             cluster.status.conditions.removeAll { $0.type == .ready }
@@ -89,6 +90,7 @@ package struct ClusterStatusBuilder {
                 entry.phase = .unhealthy
                 entry.role = .unknown
                 entry.foreignClusterID = id.text
+                entry.message = "belongs to cluster \(id.text)"
             }
             apply(processes[entry.name], to: &entry)
             seen.append(entry)
@@ -148,6 +150,7 @@ package struct ClusterStatusBuilder {
             // A member on a host that gives no answer may still serve.
             guard entry.phase != .running else { return }
             (entry.phase, entry.message) = (.unreachable, process.message)
+            entry.otherMemberAnswers = nil
             entry.role = entry.role == .learner ? .learner : .unknown
             return
         }
@@ -274,14 +277,20 @@ package struct ClusterStatusBuilder {
         return "no quorum: \(name) does not run"
     }
 
+    private func votersWithoutData(_ cluster: EtcdCluster) -> [MemberStatus] {
+        cluster.status.members.filter { $0.isVoter && processes[$0.name]?.trouble?.isLossOfData ?? false }
+    }
+
     /// How many voting members of a formed cluster still have their data; nil if they are a majority.
+    private func minorityWithData(_ cluster: EtcdCluster) -> Int? {
+        let lost: Int = votersWithoutData(cluster).count
+        let left: Int = max(0, voters(cluster) - lost)
+        return lost > 0 && left * 2 <= voters(cluster) && !cluster.status.clusterID.isEmpty ? left : nil
+    }
+
     private func lossOfData(_ cluster: EtcdCluster) -> String? {
-        let lost: [MemberStatus] = cluster.status.members.filter {
-            $0.isVoter && processes[$0.name]?.trouble?.isLossOfData ?? false
-        }
+        guard let left = minorityWithData(cluster), let first = votersWithoutData(cluster).first else { return nil }
         let all: Int = voters(cluster)
-        let left: Int = max(0, all - lost.count)
-        guard let first = lost.first, left * 2 <= all, !cluster.status.clusterID.isEmpty else { return nil }
         if all == 1 { return "no quorum: the data of \(first.name) is lost or damaged" }
         return "no quorum: \(left) of \(all) members \(left == 1 ? "has its" : "have their") data"
     }

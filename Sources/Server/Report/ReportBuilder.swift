@@ -233,7 +233,7 @@ public struct ReportBuilder: Sendable {
             Finding(
                 .notHibernated, .warning,
                 isStopping ? message : "the members still run although spec.hibernated is true: \(message)",
-                remedy: StoppedWorkRemedy(cluster: cluster).awaitedHosts(in: message)
+                remedy: StoppedWorkRemedy.remedy(awaiting: cluster.status.hibernation?.awaitedHosts ?? [])
                     ?? "If this does not end by itself, run \(edit) and correct the spec.")
         ]
     }

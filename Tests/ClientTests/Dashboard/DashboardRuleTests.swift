@@ -30,9 +30,9 @@ struct DashboardRuleTests {
 
     @Test("The same members count as hidden")
     func hiddenMembers() async throws {
-        let members: [MemberStatus] = ["m0 answers at this URL", "connection refused"].map { (message: String) in
+        let members: [MemberStatus] = [true, nil].map { (answers: Bool?) in
             var member = MemberStatus()
-            (member.phase, member.message) = (.unreachable, message)
+            (member.phase, member.otherMemberAnswers) = (.unreachable, answers)
             return member
         }
         let found = try await DashboardModule(file: "rules.js").map(members.map(\.encoded), "page.isHidden")

@@ -81,7 +81,7 @@ struct ReportBuilderTests {
             only { cluster in
                 cluster.status.members[1].restarts = 2
                 cluster.status.lastErrors = ages.map { member, age in
-                    RecordedError(code: "MemberExited", description: "orders-\(member): etcd ended", at: F.ago(age))
+                    RecordedError(exitOf: "orders-\(member)", "etcd ended", at: F.ago(age))
                 }
             }
         }

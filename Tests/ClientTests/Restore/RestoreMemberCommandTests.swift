@@ -148,7 +148,7 @@ struct RestoreMemberCommandTests {
 
         // One restored member beside two of the former cluster is a mistake.
         var restored = member
-        (restored.message, record.status.incarnation) = ("belongs to cluster \(Self.restoredID(from: 0xa))", "a")
+        (restored.foreignClusterID, record.status.incarnation) = ("\(Self.restoredID(from: 0xa))", "a")
         record.status.members = [restored, member, member]
         #expect(progress.restoredID(of: record) == nil)
         record.status.members = [restored, member, restored]

@@ -92,35 +92,36 @@ struct StoppedWorkTests {
     @Test(
         "Users, limits and placement have a command that ends the wait",
         arguments: [
+            ("UsersReady", "SecretInvalid", ["auth": ["failedUser": "app"]], #"patch secret a-app -p '{"stringData":{"username":"app"}}'"#),
+            ("UsersReady", "SecretIncomplete", ["auth": ["failedUser": "root"]], "delete secret a-root"),
+            ("UsersReady", "RootPasswordUnknown", [:], "edit secret a-root"),
             (
-                "UsersReady", "SecretInvalid", "spec.auth.users[0].secretRef: Secret",
-                #"patch secret a-app -p '{"stringData":{"username":"app"}}'"#
-            ),
-            ("UsersReady", "SecretIncomplete", "spec.auth.secretRef: Secret", "delete secret a-root"),
-            ("UsersReady", "RootPasswordUnknown", "", "edit secret a-root"),
-            (
-                "UsersReady", "RoleMissing", #"app has the role "new", which"#,
+                "UsersReady", "RoleMissing", ["auth": ["missingRole": "new"]],
                 #"patch ec a -p '{"spec":{"auth":{"roles":[{"name":"new"}]}}}'"#
             ),
-            ("ResourcesEnforced", "NotAService", "", #"patch ec a -p '{"spec":{"resources":null}}'"#),
-            ("Placed", "NoMachineFits", "no machine can run the member: b ends; c is drained", "host uncordon c"),
+            ("ResourcesEnforced", "NotAService", [:], #"patch ec a -p '{"spec":{"resources":null}}'"#),
+            ("Placed", "NoMachineFits", ["placement": ["closedHost": "c"]], "host uncordon c"),
             (
-                "Placed", "NoMachineFits", "the member: b does not have the label disk=ssd",
+                "Placed", "NoMachineFits", ["placement": ["hostWithoutLabels": "b"]],
                 #"patch ec a -p '{"spec":{"placement":{"hostSelector":null}}}'"#
             ),
             (
-                "Progressing", "CertificatesMissing", "lower spec.size until then",
+                "Progressing", "CertificatesMissing", ["tls": ["memberWithoutCertificate": "a-1"]],
                 #"patch ec a -p '{"spec":{"size":1}}'"#
             ),
-        ] as [(String, String, String, String)])
-    func remedies(type: String, reason: String, message: String, command: String) {
+        ] as [(String, String, Value, String)])
+    func remedies(type: String, reason: String, facts: Value, command: String) throws {
+        var decoding = Decoding()
+        let decoded = EtcdClusterStatus.decode(facts, &decoding)
+        let status = try #require(decoded)
         var (auth, user, placement) = (ClusterAuth(), ClusterUser(), ClusterPlacement())
         (user.name, user.secretRef, user.roles) = ("app", LocalReference(name: "a-app"), ["old", "new"])
         (auth.enabled, auth.secretRef, auth.users) = (true, LocalReference(name: "a-root"), [user])
         placement.hostSelector = ["disk": "ssd"]
         let found = findings(
-            Condition(ConditionType(rawValue: type), .false, reason: reason, message: message), for: 300
+            Condition(ConditionType(rawValue: type), .false, reason: reason, message: "why"), for: 300
         ) {
+            ($0.status.auth, $0.status.placement, $0.status.tls) = (status.auth, status.placement, status.tls)
             $0.spec.auth = auth
             $0.spec.placement = placement
             $0.spec.resources = ClusterResources(cpu: nil, memory: .gibibytes(1))
@@ -131,7 +132,7 @@ struct StoppedWorkTests {
     @Test("A hibernation that waits for a machine has the command that gives it up, and does not blame the controller")
     func hibernation() {
         var (cluster, member, state) = (EtcdCluster(), MemberStatus(), ClusterHibernationStatus())
-        (member.host, state.time, state.message) = ("b", now - .seconds(600), "waits for machine b, where")
+        (member.host, state.time, state.message, state.awaitedHosts) = ("b", now - .seconds(600), "why", ["b"])
         (cluster.metadata, cluster.spec.hibernated) = (ObjectMeta(name: "a", namespace: "default"), true)
         (cluster.status.phase, cluster.status.members, cluster.status.hibernation) = (.unknown, [member], state)
         cluster.status.observedTime = state.time
@@ -173,16 +174,16 @@ struct StoppedWorkTests {
         )
         (cluster.metadata.deletionTimestamp, migration.metadata.uid, member.host) = (now - .seconds(300), "1234", "b")
         cluster.status.members = [member]
-        func commands(_ finalizers: [String], _ error: String = "") -> [String] {
+        func commands(_ finalizers: [String], _ awaited: [String] = []) -> [String] {
             cluster.metadata.finalizers = finalizers
-            cluster.status.lastOperation = LastOperation(type: "Delete", state: "Error", description: error, at: now)
+            cluster.status.lastOperation = LastOperation(type: "Delete", state: "Error", description: "why", at: now)
+            cluster.status.lastOperation?.awaitedHosts = awaited
             return ReportBuilder(at: now).report([cluster], inspections: [], backups: [], migrations: [migration])
                 .clusters.flatMap(\.findings).map(\.finding).filter { $0.code == .workStopped }
                 .flatMap(\.remedySteps.commands).map(\.line)
         }
-        #expect(
-            commands(["lodestone.dev/members"], "waits for machine b, which") == ["lodestone host remove b --force"])
-        #expect(commands(["lodestone.dev/members", "x.io/y"], "waits for machine c, which") == [])
+        #expect(commands(["lodestone.dev/members"], ["b"]) == ["lodestone host remove b --force"])
+        #expect(commands(["lodestone.dev/members", "x.io/y"]) == [])
         #expect(commands([migration.sourceHold]) == ["lodestone delete em m"])
         #expect(commands(["x.io/y"]) == [#"lodestone patch etcdcluster a -p '{"metadata":{"finalizers":null}}'"#])
 

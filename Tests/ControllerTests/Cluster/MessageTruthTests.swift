@@ -115,7 +115,7 @@ struct MessageTruthTests {
         }
         for (type, second) in [(.ready, 0), (.available, 40)] as [(ConditionType, Int64)] {
             cluster.status.conditions.set(
-                Condition(type, .false, reason: "QuorumLost", message: "the cluster has no quorum"),
+                Condition(type, .false, reason: "MemberFailed", message: "m1: it cannot start"),
                 at: Desk.start + .seconds(second), generation: 1)
         }
         let findings = [
@@ -152,7 +152,7 @@ struct MessageTruthTests {
         member.name = "m2"
         (status.phase, status.members) = (.degraded, status.members + [member])
         #expect(!ReportStage.isExpected(status, during: work))
-        cluster.status.lastErrors.record(RecordedError(code: "MemberExited", description: "m1: panic", at: Desk.start))
+        cluster.status.lastErrors.record(RecordedError(exitOf: "m1", "panic", at: Desk.start))
         #expect(finding()?.severity == .warning)
     }
 

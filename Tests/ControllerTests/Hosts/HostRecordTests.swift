@@ -68,7 +68,7 @@ struct HostRecordTests {
             #expect(record.status.conditions[.ready]?.reason == "NoAnswer")
             let finding = try #require(parts.services.findings.first)
             #expect(finding.code == .hostSilent && finding.members == ["orders-1 of default/orders"])
-            #expect(finding.silentHost == record.metadata.name)
+            #expect(finding.host == record.metadata.name)
             let processes = try await parts.services.local.processes.views(
                 of: parts.store.get(EtcdCluster.self, named: "orders", in: "default"))
             #expect(processes["orders-1"]?.isUnknown ?? false && processes["orders-0"]?.isUnknown == false)

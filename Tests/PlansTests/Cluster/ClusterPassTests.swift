@@ -155,6 +155,7 @@ struct ClusterPassTests {
         let failed = DisposalStage.step(cluster, after: Self.problem, in: &pass)
         let message = try #require(failed.record.status.lastOperation?.description)
         #expect(message.hasSuffix("run `lodestone host remove rack2 --force`"))
+        #expect(failed.record.status.lastOperation?.awaitedHosts == ["rack2"])
     }
 
     @Test(

@@ -71,6 +71,7 @@ struct ClusterStatusBuilderTests {
             }
         }
         #expect(status.conditions[.ready]?.message == "no quorum: 1 of 3 members has its data")
+        #expect(status.membersWithData == 1)
     }
 
     @Test("A member that does not answer keeps its figures with their time, until it answers")
@@ -216,6 +217,7 @@ struct ClusterStatusBuilderTests {
         #expect(cluster.status.phase == .degraded)
         #expect(cluster.status.members.last?.phase == .unhealthy)
         #expect(cluster.status.members.last?.message == "belongs to cluster 8")
+        #expect(cluster.status.members.last?.foreignClusterID == "8")
     }
 
     @Test(

@@ -65,6 +65,7 @@ struct HibernationPlanTests {
         #expect(failed.failure != nil && failed.events.count == 1)
         #expect(status.phase == .unknown && status.leader.isEmpty && status.members.map(\.phase) == [.unreachable])
         #expect(try #require(status.hibernation).message.hasSuffix("run `lodestone host remove rack2 --force`"))
+        #expect(status.hibernation?.awaitedHosts == ["rack2"])
         #expect(StopStage.step(failed.record, after: problem, in: &pass).events.isEmpty)
 
         let resting = StopStage.step(failed.record, [], in: &pass).record

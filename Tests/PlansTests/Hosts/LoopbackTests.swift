@@ -145,7 +145,7 @@ struct LoopbackTests {
             site.situation.spec.size = 5
             site.hosts[0].isCordoned = true
         }
-        #expect(cordoned.next == "NoMachineFits")
+        #expect(cordoned.next == "NoMachineFits" && cordoned.placement.status?.closedHost == "local")
     }
 
     @Test("A dry run of the drain shows both steps")

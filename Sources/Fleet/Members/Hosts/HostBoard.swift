@@ -283,12 +283,13 @@ package final class HostBoard: Sendable {
             }
             let members = entry.missing.joined(separator: ", ")
             var finding = Finding(
-                silentHost: name, members: entry.missing,
-                "does not answer (\(entry.silence ?? ""))"
+                .hostSilent, .warning, members: entry.missing,
+                "machine \"\(name)\" does not answer (\(entry.silence ?? ""))"
                     + (members.isEmpty ? "" : "; the state of its members is unknown: \(members)"),
                 remedy:
                     "\(check) While a quorum serves, its members "
                     + "are replaced on other machines after spec.placement.replaceAfter.")
+            finding.host = name
             finding.since = since
             return finding
         }

@@ -43,7 +43,7 @@ export const servedCluster = ({ spec, status }) => status?.route?.cluster ?? spe
 export const isGatewayStale = ({ status }, time) => time - Date.parse(status?.observedTime) > 180e3;
 
 /** Whether a member's state is unknown, because its URL leads to another member (`MemberStatus.isHidden`). */
-export const isHidden = ({ phase, message = "" }) => phase === "Unreachable" && message.includes("answers at this URL");
+export const isHidden = ({ phase, otherMemberAnswers = false }) => phase === "Unreachable" && otherMemberAnswers;
 
 /** A part of a spec that protects, unless `enabled: false` declines it (`Declinable`). */
 export const unlessDeclined = (part) => (part?.enabled === false ? undefined : part);

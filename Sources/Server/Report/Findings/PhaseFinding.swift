@@ -30,7 +30,7 @@ struct PhaseFinding {
         var all: [ReportedFinding] = findings
         for member in cluster.status.members where [.failed, .backingOff].contains(member.phase) {
             guard !member.message.isEmpty else { continue }
-            let message: String = FixedPhrase.subject(member.name).before(member.message)
+            let message: String = "\(member.name): \(member.message)"
             let own: Int? = all.firstIndex {
                 $0.finding.code == .memberUnreachable && $0.finding.members == [member.name]
             }
@@ -44,6 +44,12 @@ struct PhaseFinding {
             }
         }
         return all
+    }
+
+    /// Whether the condition Ready reports the loss of the quorum, and not an obstacle that comes with it.
+    private var isReadyAboutQuorum: Bool {
+        let reason: String? = cluster.status.conditions[.ready]?.reason
+        return reason == "QuorumLost" || reason == "MemberFailed" && cluster.status.membersWithData != nil
     }
 
     private var describe: Remedy {
@@ -63,7 +69,7 @@ struct PhaseFinding {
         if let wait = cluster.status.bootstrap, wait.reason == cluster.status.conditions[.ready]?.reason {
             return Finding(.clusterFailed, .critical, wait.problem, remedy: Remedy(stored: wait.remedy))
         }
-        var remedy: Remedy = LostQuorum.isHeadline(message) ? describe + afterLossOfData : describe
+        var remedy: Remedy = isReadyAboutQuorum ? describe + afterLossOfData : describe
         if cluster.status.conditions[.ready]?.reason == "MigrationOver" {
             let name: String = cluster.metadata.name
             remedy = "\(name) does not start again, but its members keep what was copied. If you need that data, run "
@@ -91,7 +97,7 @@ struct PhaseFinding {
         let down = voters.filter { ![.running, .unhealthy].contains($0.phase) || silent.contains($0.name) }.map(\.name)
         let names = down.isEmpty ? voters.map(\.name) : down
         let message: String =
-            LostQuorum.isHeadline(said)
+            isReadyAboutQuorum
             ? said : LostQuorum.headline(answering: voters.count - down.count, of: voters.count)
         let isImported: Bool = cluster.spec.provider == .imported
         let cause: Finding? = found.first { $0.code == .quorumLost || isImported && $0.code == .clusterUnreachable }

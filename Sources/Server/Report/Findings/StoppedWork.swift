@@ -38,7 +38,7 @@ package enum StoppedWork {
             let message: String? = cluster.status.lastOperation.flatMap {
                 $0.type == "Delete" && $0.state == "Error" ? $0.description : nil
             }
-            let remedy: Remedy = StoppedWorkRemedy(cluster: cluster).deletion(message ?? "", among: migrations)
+            let remedy: Remedy = StoppedWorkRemedy(cluster: cluster).deletion(among: migrations)
             return deletion(of: EtcdCluster.kind, metadata, message, remedy, at: now)
         }
         guard !cluster.spec.paused else { return disabledAuthentication(of: cluster) }

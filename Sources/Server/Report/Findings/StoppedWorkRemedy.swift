@@ -1,9 +1,6 @@
 import Model
 
 /// Writes the remedies for ``StoppedWork`` from the record.
-///
-/// The messages of conditions quote etcd and users, so no command is taken from them. A message only selects among
-/// the names in the record, or names a machine.
 struct StoppedWorkRemedy {
     let cluster: EtcdCluster
 
@@ -42,8 +39,8 @@ struct StoppedWorkRemedy {
         case "WaitingForClients":
             let drop: ShellCommand = metadata.command("annotate ec \(name) \(EtcdCluster.dropOldClients)=true")
             return "Move the clients that the message names. To disconnect them instead, run \(drop)."
-        case "NoMachineFits", "MachinesExpected": return placement(condition.message)
-        case "CertificatesMissing": return certificates(condition.message)
+        case "NoMachineFits", "MachinesExpected": return placement
+        case "CertificatesMissing": return certificates
         case "SecretTaken": return Self.freeSecretName
         case "NoRoom":
             let back: Remedy = withdrawal.map { "To keep the present limits, run \($0)." } ?? withoutLimits
@@ -80,7 +77,7 @@ struct StoppedWorkRemedy {
         func writing(_ password: String, into secret: String) -> Remedy {
             "Run \(metadata.command("edit secret \(secret)")), and add \(password) as stringData.password."
         }
-        switch (condition.reason, logins.first { FixedPhrase.subject($0.field).begins(condition.message) }) {
+        switch (condition.reason, logins.first { $0.user == cluster.status.auth?.failedUser }) {
         case ("SecretInvalid", let login?) where logins.count(where: { $0.secret == login.secret }) > 1:
             return "Two users share the Secret \(login.secret). Run \(edit), and give \(login.field) a new name. "
                 + "The controller creates that Secret."
@@ -99,10 +96,8 @@ struct StoppedWorkRemedy {
             return writing("the password that root has in etcd", into: auth.secretRef.name) + enable
         case ("RoleMissing", _):
             // Other roles that the spec lacks may exist in etcd, and would lose their permissions.
-            let missing: String? = auth.users.flatMap(\.roles).first {
-                FixedPhrase.missingRole($0).occurs(in: condition.message)
-            }
-            guard let missing, !auth.roles.contains(where: { $0.name == missing }) else { break }
+            guard let missing = cluster.status.auth?.missingRole, !auth.roles.contains(where: { $0.name == missing })
+            else { break }
             var role: ClusterRole = ClusterRole()
             role.name = missing
             let add: ShellCommand = patch(["auth": ["roles": (auth.roles + [role]).encoded]])
@@ -112,9 +107,9 @@ struct StoppedWorkRemedy {
         return "Run \(metadata.command("inspect \(name) health")) and follow its remedy. The controller retries."
     }
 
-    private func certificates(_ message: String) -> Remedy {
-        if FixedPhrase.secretNameTaken.occurs(in: message) { return Self.freeSecretName }
-        if FixedPhrase.lowerSize.occurs(in: message) {
+    private var certificates: Remedy {
+        if cluster.status.tls?.reason == "SecretTaken" { return Self.freeSecretName }
+        if cluster.status.tls?.memberWithoutCertificate != nil {
             let size: Value = .integer(Int64(max(1, voters.isMultiple(of: 2) ? voters - 1 : voters)))
             return "Run \(patch(["size": size])). Raise the size again when the change of TLS has ended."
         }
@@ -147,18 +142,13 @@ struct StoppedWorkRemedy {
         return "To restart the members without limits, run \(patch(change))."
     }
 
-    /// Takes back what keeps members off the machines; the message has one clause for each machine.
-    private func placement(_ message: String) -> Remedy {
+    /// Takes back what keeps members off the machines.
+    private var placement: Remedy {
         var remedy: Remedy = Remedy()
-        let clauses: [[Substring]] = message.split { ":;".contains($0) }.map { $0.split(separator: " ") }
-        let closed: [Substring]? = clauses.first { words in
-            [FixedPhrase.cordoned, .drained].map(\.description).contains(words.dropFirst().joined(separator: " "))
-                && words.first?.first != "-"
-        }
-        if let host = closed?.first, cluster.spec.pool.isEmpty {
+        if let host = cluster.status.placement?.closedHost, cluster.spec.pool.isEmpty {
             remedy += "To use machine \(host) again, run `lodestone host uncordon \(shell: host)`. "
         }
-        if FixedPhrase.lacksLabel.occurs(in: message), cluster.spec.placement?.hostSelector.isEmpty == false {
+        if cluster.status.placement?.hostWithoutLabels != nil, cluster.spec.placement?.hostSelector.isEmpty == false {
             remedy += "To allow machines without the labels, run \(patch(["placement": ["hostSelector": .null]])). "
         }
         if let size = presentSize, size < cluster.spec.size ?? size {
@@ -172,9 +162,9 @@ struct StoppedWorkRemedy {
     }
 
     /// The remedy for a deletion of the cluster that does not end.
-    func deletion(_ message: String, among migrations: [EtcdMigration]) -> Remedy {
+    func deletion(among migrations: [EtcdMigration]) -> Remedy {
         let metadata: ObjectMeta = cluster.metadata
-        if let remedy = awaitedHosts(in: message) { return remedy }
+        if let remedy = Self.remedy(awaiting: cluster.status.lastOperation?.awaitedHosts ?? []) { return remedy }
         guard let holder = migrations.first(where: { metadata.finalizers.contains($0.sourceHold) }) else {
             return Self.deletion(of: EtcdCluster.kind, metadata, status: [:])
         }
@@ -210,10 +200,8 @@ struct StoppedWorkRemedy {
             "Start the source, so that the controller can lift its freeze. If the source no longer exists, run \(abandon)."
     }
 
-    /// The remedy for the silent machines that a message names; nil if it names none.
-    func awaitedHosts(in message: String) -> Remedy? {
-        let used: Set<String> = Set((cluster.status.members + cluster.status.learners).map(\.host))
-        let hosts: [String] = used.filter { FixedPhrase.awaitedHost($0).occurs(in: message) }.sorted()
+    /// The remedy for work that waits for silent machines; nil if there are none.
+    static func remedy(awaiting hosts: [String]) -> Remedy? {
         guard !hosts.isEmpty else { return nil }
         let removals: Remedy = Remedy(inOrder: hosts.map { "lodestone host remove \(shell: $0) --force" })
         return
