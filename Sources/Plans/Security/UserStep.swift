@@ -54,8 +54,8 @@ package struct UserPasswords: Equatable, Sendable {
             }
             func problem(_ reason: String, _ text: String) -> Reading {
                 guard missing.isEmpty else { return .missing(missing) }
-                let message: String = FixedPhrase.subject(field).before("Secret \"\(name)\" \(text)")
-                return .invalid(AccessProblem(reason: reason, description: message))
+                let message: String = "\(field): Secret \"\(name)\" \(text)"
+                return .invalid(AccessProblem(reason: reason, subject: user, description: message))
             }
             if let text = secret.encodingProblem(of: ["username", "password"]) {
                 return problem("SecretInvalid", text)
@@ -162,6 +162,7 @@ package struct UserStep {
         if case .succeeded(let result) = facts.job { announce(result) }
         guard cluster.spec.auth?.enabled ?? false || facts.applied != nil else {
             step.record.status.conditions.removeAll { $0.type == .usersReady }
+            step.record.status.auth = nil
             return
         }
         guard Self.mayChange(cluster) else {
@@ -174,7 +175,9 @@ package struct UserStep {
         case .missing(let secrets):
             step.effects += secrets.map { .createPassword($0) }
             sequel = .now
-        case .invalid(let problem): fail(problem.reason, problem.description)
+        case .invalid(let problem): 
+            fail(problem.reason, problem.description)
+            step.record.status.auth = ClusterAuthStatus(failedUser: problem.subject)
         case .complete(let passwords): apply(passwords, facts)
         }
     }
@@ -272,7 +275,10 @@ package struct UserStep {
         case .succeeded(let result):
             set(.true, "Applied", result.message)
             announce(result)
-        case .failed(let error): fail((error as? AccessProblem)?.reason ?? "UsersNotApplied", "\(error)")
+        case .failed(let error):
+            let problem: AccessProblem? = error as? AccessProblem
+            fail(problem?.reason ?? "UsersNotApplied", "\(error)")
+            if problem?.reason == "RoleMissing" { step.record.status.auth = ClusterAuthStatus(missingRole: problem?.subject) }
         case .absent, .waiting, .running, .cancelled: break
         }
     }
@@ -288,6 +294,7 @@ package struct UserStep {
     }
 
     private mutating func set(_ status: ConditionStatus, _ reason: String, _ message: String) {
+        step.record.status.auth = nil
         step.record.status.conditions.set(
             Condition(.usersReady, status, reason: reason, message: message), at: now,
             generation: step.record.metadata.generation)
