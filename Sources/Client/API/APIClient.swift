@@ -26,6 +26,8 @@ struct APIClient: Sendable {
     private let caller: String
     private let start: String
     private var warn: @Sendable (String) throws -> Void
+    /// Shows a line of a dry run's outline; nil if these lines are warnings.
+    var showOutline: (@Sendable (String) throws -> Void)?
     /// Takes the records that this client writes; nil if the command does not print them.
     var result: CommandResult?
     /// The records that a dry run takes as written.
@@ -350,7 +352,9 @@ struct APIClient: Sendable {
         guard (200..<300).contains(response.status) else {
             throw refusal(response.status, response.body)
         }
-        for warning in ServerWarning.texts(in: response.head) { try warn(warning) }
+        for warning in ServerWarning.all(in: response.head) {
+            if warning.isOutline, let showOutline { try showOutline(warning.text) } else { try warn(warning.text) }
+        }
         return response
     }
 

@@ -1,10 +1,15 @@
+import Model
 import Transport
 
 /// A warning that the controller sends with a successful answer, in a header `Warning: 299 - "text"` (RFC 7234, 5.5).
 enum ServerWarning {
-    /// The texts of all warnings in the header of an answer.
-    static func texts(in head: HTTPClientHead) -> [String] {
-        head.headers.filter { $0.name.lowercased() == "warning" }.map { text(of: $0.value) }
+    static func all(in head: HTTPClientHead) -> [APIWarning] {
+        head.headers.filter { $0.name.lowercased() == "warning" }.map { warning(in: $0.value) }
+    }
+
+    static func warning(in value: String) -> APIWarning {
+        let agent: Substring = value.split(separator: " ", maxSplits: 2).dropFirst().first ?? ""
+        return APIWarning(text(of: value), agent: APIWarning.Agent(rawValue: String(agent)) ?? .unnamed)
     }
 
     /// The text between the quotes, without the backslashes that protect quotes and backslashes in it.

@@ -51,11 +51,8 @@ struct HostDrainCommand: Command {
     func run(in session: Session) async throws -> ExitCode {
         let connection = try await connection.connect(in: session)
         let query = RecordQuery(EtcdHost.kind, namespace: nil, name: host)
-        let client = connection.client.warning { text in
-            // The moves are the result of a dry run, and no warning.
-            guard FixedPhrase.plan.begins(text) else { return try session.warnOnce(text) }
-            try session.console.print(text)
-        }
+        var client: APIClient = connection.client
+        client.showOutline = { try session.console.print($0) }
         // A user may have the right to one machine only; the controller then holds the moves that are impossible.
         let hosts = (try? await client.list(RecordQuery(EtcdHost.kind, namespace: nil)).items) ?? []
         if let objection = Self.objection(toDraining: host, among: try hosts.map(EtcdHost.init(answer:))) {

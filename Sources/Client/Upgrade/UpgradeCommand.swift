@@ -61,11 +61,8 @@ struct UpgradeCommand: Command {
     func run(in session: Session) async throws -> ExitCode {
         let connection = try await connection.connect(in: session)
         let query = RecordQuery(EtcdCluster.kind, namespace: connection.namespace, name: cluster)
-        let client = connection.client.warning { text in
-            // The plan is the result of a dry run, and no warning.
-            guard FixedPhrase.isOutline(text) else { return try session.warnOnce(text) }
-            try session.console.print(text)
-        }
+        var client: APIClient = connection.client
+        client.showOutline = { try session.console.print($0) }
         if retries { return try await retry(query, connection.client, session) }
         var isSame = false
         let record = try await client.change(query, dryRun: isDryRun) { (record: inout EtcdCluster) in

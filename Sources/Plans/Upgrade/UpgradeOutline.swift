@@ -52,24 +52,24 @@ package struct UpgradeOutline {
     }
 
     /// The plan in short lines, for clients of a dry run; HTTP headers carry them.
-    package func plan(watch: Duration) -> [String] {
+    package func plan(watch: Duration) -> [APIWarning] {
         let names = cluster.plannedMembers.sorted { $0.ordinal < $1.ordinal }.map(\.name)
         let leader = names.contains(cluster.status.leader) ? cluster.status.leader : ""
         let others = names.filter { $0 != leader }
         let order = others + (leader.isEmpty ? [] : [others.isEmpty ? leader : "\(leader) (leader)"])
         let serving = cluster.status.readyMembers
         let comparison = cluster.status.conditions[.consistent]?.message ?? ""
-        let state =
-            "\(FixedPhrase.presentState) \(serving) of \(names.count.counted("member serves", "members serve")); "
-            + (comparison.isEmpty ? "they were not compared yet" : comparison)
+        let state: APIWarning = .now(
+            "\(serving) of \(names.count.counted("member serves", "members serve")); "
+            + (comparison.isEmpty ? "they were not compared yet" : comparison))
         guard let last = path.steps.last else {
-            return ["\(FixedPhrase.plan) restart \(order.joined(separator: ", then ")) with the new settings", state]
+            return [.plan("restart \(order.joined(separator: ", then ")) with the new settings"), state]
         }
         var lines = [
             "etcd \(([present] + path.steps).map(\.description).joined(separator: " -> ")), one member after the "
                 + "other: \(order.joined(separator: ", "))"
         ]
-        guard !cluster.memberVersions.contains(last) else { return lines.map(FixedPhrase.plan.before) + [state] }
+        guard !cluster.memberVersions.contains(last) else { return lines.map(APIWarning.plan) + [state] }
         lines.append(
             cluster.status.isFollowing
                 ? "first compare all members; a standby gets no backup, because its source can refill it"
@@ -99,6 +99,6 @@ package struct UpgradeOutline {
                 "etcd \(present.line) can return until \(leader.isEmpty ? "the last member" : leader) has \(step); "
                     + "after that, \(later)")
         }
-        return lines.map(FixedPhrase.plan.before) + [state]
+        return lines.map(APIWarning.plan) + [state]
     }
 }

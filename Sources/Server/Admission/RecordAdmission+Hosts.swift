@@ -24,7 +24,7 @@ extension RecordAdmission {
     }
 
     /// What draining a machine would do, for a dry run.
-    func moves(_ new: EtcdHost, replacing old: EtcdHost) async -> [String] {
+    func moves(_ new: EtcdHost, replacing old: EtcdHost) async -> [APIWarning] {
         guard new.spec.drained, !old.spec.drained,
             let records = try? await store.list(EtcdHost.self), let clusters = try? await store.list(EtcdCluster.self)
         else { return [] }  // A store that cannot be read rejects the write too.
@@ -36,6 +36,6 @@ extension RecordAdmission {
             machines.insert(machine, at: isOwn ? 0 : machines.endIndex)
         }
         let lines = DrainOutline(of: new.metadata.name, clusters, on: machines).lines
-        return (lines.isEmpty ? ["the machine has no members"] : lines).map(FixedPhrase.plan.before)
+        return (lines.isEmpty ? ["the machine has no members"] : lines).map(APIWarning.plan)
     }
 }

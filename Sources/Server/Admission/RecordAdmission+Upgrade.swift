@@ -36,7 +36,7 @@ extension RecordAdmission {
     /// What a change means for a running cluster, as warnings; for a dry run, also what would be done.
     public func consequences(
         _ new: Value, replacing old: Value, of kind: Kind, isTrial: Bool
-    ) async -> [String] {
+    ) async -> [APIWarning] {
         if isTrial, kind == EtcdHost.kind, let new = try? EtcdHost(document: new),
             let old = try? EtcdHost(document: old)
         {
@@ -45,16 +45,16 @@ extension RecordAdmission {
         if kind == EtcdMigration.kind, let new = try? EtcdMigration(document: new),
             let old = try? EtcdMigration(document: old)
         {
-            return MigrationWarnings(new, replacing: old).all
+            return MigrationWarnings(new, replacing: old).all.map(APIWarning.plain)
         }
         guard kind == EtcdCluster.kind, let new = try? EtcdCluster(document: new),
             let old = try? EtcdCluster(document: old)
         else { return [] }
-        let removals: [String] = Self.removedUsers(from: old, in: new)
+        let removals: [APIWarning] = Self.removedUsers(from: old, in: new).map(APIWarning.plain)
         guard let etcd, let change = UpgradeOutline(new, replacing: old, installed: await etcd.versions(for: old))
         else {
             return removals
         }
-        return removals + (isTrial ? change.plan(watch: etcd.watch) : []) + change.warnings
+        return removals + (isTrial ? change.plan(watch: etcd.watch) : []) + change.warnings.map(APIWarning.plain)
     }
 }

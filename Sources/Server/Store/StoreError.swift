@@ -6,7 +6,7 @@ public enum StoreError: Error, Sendable, Equatable {
     case notFound(RecordID)
     case alreadyExists(RecordID)
     /// The record is not in the state that the caller expected.
-    case conflict(RecordID, reason: String)
+    case conflict(RecordID, reason: StoreConflict)
     /// The history no longer holds this revision, or the revision is in the future; list the records again.
     case expired(revision: Int64, oldest: Int64)
     /// The document is not a valid record, whatever the store holds.
@@ -25,6 +25,22 @@ public enum StoreError: Error, Sendable, Equatable {
     case locked(path: String, holder: Int32?)
     /// The store is not available: it is closed, or the file system refuses access.
     case unavailable(path: String, reason: String)
+}
+
+/// How a record differs from what the caller expected.
+public enum StoreConflict: Sendable, Equatable, CustomStringConvertible {
+    case stale
+    case otherUID(expected: String, found: String)
+    case other(String)
+
+    public var description: String {
+        switch self {
+        case .stale: "the object has been modified; please apply your changes to the latest version and try again"
+        case .otherUID(let expected, let found):
+            "Precondition failed: UID in precondition: \(expected), UID in object meta: \(found)"
+        case .other(let text): text
+        }
+    }
 }
 
 extension StoreError: CustomStringConvertible {
@@ -60,11 +76,7 @@ extension StoreError: CustomStringConvertible {
     }
 
     /// The conflict of a write that is based on an older state.
-    package static func stale(_ id: RecordID) -> StoreError {
-        .conflict(
-            id,
-            reason: "the object has been modified; please apply your changes to the latest version and try again")
-    }
+    package static func stale(_ id: RecordID) -> StoreError { .conflict(id, reason: .stale)    }
 
     init(_ error: SQLiteError, path: String) {
         self =

@@ -21,7 +21,9 @@ struct APIErrorTests {
     @Test("The text of a warning loses its quotes and their protection")
     func warnings() {
         #expect(ServerWarning.text(of: #"299 - "spec.a: \"x\" and \\""#) == #"spec.a: "x" and \"#)
-        #expect(ServerWarning.text(of: "plain") == "plain")
+        #expect(ServerWarning.warning(in: "plain") == .plain("plain"))
+        #expect(ServerWarning.warning(in: #"299 plan "plan: restart""#) == .plan("restart"))
+        #expect(!ServerWarning.warning(in: #"299 - "plan: restart""#).isOutline)
     }
 
     @Test("etcdctl gets the members' addresses, and the names of the Secrets that it needs")

@@ -14,8 +14,8 @@ struct MigrationChangeTests {
     func dryRun(command: String, phase: MigrationPhase, loss: String) async throws {
         let fixture = try await ControllerFixture {
             $0.admission.consequences = { new, old, _, _ in
-                (try? MigrationWarnings(EtcdMigration(document: new), replacing: EtcdMigration(document: old)).all)
-                    ?? []
+                (try? MigrationWarnings(EtcdMigration(document: new), replacing: EtcdMigration(document: old)).all)?
+                    .map(APIWarning.plain) ?? []
             }
         }
         try await fixture.serving { _ in

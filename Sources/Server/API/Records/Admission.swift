@@ -16,7 +16,7 @@ public struct Admission: Sendable {
     /// Returns warnings for the client about a record that can be written.
     public var warnings: @Sendable (_ new: Value, _ kind: Kind) async -> [String] = { _, _ in [] }
     /// Returns what a change means for what already runs, as warnings; for a dry run, also what would be done.
-    public var consequences: @Sendable (_ new: Value, _ old: Value, _ kind: Kind, _ isTrial: Bool) async -> [String] = {
+    public var consequences: @Sendable (_ new: Value, _ old: Value, _ kind: Kind, _ isTrial: Bool) async -> [APIWarning] = {
         _, _, _, _ in []
     }
     /// Returns what the creation of a record means for what already exists, as warnings.
@@ -47,9 +47,9 @@ public struct Admission: Sendable {
     }
 
     /// The warnings about a write that changes the spec: first those about the change, then those about the record.
-    func allWarnings(_ new: Value, replacing old: Value?, _ kind: Kind, _ isTrial: Bool) async -> [String] {
-        guard let old else { return await creationWarnings(new, kind) + warnings(new, kind) }
-        return await consequences(new, old, kind, isTrial) + warnings(new, kind)
+    func allWarnings(_ new: Value, replacing old: Value?, _ kind: Kind, _ isTrial: Bool) async -> [APIWarning] {
+        guard let old else { return await (creationWarnings(new, kind) + warnings(new, kind)).map(APIWarning.plain) }
+        return await consequences(new, old, kind, isTrial) + warnings(new, kind).map(APIWarning.plain)
     }
 
     /// No rules: every valid record can be written and deleted.

@@ -42,7 +42,7 @@ extension RecordEndpoint {
     func applyOnce(
         _ wanted: Value, to live: Value?, owning virtual: FieldSet = FieldSet(), _ target: RecordTarget, _ id: RecordID,
         _ parameters: WriteParameters
-    ) async throws(APIStatus) -> (record: Record, warnings: [String])? {
+    ) async throws(APIStatus) -> (record: Record, warnings: [APIWarning])? {
         if live == nil { try self.rules.checkCreation(of: id) }
         let rules = ownership(of: target)
         let problems = rules.shape.ambiguities(in: wanted)
@@ -65,7 +65,7 @@ extension RecordEndpoint {
         document = LastApplied.noting(wanted, in: document, for: parameters.manager)
         try requireRules(in: document, replacing: live, rules, target.kind.kind)
         document = try await confined(document, replacing: live, target)
-        var warnings = checked.warnings
+        var warnings: [APIWarning] = checked.warnings.map(APIWarning.plain)
         if target.subresource != .status {
             warnings += try await admit(document, replacing: live, target.kind, parameters)
         }
@@ -81,11 +81,8 @@ extension RecordEndpoint {
             return (record, warnings)
         } catch {
             switch error {
-            case .conflict(_, let reason)
-            where live != nil
-                && (error == .stale(id)
-                    || wanted[path: "metadata", "uid"] == nil && reason.hasPrefix("Precondition failed: UID")):
-                return nil
+            case .conflict(_, .stale) where live != nil: return nil
+            case .conflict(_, .otherUID) where live != nil && wanted[path: "metadata", "uid"] == nil: return nil
             case .alreadyExists where live == nil: return nil
             case .notFound(id) where live != nil && target.subresource == nil: return nil
             default: throw APIStatus(error)

@@ -45,11 +45,11 @@ extension RecordEndpoint {
     private var ageWarning: [HTTPServerField] {
         guard let standing = store.standing else { return [] }
         guard let age = standing.age else {
-            return WarningHeaders.headers(["the age of these records is unknown, because etcd does not answer"])
+            return WarningHeaders.headers([.plain("the age of these records is unknown, because etcd does not answer")])
         }
         guard age > Self.ageLimit else { return [] }
         let text = Duration.seconds(age.components.seconds).goText
-        return WarningHeaders.headers(["these records are \(text) old, because etcd does not answer"])
+        return WarningHeaders.headers([.plain("these records are \(text) old, because etcd does not answer")])
     }
 
     /// The age from which readers are warned; without changes, etcd confirms the records every few seconds.

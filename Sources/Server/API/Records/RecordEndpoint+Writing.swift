@@ -26,7 +26,7 @@ extension RecordEndpoint {
                     owned, kind: target.kind.kind, isTrial: parameters.isDryRun,
                     provided: condition(owned, replacing: nil, target.kind.kind))
                 if parameters.isDryRun { record = try await admission.preview(record) }
-                return answer(record, target, status: 201, checked.warnings + warnings)
+                return answer(record, target, status: 201, checked.warnings.map(APIWarning.plain) + warnings)
             } catch .alreadyExists where isGenerated && attempt < Self.attempts {
                 attempt += 1
             } catch {
@@ -95,7 +95,7 @@ extension RecordEndpoint {
     func changed(
         _ target: RecordTarget, _ id: RecordID, _ parameters: WriteParameters,
         _ make: (Value) throws(APIStatus) -> Value
-    ) async throws(APIStatus) -> (record: Record, warnings: [String]) {
+    ) async throws(APIStatus) -> (record: Record, warnings: [APIWarning]) {
         var attempt = 1
         while true {
             let current = try await answering { () async throws(StoreError) in try await store.get(id) }.document
@@ -129,7 +129,7 @@ extension RecordEndpoint {
             try requireRules(in: document, replacing: current, ownership, target.kind.kind)
             let owned = try await confined(
                 ownership.updated(document, from: current, by: parameters.manager), replacing: current, target)
-            var warnings = checked.warnings
+            var warnings: [APIWarning] = checked.warnings.map(APIWarning.plain)
             if target.subresource != .status {
                 warnings += try await admit(document, replacing: current, target.kind, parameters)
             }
@@ -177,7 +177,7 @@ extension RecordEndpoint {
 
     /// Returns the response to a write.
     func answer(
-        _ record: Record, _ target: RecordTarget, status: Int = 200, _ warnings: [String]
+        _ record: Record, _ target: RecordTarget, status: Int = 200, _ warnings: [APIWarning]
     ) -> HTTPServerResponse {
         let document = target.subresource == .scale ? Scale.document(of: record.document) : record.document
         return .json(document, status: status, headers: WarningHeaders.headers(warnings))
@@ -266,8 +266,8 @@ extension RecordEndpoint {
     /// Checks the access and admission rules, and returns warnings for the client.
     func admit(
         _ new: Value, replacing old: Value?, _ registered: RegisteredKind, _ parameters: WriteParameters
-    ) async throws(APIStatus) -> [String] {
-        let warnings = try rules.check(new, replacing: old, registered)
+    ) async throws(APIStatus) -> [APIWarning] {
+        let warnings: [APIWarning] = try rules.check(new, replacing: old, registered).map(APIWarning.plain)
         let problems = await admission.problems(new, old, registered.kind)
         guard problems.isEmpty else {
             let name = new[path: "metadata", "name"]?.string ?? ""

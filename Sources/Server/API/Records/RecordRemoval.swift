@@ -19,7 +19,7 @@ struct RecordRemoval: Sendable {
 
     func delete(_ request: HTTPServerRequest, _ id: RecordID) async throws(APIStatus) -> HTTPServerResponse {
         let outcome: Outcome = try await remove(id, try Self.options(request))
-        let headers: [HTTPServerField] = WarningHeaders.headers(outcome.warnings)
+        let headers: [HTTPServerField] = WarningHeaders.headers(outcome.warnings.map(APIWarning.plain))
         switch outcome.deletion {
         case .pending(let record): return .json(record.document, headers: headers)
         case .removed(let record):
@@ -69,7 +69,7 @@ struct RecordRemoval: Sendable {
             [
                 "kind": .string("\(kind.name)List"), "apiVersion": .string(kind.apiVersion),
                 "metadata": ["resourceVersion": .string(String(store.revision))], "items": .array(removed),
-            ], headers: WarningHeaders.headers(warnings))
+            ], headers: WarningHeaders.headers(warnings.map(APIWarning.plain)))
     }
 
     /// Deletes a record; returns nil if it does not exist.

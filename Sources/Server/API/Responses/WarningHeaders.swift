@@ -1,3 +1,4 @@
+import Model
 import Transport
 
 /// Warnings in the headers of a successful response, which `kubectl` prints (RFC 7234, 5.5; code 299 is
@@ -9,25 +10,25 @@ enum WarningHeaders {
     private static let lengthLimit = 256
 
     /// Returns the headers; if there are too many warnings, the last header has the number of the missing ones.
-    static func headers(_ warnings: [String]) -> [HTTPServerField] {
+    static func headers(_ warnings: [APIWarning]) -> [HTTPServerField] {
         var headers: [HTTPServerField] = []
         var room = limit
         for (index, warning) in warnings.enumerated() {
-            let text = quoted(warning)
-            // 20 bytes for the header's name, its code and the line end.
-            let size = text.utf8.count + 20
+            let text = quoted(warning.text)
+            // 19 bytes for the header's name, its code and the line end.
+            let size = warning.agent.rawValue.utf8.count + text.utf8.count + 19
             guard size <= room else {
-                headers.append(header("and \(warnings.count - index) more"))
+                headers.append(header(.unnamed, "and \(warnings.count - index) more"))
                 break
             }
             room -= size
-            headers.append(header(text))
+            headers.append(header(warning.agent, text))
         }
         return headers
     }
 
-    private static func header(_ text: String) -> HTTPServerField {
-        HTTPServerField("Warning", "299 - \"\(text)\"")
+    private static func header(_ agent: APIWarning.Agent, _ text: String) -> HTTPServerField {
+        HTTPServerField("Warning", "299 \(agent.rawValue) \"\(text)\"")
     }
 
     private static func quoted(_ warning: String) -> String {

@@ -45,7 +45,7 @@ package struct AuthoredWrites: Sendable {
             }.warnings
             if !isTrial { await audit?.add(AuditEntry(action(.patch), of: requester, at: now())) }
             // The plan for the members of one cluster is too much detail for a fleet.
-            return .accepted(warnings.filter { !FixedPhrase.isOutline($0) })
+            return .accepted(warnings.filter { !$0.isOutline }.map(\.text))
         } catch {
             return Self.answer(to: error)
         }
@@ -79,7 +79,7 @@ package struct AuthoredWrites: Sendable {
                         document, to: live.map { Self.takingOver($0, records.ownership(of: target)) }, target, id,
                         WriteParameters(manager: Self.manager, isDryRun: false, isForced: true))
                 else { return .outdated }
-                (verb, warnings) = (live == nil ? .create : .patch, applied.warnings)
+                (verb, warnings) = (live == nil ? .create : .patch, applied.warnings.map(\.text))
             }
         } catch {
             let causes: [FieldProblem] = error.details?.causes ?? []

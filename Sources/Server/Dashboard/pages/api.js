@@ -88,7 +88,10 @@ export async function change({ method, path, body, type }, isTrial) {
   const options = method === "DELETE" ? {} : { fieldManager: "lodestone", fieldValidation: "Strict" };
   const response = await send(method, `${path}?${new URLSearchParams({ ...options, ...(isTrial && { dryRun: "All" }) })}`, body, undefined, type);
   // RFC 7234, 5.5: 299 - "text", 299 - "text"
-  const warnings = [...(response.headers.get("Warning") ?? "").matchAll(/299 \S+ "((?:[^"\\]|\\.)*)"/g)].map(([, text]) => text.replace(/\\(.)/g, "$1"));
+  const headers = [...(response.headers.get("Warning") ?? "").matchAll(/299 (\S+) "((?:[^"\\]|\\.)*)"/g)];
+  // A line of an outline repeats its agent as a label (`APIWarning`).
+  const warnings = headers.map(([, agent, text]) =>
+    text.slice(["plan", "now"].includes(agent) ? `${agent}: `.length : 0).replace(/\\(.)/g, "$1"));
   return { record: await response.json(), warnings };
 }
 

@@ -103,7 +103,7 @@ export function propose({ title, action, facts, inputs = {}, name = "", steps, t
 
 const trial = (steps) => async (values) => {
   const { warnings } = await change(steps(values)[0], true);
-  return { isPossible: true, content: warnings.length > 0 && h("ul", warnings.map((one) => h("li", one.replace(/^(plan|now): /, "")))) };
+  return { isPossible: true, content: warnings.length > 0 && h("ul", warnings.map((one) => h("li", one))) };
 };
 
 const writing = (steps) => async (values) => {

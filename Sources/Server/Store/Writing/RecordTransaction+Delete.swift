@@ -5,10 +5,7 @@ extension RecordTransaction {
     func delete(_ id: RecordID, _ options: DeleteOptions) throws(StoreError) -> Deletion {
         let row = try existing(id)
         if let uid = options.uid, uid != row.draft.metadata.uid {
-            throw .conflict(
-                id,
-                reason: "Precondition failed: UID in precondition: \(uid), UID in object meta: "
-                    + row.draft.metadata.uid)
+            throw .conflict(id, reason: .otherUID(expected: uid, found: row.draft.metadata.uid))
         }
         if let version = options.resourceVersion, version != row.draft.metadata.resourceVersion {
             throw .stale(id)

@@ -86,9 +86,7 @@ extension RecordTransaction {
     private func check(_ given: RecordDraft, against row: Row) throws(StoreError) {
         let (claimed, actual) = (given.metadata, row.draft.metadata)
         guard claimed.uid.isEmpty || claimed.uid == actual.uid else {
-            throw .conflict(
-                given.id,
-                reason: "Precondition failed: UID in precondition: \(claimed.uid), UID in object meta: \(actual.uid)")
+            throw .conflict(given.id, reason: .otherUID(expected: claimed.uid, found: actual.uid))
         }
         guard claimed.resourceVersion.isEmpty || claimed.resourceVersion == actual.resourceVersion else {
             throw .stale(given.id)
