@@ -250,7 +250,7 @@ struct ImportCommand: Command {
             let isMixed = !health.strangers.isEmpty || health.clusterIDs.count > 1 || !health.separateEndpoints.isEmpty
             let lines = isMixed || failures.isEmpty ? [judgement.message] : failures
             let remedy: String? = isMixed ? nil : await PublishedPorts(health, target, finder)?.remedy
-            let outside = kubernetes.place == nil || isMixed || isDryRun ? nil : KubernetesEtcd.remedy(for: failures)
+            let outside = kubernetes.place == nil || isMixed || isDryRun ? nil : KubernetesEtcd.remedy(for: health)
             throw CommandFailure(
                 (["the cluster cannot be read; nothing was changed"] + lines + [outside ?? remedy].compactMap(\.self))
                     .joined(separator: "\n"), code: health.clusterIDs.isEmpty ? .unreachable : .failure)

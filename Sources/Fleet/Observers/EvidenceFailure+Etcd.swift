@@ -26,6 +26,7 @@ extension EvidenceFailure {
     /// Creates the failure for a connection that could not be opened.
     init(connecting error: HTTPClientError) {
         self.init(.unreachable, Self.ownWords(of: error.message))
+        isUnresolved = error.connectFailure == .unresolved
     }
 
     /// A message without the text of a library in brackets at its end, which repeats it with an address or a duration.

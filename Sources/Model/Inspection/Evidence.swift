@@ -49,6 +49,8 @@ public struct EvidenceFailure: Error, Sendable, Equatable, CustomStringConvertib
 
     public let failureClass: Class
     public let message: String
+    /// Whether no connection was made because the host name has no address.
+    package var isUnresolved: Bool = false
 
     public init(_ failureClass: Class, _ message: String) {
         self.failureClass = failureClass

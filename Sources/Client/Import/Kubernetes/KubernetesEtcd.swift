@@ -89,12 +89,11 @@ struct KubernetesEtcd: Sendable {
         return target
     }
 
-    /// What to do if the members do not answer with these errors; nil if they were reached.
-    static func remedy(for failures: [String]) -> String? {
-        let isUnknown = failures.contains { $0.contains(HTTPClientError.unresolvedWords) }
-        guard isUnknown || failures.contains(where: { $0.contains(HTTPClientError.unconnectedWords) }) else {
-            return nil
-        }
+    /// What to do if connections to members have failed; nil if all were reached.
+    static func remedy(for health: HealthObservation) -> String? {
+        let failures: [EvidenceFailure] = health.members.filter { $0.status.failure != nil }.compactMap(\.connection.failure)
+        guard !failures.isEmpty else { return nil }
+        let isUnknown: Bool = failures.contains(where: \.isUnresolved)
         return "this machine \(isUnknown ? "does not resolve the names" : "may not reach the Pods") of Kubernetes. If "
             + "the controller does, add --dry-run and give the output to \"lodestone apply -f -\". Otherwise give each "
             + "member a reachable address with --endpoint-map URL=REACHABLE"

@@ -213,10 +213,9 @@ package struct PeerSurvey: Sendable {
         } catch {
             guard let error = error as? HTTPClientError else { return }
             // The words of the library add only the address and a duration to this message.
-            let isUnconnected: Bool = error.message.hasPrefix(HTTPClientError.unconnectedWords)
+            let isUnconnected: Bool = error.connectFailure == .unanswered
             seen.peerPortFailure = isUnconnected ? String(error.message.prefix { $0 != "(" }).trimmed : error.message
-            seen.isPeerPortOpen =
-                error.kind == .unavailable && !isUnconnected && !error.message.contains(HTTPClientError.unresolvedWords)
+            seen.isPeerPortOpen = error.kind == .unavailable && error.connectFailure == nil
             seen.hasUntrustedPeerPort = error.isUntrusted
             if error.isUntrusted { seen.distrust = error.description }
         }

@@ -84,7 +84,7 @@ enum TransferFailure: Error, Sendable, Hashable {
         switch self {
         case .cancelled: "the call was cancelled"
         case .deadlineWhileWaiting: "the deadline passed while all connections were busy"
-        case .deadlineWhileConnecting: "\(HTTPClientError.unconnectedWords) before the deadline"
+        case .deadlineWhileConnecting: "no connection before the deadline"
         case .deadlineWhileRunning: "no complete answer before the deadline"
         case .silence(let duration): "the server sent nothing for \(duration)"
         case .engineStopped: "the HTTP engine is shut down"
@@ -108,13 +108,13 @@ enum TransferFailure: Error, Sendable, Hashable {
     private static func meaning(of code: Int) -> String {
         switch code {
         case 3: "the URL is malformed"
-        case 5: "the host name of the proxy \(HTTPClientError.unresolvedWords): check the proxy's URL"
-        case 6: "the host name \(HTTPClientError.unresolvedWords): check it and the name servers"
-        case 7: "\(HTTPClientError.unconnectedWords): no process listens there, or a firewall blocks it"
+        case 5: "the host name of the proxy cannot be resolved: check the proxy's URL"
+        case 6: "the host name cannot be resolved: check it and the name servers"
+        case 7: "no connection: no process listens there, or a firewall blocks it"
         case 16: "the server violated the HTTP/2 protocol"
         case 18, 52: "the server closed the connection before its answer was complete"
         case 23, 42: "the reader of the answer stopped the transfer"
-        case 28: "\(HTTPClientError.unconnectedWords) in time"
+        case 28: "no connection in time"
         case 27: "out of memory"
         case 35:
             "the TLS handshake failed: the server may not support TLS on this port, or rejects the client certificate"

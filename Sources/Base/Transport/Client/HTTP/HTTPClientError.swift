@@ -2,10 +2,6 @@
 ///
 /// An answer with a status of 400 or higher is not an error.
 public struct HTTPClientError: Error, Sendable, Hashable, CustomStringConvertible {
-    // The words that identify two causes where only the message is passed on.
-    package static let unresolvedWords: String = "cannot be resolved"
-    package static let unconnectedWords: String = "no connection"
-
     public enum Kind: Sendable, Hashable {
         case cancelled
         /// No complete answer arrived in time.
@@ -16,6 +12,13 @@ public struct HTTPClientError: Error, Sendable, Hashable, CustomStringConvertibl
         case tooLong
         /// The connection could not be opened, or it broke.
         case unavailable
+    }
+
+    package enum ConnectFailure: Sendable, Hashable {
+        /// The name of the host or of the proxy has no address.
+        case unresolved
+        /// Nothing has accepted the connection in time.
+        case unanswered
     }
 
     /// Why a request is not valid.
@@ -32,6 +35,8 @@ public struct HTTPClientError: Error, Sendable, Hashable, CustomStringConvertibl
     public let isRetryable: Bool
     /// Whether the certificate of the server is not trusted, which a retry does not change.
     public private(set) var isUntrusted = false
+    /// Why no TCP connection was made; nil for other errors.
+    package private(set) var connectFailure: ConnectFailure?
 
     init(_ kind: Kind, _ message: String, endpoint: String, wasSent: Sent, isIdempotent: Bool) {
         self.kind = kind
@@ -56,7 +61,12 @@ public struct HTTPClientError: Error, Sendable, Hashable, CustomStringConvertibl
         self.init(
             kind, failure.sentence, endpoint: endpoint, wasSent: outcome.wasStarted ? .unknown : .no,
             isIdempotent: isIdempotent)
-        if case .library(code: 60, _) = failure { isUntrusted = true }
+        switch failure {
+        case .library(code: 60, _): isUntrusted = true
+        case .library(code: 5, _), .library(code: 6, _): connectFailure = .unresolved
+        case .library(code: 7, _), .library(code: 28, _), .deadlineWhileConnecting: connectFailure = .unanswered
+        default: break
+        }
     }
 
     init(_ invalid: Invalid, endpoint: String) {
