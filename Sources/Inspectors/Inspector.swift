@@ -18,6 +18,8 @@ public struct Judgement: Sendable, Equatable {
     public var findings: [Finding]
     public var evidence: [MemberEvidence]
     public var checks: [CheckResult]
+    /// Whether there is no verdict only because the members of a new cluster still have time to start.
+    public var isStarting: Bool = false
 
     public init(
         verdict: Verdict, message: String, findings: [Finding] = [], evidence: [MemberEvidence] = [],

@@ -17,6 +17,8 @@ extension Judgement {
     public var whileStarting: Judgement {
         let isExpected = findings.allSatisfy { $0.severity == .info || Self.expectedWhileStarting.contains($0.code) }
         guard verdict.severity != nil, isExpected else { return self }
-        return Judgement(verdict: .unknown, message: Self.startingMessage, evidence: evidence)
+        var starting: Judgement = Judgement(verdict: .unknown, message: Self.startingMessage, evidence: evidence)
+        starting.isStarting = true
+        return starting
     }
 }

@@ -95,6 +95,7 @@ public struct EtcdInspectionSpec: Structure {
 public struct EtcdInspectionStatus: Structure {
     public var verdict = Verdict.unknown
     public var message = ""
+    public var membersStarting: Bool?
     public var observedGeneration: Int64?
     public var lastRunTime: Timestamp?
     public var lastDuration: Duration?
@@ -119,6 +120,7 @@ public struct EtcdInspectionStatus: Structure {
     public static let fields: [Field<EtcdInspectionStatus>] = [
         Field("verdict", \.verdict, "The verdict."),
         Field("message", \.message, "The reason for the verdict, with figures."),
+        Field("membersStarting", \.membersStarting, "True if the last run has found members that still start."),
         Field("observedGeneration", \.observedGeneration, "The generation of the spec that was last applied."),
         Field("lastRunTime", \.lastRunTime, "When the last run ended."),
         Field("lastDuration", \.lastDuration, "How long the last run took."),

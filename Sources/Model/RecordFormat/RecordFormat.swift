@@ -29,7 +29,7 @@ package enum RecordFormat {
         switch kind {
         case EtcdCluster.kind.name:
             [
-                nameStandby, nameGapCauses, moveClusterAnnotations,
+                nameStandby, markFailedRecovery, nameGapCauses, moveClusterAnnotations,
             ]
         case EtcdBackup.kind.name: [moveBackupAnnotations]
         case EtcdGateway.kind.name: [moveGatewayAnnotations, nameRouteReasons]

@@ -81,6 +81,7 @@ struct InspectionResult {
                 verdict: .unknown, message: isStarting ? Judgement.startingMessage : "no member answers",
                 findings: status.findings, evidence: [],
                 checks: status.checks)
+            judgement.isStarting = isStarting
         }
         if let excuseTime, run.cluster?.isStarting(at: excuseTime) ?? false { judgement = judgement.whileStarting }
     }

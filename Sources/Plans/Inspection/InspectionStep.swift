@@ -249,6 +249,7 @@ package enum InspectionStep: TimedStage {
         judgement.name(step.record.status.evidence.differences)
         step.record.status.verdict = judgement.verdict
         step.record.status.message = judgement.message
+        step.record.status.membersStarting = judgement.isStarting ? true : nil
         step.record.status.findings = judgement.findings.continuing(step.record.status.findings, at: now)
         step.record.status.evidence = judgement.evidence
         step.record.status.checks = judgement.checks
@@ -290,7 +291,7 @@ package enum InspectionStep: TimedStage {
 }
 
 extension EtcdInspectionStatus {
-    fileprivate var isStarting: Bool { verdict == .unknown && message == Judgement.startingMessage }
+    fileprivate var isStarting: Bool { verdict == .unknown && membersStarting == true }
 
     /// The verdict of the last run, also if it is outdated; nil before the first run.
     fileprivate var lastVerdict: Verdict? { lastRunTime == nil ? nil : subject?.outdatedVerdict ?? verdict }

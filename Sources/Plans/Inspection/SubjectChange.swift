@@ -66,6 +66,7 @@ struct SubjectChange {
         // A member that differed stays Diverged until a comparison shows that it agrees, or that it has left.
         guard record.status.verdict != .diverged else { return }
         record.status.verdict = .unknown
+        record.status.membersStarting = nil
         record.status.message = "\(difference) since the last run; the next one follows"
         record.status.findings.removeAll { !stays($0) }
         record.status.conditions.set(

@@ -175,7 +175,7 @@ package struct UserStep {
         case .missing(let secrets):
             step.effects += secrets.map { .createPassword($0) }
             sequel = .now
-        case .invalid(let problem): 
+        case .invalid(let problem):
             fail(problem.reason, problem.description)
             step.record.status.auth = ClusterAuthStatus(failedUser: problem.subject)
         case .complete(let passwords): apply(passwords, facts)
@@ -278,7 +278,9 @@ package struct UserStep {
         case .failed(let error):
             let problem: AccessProblem? = error as? AccessProblem
             fail(problem?.reason ?? "UsersNotApplied", "\(error)")
-            if problem?.reason == "RoleMissing" { step.record.status.auth = ClusterAuthStatus(missingRole: problem?.subject) }
+            if problem?.reason == "RoleMissing" {
+                step.record.status.auth = ClusterAuthStatus(missingRole: problem?.subject)
+            }
         case .absent, .waiting, .running, .cancelled: break
         }
     }

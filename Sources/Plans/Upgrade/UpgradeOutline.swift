@@ -61,7 +61,7 @@ package struct UpgradeOutline {
         let comparison = cluster.status.conditions[.consistent]?.message ?? ""
         let state: APIWarning = .now(
             "\(serving) of \(names.count.counted("member serves", "members serve")); "
-            + (comparison.isEmpty ? "they were not compared yet" : comparison))
+                + (comparison.isEmpty ? "they were not compared yet" : comparison))
         guard let last = path.steps.last else {
             return [.plan("restart \(order.joined(separator: ", then ")) with the new settings"), state]
         }

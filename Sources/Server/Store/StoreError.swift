@@ -76,7 +76,7 @@ extension StoreError: CustomStringConvertible {
     }
 
     /// The conflict of a write that is based on an older state.
-    package static func stale(_ id: RecordID) -> StoreError { .conflict(id, reason: .stale)    }
+    package static func stale(_ id: RecordID) -> StoreError { .conflict(id, reason: .stale) }
 
     init(_ error: SQLiteError, path: String) {
         self =

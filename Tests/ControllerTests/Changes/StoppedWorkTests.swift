@@ -92,7 +92,10 @@ struct StoppedWorkTests {
     @Test(
         "Users, limits and placement have a command that ends the wait",
         arguments: [
-            ("UsersReady", "SecretInvalid", ["auth": ["failedUser": "app"]], #"patch secret a-app -p '{"stringData":{"username":"app"}}'"#),
+            (
+                "UsersReady", "SecretInvalid", ["auth": ["failedUser": "app"]],
+                #"patch secret a-app -p '{"stringData":{"username":"app"}}'"#
+            ),
             ("UsersReady", "SecretIncomplete", ["auth": ["failedUser": "root"]], "delete secret a-root"),
             ("UsersReady", "RootPasswordUnknown", [:], "edit secret a-root"),
             (

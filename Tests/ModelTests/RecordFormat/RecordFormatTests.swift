@@ -55,6 +55,21 @@ struct RecordFormatTests {
         try Self.expect("EtcdGateway", gateway(nil), gets: gateway(reason))
     }
 
+    @Test(
+        "A recovery is marked if the failed restore is that of its approval",
+        arguments: [
+            ("Recovering", "Failed", "other keys", true), ("Recovering", "Failed", "creating the cluster", false),
+            ("Recovering", "Proving", "other keys", false), ("Waiting", "Failed", "other keys", false),
+        ])
+    func failedRecovery(phase: String, restore: String, message: String, isMarked: Bool) throws {
+        try Self.expect(
+            "EtcdCluster",
+            """
+            {"status": {"recovery": {"phase": "\(phase)", "message": "\(message)"},
+             "restore": {"phase": "\(restore)", "message": "other keys"}}}
+            """, gets: isMarked ? #"{"status": {"recovery": {"restoreFailed": true}}}"# : "{}")
+    }
+
     @Test("Withdrawals and a clock that was set back are named, and other gaps stay")
     func gaps() throws {
         func cluster(_ withdrawn: String, _ setback: String) -> String {

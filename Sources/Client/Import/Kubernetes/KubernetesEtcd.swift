@@ -91,7 +91,8 @@ struct KubernetesEtcd: Sendable {
 
     /// What to do if connections to members have failed; nil if all were reached.
     static func remedy(for health: HealthObservation) -> String? {
-        let failures: [EvidenceFailure] = health.members.filter { $0.status.failure != nil }.compactMap(\.connection.failure)
+        let failures: [EvidenceFailure] = health.members.filter { $0.status.failure != nil }.compactMap(
+            \.connection.failure)
         guard !failures.isEmpty else { return nil }
         let isUnknown: Bool = failures.contains(where: \.isUnresolved)
         return "this machine \(isUnknown ? "does not resolve the names" : "may not reach the Pods") of Kubernetes. If "

@@ -16,9 +16,10 @@ public struct Admission: Sendable {
     /// Returns warnings for the client about a record that can be written.
     public var warnings: @Sendable (_ new: Value, _ kind: Kind) async -> [String] = { _, _ in [] }
     /// Returns what a change means for what already runs, as warnings; for a dry run, also what would be done.
-    public var consequences: @Sendable (_ new: Value, _ old: Value, _ kind: Kind, _ isTrial: Bool) async -> [APIWarning] = {
-        _, _, _, _ in []
-    }
+    public var consequences:
+        @Sendable (_ new: Value, _ old: Value, _ kind: Kind, _ isTrial: Bool) async -> [APIWarning] = {
+            _, _, _, _ in []
+        }
     /// Returns what the creation of a record means for what already exists, as warnings.
     public var creationWarnings: @Sendable (_ new: Value, _ kind: Kind) async -> [String] = { _, _ in [] }
     /// Returns the deleted record that a new one continues, and whose protections it keeps; nil if there is none.

@@ -61,7 +61,8 @@ extension RecordTransaction {
     func requireOwners(of draft: RecordDraft, beyond known: Set<String>) throws(StoreError) {
         for owner in draft.metadata.ownerReferences where !known.contains(owner.uid) {
             guard try exists(uid: owner.uid) else {
-                throw .conflict(draft.id, reason: .other("its owner \(owner.kind) \(owner.name) (\(owner.uid)) does not exist"))
+                throw .conflict(
+                    draft.id, reason: .other("its owner \(owner.kind) \(owner.name) (\(owner.uid)) does not exist"))
             }
         }
     }

@@ -8,8 +8,11 @@ extension RecordTransaction {
         guard let kind = namespaceKind, draft.kind.isNamespaced else { return }
         let row = try existing(RecordID(kind, namespace: "", name: draft.metadata.namespace))
         guard !row.draft.isDeleting else {
-            throw .conflict(draft.id, reason: .other("unable to create new content in namespace \(draft.metadata.namespace) because it is being "
-                    + "terminated"))
+            throw .conflict(
+                draft.id,
+                reason: .other(
+                    "unable to create new content in namespace \(draft.metadata.namespace) because it is being "
+                        + "terminated"))
         }
     }
 
