@@ -3,6 +3,7 @@ import Model
 /// Reads times and durations as nanoseconds.
 ///
 /// `Timestamp` and `Duration` parse strings. That is too slow for every line, and logs have more forms than RFC 3339.
+/// `strptime` reads no fractions and needs a C string, so libc only counts the days.
 enum LogTime {
     static let millisecond: Int64 = 1_000_000
     static let second: Int64 = 1_000_000_000

@@ -26,6 +26,8 @@ struct RcloneLog {
     }
 
     /// The last message, without the passwords and queries of its URLs, which can hold a signature.
+    ///
+    /// No URL parser fits, because the words have quotes and other signs around their URLs.
     var reason: String {
         let words: [String] = last.split(whereSeparator: \.isWhitespace).map { word in
             guard let scheme = word.firstRange(of: "://") else { return String(word) }
