@@ -147,8 +147,9 @@ struct UserKeeperTests {
             var (cluster, facts) = (try await Self.cluster(in: parts), UserFacts())
             #expect(cluster.lackOfUsers?.reason == "UsersPending")
             facts.applied = applied
-            facts.passwords = .invalid(AccessProblem(reason: "SecretIncomplete", description: "it needs a password"))
+            facts.passwords = .invalid(AccessProblem(reason: "SecretIncomplete", subject: "app", description: "why"))
             cluster = UserStep(cluster, facts, now: .now).step.record
+            #expect(cluster.status.auth?.failedUser == "app")
             #expect((cluster.lackOfUsers == nil) == (applied == "earlier"))
             (facts.applied, facts.fingerprint) = ("present", "present")
             facts.passwords = .complete(UserPasswords(root: "word"))

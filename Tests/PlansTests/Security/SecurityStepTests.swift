@@ -9,8 +9,8 @@ struct SecurityStepTests {
         "Missing Secrets are created up to the first one that cannot be used",
         arguments: [
             ([:], ["r", "a"], "missing r a"), (["r": "root"], ["r", "a"], "missing a"),
-            (["a": "other"], ["r", "a"], "missing r"), (["r": "root", "a": "other"], ["r", "a"], "SecretInvalid"),
-            (["r": "other"], ["r", "a"], "SecretInvalid"), ([:], ["r", "r"], "missing r"),
+            (["a": "other"], ["r", "a"], "missing r"), (["r": "root", "a": "other"], ["r", "a"], "SecretInvalid app"),
+            (["r": "other"], ["r", "a"], "SecretInvalid root"), ([:], ["r", "r"], "missing r"),
             (["r": "root", "a": "app"], ["r", "a"], "of r, of a"),
         ] as [([String: String], [String], String)])
     func passwords(owners: [String: String], names: [String], expected: String) {
@@ -26,7 +26,7 @@ struct SecurityStepTests {
         let text =
             switch UserPasswords.read(auth, from: secrets) {
             case .missing(let missing): "missing " + missing.map(\.secret).joined(separator: " ")
-            case .invalid(let problem): problem.reason
+            case .invalid(let problem): "\(problem.reason) \(problem.subject ?? "")"
             case .complete(let passwords): "\(passwords.root), \(passwords.users["app"] ?? "")"
             }
         #expect(text == expected)
