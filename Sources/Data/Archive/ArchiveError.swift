@@ -69,6 +69,8 @@ public struct ArchiveError: RetryAdvice, Sendable, Equatable, CustomStringConver
     package internal(set) var needsIncarnation: Bool = false
     /// Whether a server has answered that it will not serve this request, so that it is not just down or busy.
     var isRefusal: Bool = false
+    /// Whether the object is in an archive tier, from which it must be retrieved first.
+    var isArchived: Bool = false
 
     /// Creates an error.
     ///
@@ -108,7 +110,7 @@ public struct ArchiveError: RetryAdvice, Sendable, Equatable, CustomStringConver
         case .notFound: .missing
         case .contradiction, .invalidManifest, .damaged: .damaged
         case .keyMissing, .wrongKey, .invalidKey: .keyMissing
-        default: detail.contains("InvalidObjectState") ? .archived : .unreadable
+        default: isArchived ? .archived : .unreadable
         }
     }
 

@@ -123,6 +123,7 @@ struct S3Failure: Error {
             case .answer(let status, let code, let message): error(status, code, message, subject, place)
             }
         (converted.retryAfter, converted.isRefusal) = (retryAfter, status != 0 && !isTransient)
+        converted.isArchived = code == "InvalidObjectState"
         return converted
     }
 
