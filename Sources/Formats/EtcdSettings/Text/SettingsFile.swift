@@ -17,7 +17,7 @@ package final class SettingsFile: Sendable {
         // systemd ignores a variable behind a mark. Without the mark, it reads what was read here.
         let first: ArraySlice<UInt8> = text.prefix { $0 != UInt8(ascii: "=") }
         let beginsWithVariable: Bool = first.count < text.count && String(decoding: first, as: UTF8.self).isVariableName
-        mark = beginsWithVariable || text.count == bytes.count ? [] : Self.utf8Mark
+        mark = beginsWithVariable || rest.count == bytes.count ? [] : Self.utf8Mark
     }
 
     /// The line ending of its first line.
