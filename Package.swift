@@ -118,7 +118,7 @@ let package = Package(
         library("Server/EtcdStore", ["Model", "System", "Store", "Transport", "Etcd"]),
         library("Inspectors", ["Model"]),
         library("Fleet/Observers", ["Model", "Inspectors", "System", "Transport", "Etcd", "EtcdSettings", "Crypto"]),
-        library("Server/Report", ["Model"]),
+        library("Server/Report", ["Model", "Inspectors"]),
         library("Fleet/Pods", ["Model", "System", "Manifests", "Transport"]),
         library("Gateway/Traffic", ["Model", "Transport", "Etcd", "Telemetry"], hot),
         library("Formats/LogAnalysis", ["Model", "Etcd", "Kubernetes"]),

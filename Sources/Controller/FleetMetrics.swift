@@ -1,3 +1,4 @@
+import Inspectors
 public import Model
 import Plans
 import Report

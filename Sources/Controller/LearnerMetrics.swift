@@ -1,5 +1,5 @@
+import Inspectors
 import Model
-import Report
 import Telemetry
 
 /// The metrics of the members of `spec.learners`; a lag that is unknown has no sample.

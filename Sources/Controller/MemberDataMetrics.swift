@@ -1,3 +1,4 @@
+import Inspectors
 import Model
 import Report
 import Telemetry

@@ -1,8 +1,8 @@
 import Archive
 import ControllerRuntime
+import Inspectors
 import Model
 import Plans
-import Report
 import Store
 
 /// Reads and performs for a cluster's backup policy.

@@ -1,6 +1,6 @@
 import ControllerRuntime
+import Inspectors
 package import Model
-import Report
 package import Store
 package import Telemetry
 package import Transport

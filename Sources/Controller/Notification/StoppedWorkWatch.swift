@@ -1,6 +1,6 @@
 import ControllerRuntime
+import Inspectors
 import Model
-import Report
 import Store
 import Synchronization
 

@@ -1,4 +1,5 @@
 import ControllerRuntime
+import Inspectors
 import Model
 import Plans
 import Store
@@ -41,7 +42,7 @@ final class PoolBoard: Component {
     }
 
     /// Notes the status of a pool after a pass.
-    func note(_ pool: EtcdHostPool) { problems.withLock { $0[pool.metadata.name] = PoolStep.finding(of: pool) } }
+    func note(_ pool: EtcdHostPool) { problems.withLock { $0[pool.metadata.name] = StoppedWork.finding(of: pool) } }
 
     /// The pools that have had a pass.
     var names: [String] { Set(connections.withLock { Array($0.keys) } + problems.withLock { Array($0.keys) }).sorted() }

@@ -79,7 +79,7 @@ final class PoolConnection: Sendable {
             }
         }
         guard !isAwaited else {
-            throw AccessProblem(reason: PoolStep.connecting, description: "Kubernetes is being asked")
+            throw AccessProblem(reason: EtcdHostPool.connectingReason, description: "Kubernetes is being asked")
         }
         return all
     }

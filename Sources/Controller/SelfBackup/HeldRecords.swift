@@ -1,4 +1,5 @@
 import ControllerRuntime
+import Inspectors
 package import Model
 import Plans
 package import Store
@@ -21,7 +22,7 @@ package final class HeldRecords: Component {
         repeat {
             // After an error of the store, the findings stay until the next round.
             guard let held = try? await all() else { continue }
-            let present: [Finding] = held.compactMap { UnfinishedWork.finding($0.kind, $0.metadata) }
+            let present: [Finding] = held.compactMap { StoppedWork.held($0.kind, $0.metadata) }
             found.withLock { $0 = present.continuing($0, at: .now) }
             if held.isEmpty { return }
         } while (try? await Task.sleep(for: .seconds(5))) != nil

@@ -1,5 +1,17 @@
 /// What a copy holds; it counts only backups that were read back from its storage.
 public struct BackupCopyStatus: Structure {
+    public enum State: String, Choice {
+        /// The copy has a verified backup, and follows the first storage.
+        case copied = "Copied"
+        /// The copy waits for its first backup.
+        case pending = "Pending"
+        case behind = "Behind"
+        case failing = "Failing"
+        case damaged = "Damaged"
+        /// The last check is too old.
+        case unknown = "Unknown"
+    }
+
     public var name: String = ""
     public var storage: BackupStorageSpec = BackupStorageSpec()
     public var incarnation: String = ""

@@ -47,6 +47,31 @@ public enum Severity: String, Choice, Comparable {
     }
 }
 
+/// The overall state of a cluster or migration; `Unknown` is a state of its own and never counts as OK.
+public enum ReportState: String, Choice {
+    /// A problem needs action now.
+    case critical = "Critical"
+    /// The state could not be determined: there is no observation, or none that is recent.
+    case unknown = "Unknown"
+    /// The cluster works, but a problem needs attention.
+    case attention = "Attention"
+    /// All checks passed recently.
+    case ok = "OK"
+    /// The members are stopped on request, so nothing is checked.
+    case hibernated = "Hibernated"
+    /// A migration has moved the clients to another cluster.
+    case retired = "Retired"
+
+    /// The severity that the state counts as for `--fail-on`.
+    public var severity: Severity? {
+        switch self {
+        case .critical: .critical
+        case .unknown, .attention: .warning
+        case .ok, .hibernated, .retired: nil
+        }
+    }
+}
+
 /// One problem: what is wrong, with figures, which members are affected, and the remedy.
 public struct Finding: Structure {
     /// The type of finding.
@@ -78,12 +103,16 @@ public struct Finding: Structure {
 
     public init() {}
 
-    public init(_ code: FindingCode, _ severity: Severity, members: [String] = [], _ message: String, remedy: Remedy) {
+    public init(
+        _ code: FindingCode, _ severity: Severity, members: [String] = [], _ message: String, remedy: Remedy,
+        since: Timestamp? = nil
+    ) {
         self.code = code
         self.severity = severity
         self.members = members
         self.message = Self.plain(message)
         remedySteps = remedy
+        self.since = since
     }
 
     /// Messages quote errors and conditions, in which a command and a name look alike; they get plain quotes.

@@ -5,6 +5,8 @@ public struct EtcdHostPool: SpecifiedResource {
     public static let summary: String =
         "A namespace of a Kubernetes cluster in which members and gateways run as Pods. Each Pod is a machine "
         + "(EtcdHost) that the controller creates and removes. Clusters name the pool in spec.placement.pool."
+    /// The reason while the first lists are read, which is no problem.
+    package static let connectingReason: String = "Connecting"
     public static let kind: Kind = Kind(
         group: Kind.lodestoneGroup, version: "v1alpha1", name: "EtcdHostPool", plural: "etcdhostpools",
         shortNames: ["ehp"], categories: ["etcd"], isNamespaced: false, hasStatus: true, reportsReady: true)

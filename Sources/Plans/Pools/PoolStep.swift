@@ -287,9 +287,6 @@ package struct PoolStep: Sendable {
         return step
     }
 
-    /// The reason while the first lists are read, which is no problem.
-    package static let connecting: String = "Connecting"
-
     private static func show(
         _ condition: Condition, _ figures: EtcdHostPoolStatus, in pool: EtcdHostPool, at now: Timestamp
     ) -> Step<EtcdHostPool, Never> {
@@ -299,24 +296,9 @@ package struct PoolStep: Sendable {
         step.record.status.conditions.set(condition, at: now, generation: pool.metadata.generation)
         step.record.status.observedGeneration = pool.metadata.generation
         let isNews = pool.status.conditions[.ready]?.reason != condition.reason
-        if isNews, condition.status != .true, condition.reason != connecting {
+        if isNews, condition.status != .true, condition.reason != EtcdHostPool.connectingReason {
             step.warning(condition.reason, condition.message)
         }
         return step
-    }
-
-    /// The finding of a pool that does not work; nil if it does.
-    package static func finding(of pool: EtcdHostPool) -> Finding? {
-        guard let ready = pool.status.conditions[.ready], ready.status != .true, ready.reason != connecting else {
-            return nil
-        }
-        var finding = Finding(
-            .poolProblem, .warning, members: [],
-            "pool \"\(pool.metadata.name)\" cannot keep its Pods: \(ready.message)",
-            remedy:
-                "Members keep serving, but a Pod that ends may not return. See `lodestone describe ehp \(shell: pool.metadata.name)`."
-        )
-        finding.since = ready.lastTransitionTime
-        return finding
     }
 }

@@ -1,3 +1,4 @@
+import Inspectors
 package import Model
 
 /// What a person has to do after the restore of a controller, as text and as a document.
@@ -31,7 +32,7 @@ package struct RestoredFleet {
             "lodestone controller --data-dir \(data) \(Self.portable(facts.arguments, without: facts.placeOptions))"
             as ShellCommand
         held = facts.held.map {
-            ($0.metadata.annotations[ObjectMeta.heldKey] ?? "", UnfinishedWork.release($0.kind, $0.metadata))
+            ($0.metadata.annotations[ObjectMeta.heldKey] ?? "", StoppedWork.release($0.kind, $0.metadata))
         }
         let all: [EtcdCluster] = facts.clusters
         let good: [EtcdBackup] = facts.backups.filter { $0.status.phase == .succeeded }

@@ -94,20 +94,4 @@ package enum UnfinishedWork {
         }
         return migration
     }
-
-    /// The command that lets the work of a held record continue.
-    package static func release(_ kind: Kind, _ metadata: ObjectMeta) -> ShellCommand {
-        metadata.command("annotate \(kind.name.lowercased()) \(metadata.name) \(ObjectMeta.heldKey)-")
-    }
-
-    /// The finding for a record; nil if it is not held.
-    package static func finding(_ kind: Kind, _ metadata: ObjectMeta) -> Finding? {
-        guard let reason = metadata.annotations[ObjectMeta.heldKey] else { return nil }
-        let name: String = [metadata.namespace, metadata.name].filter { !$0.isEmpty }.joined(separator: "/")
-        return Finding(
-            .recordHeld, .warning,
-            "the controller leaves \(kind.name) \(name) alone, because \(reason) when the controller was backed up",
-            remedy: "If that was still so when the controller was lost, run \(release(kind, metadata)). "
-                + "Otherwise delete the record, which changes no member and no data.")
-    }
 }

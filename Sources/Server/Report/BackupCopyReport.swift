@@ -1,30 +1,16 @@
+import Inspectors
 public import Model
 
 /// A copy of a cluster's backups in the report.
 public struct BackupCopyReport: Structure {
-    public enum State: String, Choice {
-        /// The copy has a verified backup, and follows the first storage.
-        case copied = "Copied"
-        /// The copy waits for its first backup.
-        case pending = "Pending"
-        case behind = "Behind"
-        case failing = "Failing"
-        case damaged = "Damaged"
-        /// The last check is too old.
-        case unknown = "Unknown"
-    }
-
     public var name: String = ""
-    public var state: State = .unknown
+    public var state: BackupCopyStatus.State = .unknown
     public var lag: Duration?
     public var kept: Int?
     public var revision: Int64?
     public var recoverableFrom: Timestamp?
     public var recoverableTo: Timestamp?
     public var lockedUntil: Timestamp?
-
-    /// The lag above which a copy is behind.
-    private static let longestLag: Duration = .seconds(900)
 
     public init() {}
 
@@ -43,18 +29,8 @@ public struct BackupCopyReport: Structure {
         (name, kept, revision) = (copy.name, copy.kept, copy.revision)
         (recoverableFrom, recoverableTo) = (copy.recoverableFrom, copy.recoverableTo)
         lockedUntil = copy.lockedUntil.flatMap { $0 > now ? $0 : nil }
-        lag = copy.behindTime.map { max(.zero, now.wholeSeconds - $0) }
-        if !copy.message.isEmpty || !copy.logMessage.isEmpty {
-            state = .failing
-        } else if lag ?? .zero > Self.longestLag {
-            state = .behind
-        } else if now - (copy.checkedTime ?? now) > BackupCopyStatus.maximumAge {
-            state = .unknown
-        } else if !copy.damaged.isEmpty {
-            state = .damaged
-        } else {
-            state = copy.lastBackup.isEmpty ? .pending : .copied
-        }
+        state = copy.state(at: now)
+        lag = copy.lag(at: now)
         if state == .copied { lag = lag ?? .zero }
     }
 

@@ -25,14 +25,4 @@ public struct GatewaySummary: Structure {
         Field("readyInstances", \.readyInstances, "The number of instances that serve; missing if it is unknown."),
         Field("replicas", \.replicas, "The number of instances that the spec asks for."),
     ]
-
-    /// The findings of a gateway; a stale status is one itself.
-    static func findings(of gateway: EtcdGateway, at now: Timestamp) -> [Finding] {
-        guard gateway.isStale(at: now), let time = gateway.status.observedTime else { return gateway.status.findings }
-        let stale = Finding(
-            .gatewayUnknown, .warning,
-            "gateway \(gateway.metadata.name) was last asked \((now - time).ageText) ago; its state is now unknown",
-            remedy: "Run `lodestone wait --for ready`. If the controller is not ready, read its log.")
-        return [stale] + gateway.status.findings
-    }
 }

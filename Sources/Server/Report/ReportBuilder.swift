@@ -1,3 +1,4 @@
+import Inspectors
 public import Model
 
 /// Builds the report of a fleet: a pure function of its records and the time.
@@ -42,9 +43,14 @@ public struct ReportBuilder: Sendable {
                 cluster, inspections[name] ?? [], backups[name] ?? [], gateways[name] ?? [],
                 held.isEmpty ? [] : held["\(name.namespace)/\(name.name)"] ?? [],
                 migrations)
-            if let retired = RetiredReport(of: cluster, moves, at: now) { plain = retired.correct(plain) }
+            plain = RetiredReport.correct(plain, of: cluster, moves, at: now)
             if isBehind { plain.findings = plain.findings.map(Symptoms.blamingController) }
-            return StandbyReport.correct(FreezeRemedy.naming(moves, in: plain), of: cluster, moves, at: now)
+            if let frozen = plain.findings.firstIndex(where: { $0.finding.code == .frozenByMigration }),
+                let remedy = FreezeRemedy.remedy(for: cluster.metadata, among: moves)
+            {
+                plain.findings[frozen].finding.remedySteps = remedy
+            }
+            return StandbyReport.correct(plain, of: cluster, moves, at: now)
         }
         // A report is too large to be moved for each comparison.
         let order: [(Int, String, String, Int)] = reports.indices.map {
@@ -52,7 +58,7 @@ public struct ReportBuilder: Sendable {
         }
         report.clusters = order.sorted { $0 < $1 }.map { reports[$0.3] }
         let news: [MigrationReport] = moves.map {
-            MigrationFinding.explaining(MigrationReport($0, at: now), of: $0, by: report.clusters)
+            MigrationReport($0, at: now).explained(by: report.clusters, of: $0, at: now)
         }.filter(\.isNews)
         report.migrations = news.sorted { left, right in
             (left.state.rank, left.namespace, left.name) < (right.state.rank, right.namespace, right.name)
@@ -82,16 +88,13 @@ public struct ReportBuilder: Sendable {
         report.readyMembers = status.readyMembers
         report.observedTime = status.observedTime
         report.gateways = gateways.map { GatewaySummary($0, at: now) }
+        let judge: ClusterJudge = ClusterJudge(cluster, backups, gateways, migrations, at: now)
+        report.backup = BackupReport(of: cluster, backups, judge.backup, at: now)
         if status.retirement?.isAtRest == true {
-            report = atRest(report, cluster, backups)
-            let isDeleting: Bool = cluster.metadata.deletionTimestamp != nil
-            let found: [Finding] =
-                (isDeleting ? StoppedWork.findings(of: cluster, backups, migrations, at: now) : [])
-                + gateways.flatMap { GatewaySummary.findings(of: $0, at: now) }
-            report.findings = found.map { ReportedFinding($0) }
-            return report
+            report.findings = judge.findingsAtRest.map { ReportedFinding($0) }
+            return atRest(report, cluster)
         }
-        if status.phase == .hibernated { return atRest(report, cluster, backups) }
+        if status.phase == .hibernated { return atRest(report, cluster) }
         report.isStale = cluster.isStale(at: now)
         report.phase = report.isStale ? .unknown : status.phase
         // The status follows only after the members have stopped.
@@ -103,34 +106,20 @@ public struct ReportBuilder: Sendable {
         report.learners = status.learners.map {
             MemberReport(learner: $0, isCurrent: !cluster.isStale(at: now)).marked(by: differences)
         }
-        let inspected = inspectionReports(cluster, inspections)
+        let inspected = inspectionReports(cluster, inspections, judge)
         report.inspections = inspected.map(\.report)
-        let backup = backupReport(cluster, backups)
-        report.backup = backup.report
-        let drill = drillReport(cluster)
-        report.drill = drill.report
-        let own =
-            phaseFindings(cluster, report, inspected.flatMap(\.findings).map(\.finding)) + pauseFindings(cluster)
-            + hibernationFindings(cluster) + backup.findings
-            + drill.findings + MissingBackup.findings(of: cluster, backup.report)
-            + restartFindings(cluster) + FailingChange.findings(of: cluster, at: now)
-            + SourceFindings.findings(of: cluster) + SharedNode.findings(of: cluster)
-        let stopped: [Finding] = StoppedWork.findings(of: cluster, backups, migrations, at: now)
-        let ofGateways = gateways.flatMap { GatewaySummary.findings(of: $0, at: now) }
-        let exports: [Finding] = ExpiringExports.findings(of: cluster, at: now)
-        let undecided: [Finding] = ProtectionFindings(cluster: cluster, backups: backups, gateways: gateways).findings
-        let all =
-            (own + undecided + exports + stopped + ofGateways + ofRollouts).map { ReportedFinding($0) }
-            + PhaseFinding.addingProcesses(of: cluster, to: inspected.flatMap(\.findings))
+        report.drill = DrillReport(of: cluster, judge.drill)
+        let found: [ReportedFinding] = inspected.flatMap(\.findings)
+        let all: [ReportedFinding] =
+            (judge.findings(besides: found.map(\.finding)) + ofRollouts).map { ReportedFinding($0) }
+            + Self.addingProcesses(of: cluster, to: found)
         report.findings = Symptoms.explaining(Self.withoutDuplicates(all))
         report.state = Self.state(report)
         return report
     }
 
     /// Reports a cluster that serves no clients on purpose: nothing about it is overdue or missing.
-    private func atRest(
-        _ base: ClusterReport, _ cluster: EtcdCluster, _ backups: [EtcdBackup]
-    ) -> ClusterReport {
+    private func atRest(_ base: ClusterReport, _ cluster: EtcdCluster) -> ClusterReport {
         var report = base
         (report.state, report.phase) = (.hibernated, .hibernated)
         report.message = cluster.status.conditions[.ready]?.message ?? ""
@@ -139,7 +128,6 @@ public struct ReportBuilder: Sendable {
         report.learners = cluster.status.learners.map {
             MemberReport(learner: $0, isCurrent: false).marked(by: differences)
         }
-        report.backup = backupReport(cluster, backups).report
         report.backup.isOverdue = false
         return report
     }
@@ -186,65 +174,34 @@ public struct ReportBuilder: Sendable {
         return .ok
     }
 
-    private func phaseFindings(_ cluster: EtcdCluster, _ report: ClusterReport, _ found: [Finding]) -> [Finding] {
-        if report.isStale {
-            let phase = cluster.status.phase.rawValue
-            let message =
-                cluster.status.observedTime.map {
-                    "the members were last observed \((now - $0).ageText) ago, when the cluster was \(phase)"
-                } ?? "the members were never observed, although the cluster is \(phase) by its status"
-            return [
-                Finding(
-                    .statusStale, .warning, "\(message); its state is now unknown", remedy: Self.controllerRemedy)
-            ]
+    /// The findings with what the controller knows about stopped processes, which says more than a failed connection.
+    private static func addingProcesses(of cluster: EtcdCluster, to findings: [ReportedFinding]) -> [ReportedFinding] {
+        var all: [ReportedFinding] = findings
+        for member in cluster.status.members where [.failed, .backingOff].contains(member.phase) {
+            guard !member.message.isEmpty else { continue }
+            let message: String = "\(member.name): \(member.message)"
+            let own: Int? = all.firstIndex {
+                $0.finding.code == .memberUnreachable && $0.finding.members == [member.name]
+            }
+            if let own, all[own].severity > .info { all[own].finding.message = message }
+            // If no member answers, the health inspection has one finding for all of them.
+            if own == nil, let whole = findings.first(where: { $0.finding.code == .clusterUnreachable }) {
+                var single: ReportedFinding = whole
+                (single.finding.code, single.finding.members) = (.memberUnreachable, [member.name])
+                single.finding.message = message
+                all.append(single)
+            }
         }
-        return PhaseFinding(cluster: cluster, found: found, now: now).finding.map { [$0] } ?? []
-    }
-
-    /// Reports that `spec.paused` is set, and which members stay down because of it.
-    private func pauseFindings(_ cluster: EtcdCluster) -> [Finding] {
-        guard cluster.spec.paused else { return [] }
-        let edit = cluster.metadata.command("edit ec \(cluster.metadata.name)")
-        let remedy: Remedy = "To resume, run \(edit) and set spec.paused to false."
-        let down = cluster.status.members.filter { $0.pid == nil && $0.phase != .running }.map(\.name)
-        guard cluster.spec.provider == .local, !down.isEmpty else {
-            return [
-                Finding(
-                    .paused, .info, "the controller makes no changes to the cluster because spec.paused is true",
-                    remedy: remedy)
-            ]
-        }
-        return [
-            Finding(
-                .membersDownWhilePaused, .warning, members: down,
-                "\(down.count.counted("member is", "members are")) down and not restarted, "
-                    + "because spec.paused is true", remedy: remedy)
-        ]
-    }
-
-    /// Reports why the members still run although `spec.hibernated` is set.
-    private func hibernationFindings(_ cluster: EtcdCluster) -> [Finding] {
-        guard let message = cluster.status.hibernation?.message, !message.isEmpty, cluster.spec.hibernated else {
-            return []
-        }
-        let isStopping: Bool = cluster.status.hibernation?.time != nil
-        let edit: ShellCommand = cluster.metadata.command("edit ec \(cluster.metadata.name)")
-        return [
-            Finding(
-                .notHibernated, .warning,
-                isStopping ? message : "the members still run although spec.hibernated is true: \(message)",
-                remedy: StoppedWorkRemedy.remedy(awaiting: cluster.status.hibernation?.awaitedHosts ?? [])
-                    ?? "If this does not end by itself, run \(edit) and correct the spec.")
-        ]
+        return all
     }
 
     /// Reports existing inspections, and those that the spec enables but that have no record yet.
     private func inspectionReports(
-        _ cluster: EtcdCluster, _ inspections: [EtcdInspection]
+        _ cluster: EtcdCluster, _ inspections: [EtcdInspection], _ judge: ClusterJudge
     ) -> [(report: InspectionReport, findings: [ReportedFinding])] {
         let present = inspections.sorted {
             ($0.spec.type.order, $0.metadata.name) < ($1.spec.type.order, $1.metadata.name)
-        }.map { inspectionReport($0, of: cluster) }
+        }.map { inspectionReport($0, judge) }
         // A missing checkup says nothing about the present.
         let missing = [InspectionType.health, .consistency].filter { type in
             cluster.spec.inspections[type].enabled && !inspections.contains { $0.spec.type == type }
@@ -258,7 +215,7 @@ public struct ReportBuilder: Sendable {
     }
 
     private func inspectionReport(
-        _ inspection: EtcdInspection, of cluster: EtcdCluster
+        _ inspection: EtcdInspection, _ judge: ClusterJudge
     ) -> (report: InspectionReport, findings: [ReportedFinding]) {
         let status = inspection.status
         var report = InspectionReport()
@@ -277,29 +234,13 @@ public struct ReportBuilder: Sendable {
         report.age = .seconds(age.components.seconds)
         report.isStale = inspection.isStale(at: now)
         report.verdict = report.isStale ? .unknown : status.verdict
-        // The health inspection says which members served before the controller stopped them.
-        let isOutdated: Bool = report.type == .health && cluster.hasFailedToStop
-        var findings = isOutdated ? [] : status.findings.map { ReportedFinding($0, by: inspection.metadata.name) }
         if report.isStale {
             report.message =
                 "\(inspection.spec.suspend ? "suspended" : "stale"); last verdict \(status.verdict.rawValue)"
             if !status.message.isEmpty { report.message += ": \(status.message)" }
-            if !inspection.spec.suspend {
-                let stale = Finding(
-                    .inspectionStale, .warning,
-                    "the \(report.type.rawValue.lowercased()) inspection should run every \(inspection.pace.goText) but last "
-                        + "ran \(age.ageText) ago", remedy: Self.controllerRemedy)
-                findings.insert(ReportedFinding(stale, by: inspection.metadata.name), at: 0)
-            }
         }
-        return (report, findings)
+        return (report, judge.findings(of: inspection).map { ReportedFinding($0, by: inspection.metadata.name) })
     }
-}
-
-extension ReportBuilder {
-    /// The remedy for records that the controller no longer updates.
-    static let controllerRemedy: Remedy =
-        "Run `lodestone wait --for ready`. If the controller is not ready, read its log."
 }
 
 extension InspectionType {

@@ -1,30 +1,5 @@
 public import Model
 
-/// The overall state of a cluster or migration; `Unknown` is a state of its own and never counts as OK.
-public enum ReportState: String, Choice {
-    /// A problem needs action now.
-    case critical = "Critical"
-    /// The state could not be determined: there is no observation, or none that is recent.
-    case unknown = "Unknown"
-    /// The cluster works, but a problem needs attention.
-    case attention = "Attention"
-    /// All checks passed recently.
-    case ok = "OK"
-    /// The members are stopped on request, so nothing is checked.
-    case hibernated = "Hibernated"
-    /// A migration has moved the clients to another cluster.
-    case retired = "Retired"
-
-    /// The severity that the state counts as for `--fail-on`.
-    public var severity: Severity? {
-        switch self {
-        case .critical: .critical
-        case .unknown, .attention: .warning
-        case .ok, .hibernated, .retired: nil
-        }
-    }
-}
-
 /// The state of the fleet at one time, built from records only.
 public struct StatusReport: Structure {
     public var time = Timestamp(secondsSinceEpoch: 0)

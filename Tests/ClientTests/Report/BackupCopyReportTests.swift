@@ -1,13 +1,14 @@
 import Model
 import Testing
 
+@testable import Inspectors
 @testable import Report
 
 struct BackupCopyReportTests {
     @Test("A copy is green, and its lag 0, only with a verified backup and a recent check")
     func states() {
         let now = Timestamp(secondsSinceEpoch: 1_800_000_000)
-        let cases: [((inout BackupCopyStatus) -> Void, BackupCopyReport.State, Duration?, [FindingCode])] = [
+        let cases: [((inout BackupCopyStatus) -> Void, BackupCopyStatus.State, Duration?, [FindingCode])] = [
             ({ _ in }, .copied, .zero, []),
             ({ $0 = BackupCopyStatus() }, .pending, nil, []),
             ({ $0.behindTime = now - .seconds(900) }, .copied, .seconds(900), []),

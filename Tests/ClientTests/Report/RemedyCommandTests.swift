@@ -68,7 +68,7 @@ struct RemedyCommandTests {
         var pool = EtcdHostPool()
         pool.metadata.name = "kubernetes"
         pool.status.conditions = [Condition(.ready, .unknown, reason: "NoAnswer", message: "it is silent")]
-        take([PoolStep.finding(of: pool)].compactMap(\.self))
+        take([StoppedWork.finding(of: pool)].compactMap(\.self))
         take(try Self.findingsOfMirror())
         var migration = EtcdMigration()
         (migration.metadata.name, migration.status.phase) = ("move", .failed)

@@ -5,8 +5,8 @@ import Transport
 @testable import Admission
 @testable import Archive
 @testable import Controller
+@testable import Inspectors
 @testable import Plans
-@testable import Report
 
 /// The cases of `spec.backup` that no ``RunningChange`` has, and those of an EtcdBackup.
 enum BackupFields {

@@ -118,7 +118,7 @@ struct PodSuccessorTests {
         var world = PoolWorld(clusters: ["orders"], size: 1)
         world.pool.spec.etcdImages = ["3.5.16": "etcd:16", "3.5.30": "etcd:30"]
         // The spec changes before Kubernetes has answered.
-        let silence = AccessProblem(reason: PoolStep.connecting, description: "")
+        let silence = AccessProblem(reason: EtcdHostPool.connectingReason, description: "")
         world.pool = PoolStep.status(of: world.pool, without: silence, now: world.now).record
         world.pool.spec.etcdImages = ["3.5.33": "etcd:33"]
         func images(_ world: PoolWorld) -> [String] {

@@ -1,3 +1,4 @@
+import Inspectors
 import Model
 import Testing
 
@@ -203,17 +204,17 @@ struct PoolStepTests {
     @Test("A refusal or a silent API server gives one event, a finding, and no old figures")
     func status() {
         var world = PoolWorld(clusters: ["orders"])
-        let connecting = AccessProblem(reason: PoolStep.connecting, description: "")
+        let connecting = AccessProblem(reason: EtcdHostPool.connectingReason, description: "")
         let first = PoolStep.status(of: world.pool, without: connecting, now: world.now)
-        #expect(first.events.isEmpty && PoolStep.finding(of: first.record) == nil)
+        #expect(first.events.isEmpty && StoppedWork.finding(of: first.record) == nil)
         let refused = world.step.status(refusals: ["a", "b", "c", "d", "e"])
         #expect(refused.events.map(\.message) == ["a; b; c; 2 more"])
         world.pool = refused.record
         #expect(world.step.status(refusals: ["a"]).events.isEmpty)
-        #expect(PoolStep.finding(of: world.pool)?.code == .poolProblem)
+        #expect(StoppedWork.finding(of: world.pool)?.code == .poolProblem)
         let silent = PoolStep.status(
             of: world.pool, without: AccessProblem(reason: "NoAnswer", description: ""), now: world.now)
         #expect(silent.record.status.conditions[.ready]?.status == .unknown && silent.record.status.pods == nil)
-        #expect(PoolStep.finding(of: world.step.status(refusals: []).record) == nil)
+        #expect(StoppedWork.finding(of: world.step.status(refusals: []).record) == nil)
     }
 }

@@ -1,3 +1,4 @@
+import Inspectors
 package import Model
 
 /// Judges one cluster by docs/production.md: a pure function of its record, its report and the controller's setup.

@@ -65,11 +65,9 @@ struct RestoreFindings {
         let isUrgent: Bool = gap == map.openGap || (gap.cause.isLoss ? age < Self.newsTime : gap.cause.isHarm)
         let more: String = lost.count > 1 ? "; it is one of \(lost.count) gaps" : ""
         let what: String = lost.contains(gap) ? Self.extent(of: gap) : "a backup"
-        var finding: Finding = Finding(
+        return Finding(
             .restoreGap, isUrgent ? .warning : .info, "\(what) cannot be restored\(place): \(gap.message)\(more)",
-            remedy: remedy(for: gap))
-        finding.since = gap.foundTime
-        return finding
+            remedy: remedy(for: gap), since: gap.foundTime)
     }
 
     /// Whether another finding is about the backup that causes a gap.

@@ -1,5 +1,5 @@
+import Inspectors
 import Model
-import Report
 import Testing
 
 /// The finding about members that share a node.
@@ -24,8 +24,9 @@ struct SharedNodeTests {
             return member
         }
         (cluster.status.phase, cluster.status.observedTime) = (.running, now)
-        let report = ReportBuilder(at: now).report([cluster], inspections: [], backups: [])
-        let found = report.clusters.flatMap(\.findings).map(\.finding).filter { $0.code == .quorumOnOneNode }
+        let found = ClusterJudge(cluster, [], [], [], at: now).findings(besides: []).filter {
+            $0.code == .quorumOnOneNode
+        }
         let commands = found.flatMap(\.remedySteps.commands).map(\.line)
         #expect(commands == (mover.map { ["lodestone host drain default-orders-\($0)"] } ?? []))
         #expect(found.allSatisfy { $0.severity == .warning && $0.message.hasPrefix("node a runs") })

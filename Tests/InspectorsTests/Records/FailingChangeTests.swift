@@ -1,9 +1,9 @@
+import Inspectors
 import Model
-import Report
 import Testing
 
 struct FailingChangeTests {
-    @Test("The report shows a change that has failed several times")
+    @Test("A change that has failed several times is a finding")
     func failingPromotion() {
         var promotion = ClusterAction(.promote, "m-3", id: "4", for: .size, because: "")
         promotion.failures = 3
@@ -11,10 +11,8 @@ struct FailingChangeTests {
         func findings(_ action: ClusterAction) -> [String] {
             var cluster = EtcdCluster()
             cluster.status.action = action
-            let report = ReportBuilder(at: Timestamp(secondsSinceEpoch: 0))
-                .report([cluster], inspections: [], backups: [])
-            return report.clusters.flatMap(\.findings).map(\.finding).filter { $0.code == .changeFailing }.map(
-                \.message)
+            return ClusterJudge(cluster, [], [], [], at: Timestamp(secondsSinceEpoch: 0)).findings(besides: [])
+                .filter { $0.code == .changeFailing }.map(\.message)
         }
         #expect(
             findings(promotion)

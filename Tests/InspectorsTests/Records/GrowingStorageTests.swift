@@ -1,7 +1,7 @@
 import Model
 import Testing
 
-@testable import Report
+@testable import Inspectors
 
 struct GrowingStorageTests {
     private var cluster = EtcdCluster()

@@ -1,3 +1,4 @@
+import Inspectors
 package import Model
 
 /// Findings that another finding of the same cluster explains.

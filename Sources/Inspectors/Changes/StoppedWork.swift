@@ -76,6 +76,36 @@ package enum StoppedWork {
         return [finding(title(of: kind, metadata), ready, StoppedWorkRemedy.remedy(for: kind, metadata))]
     }
 
+    /// The finding of a pool that does not work; nil if it does.
+    package static func finding(of pool: EtcdHostPool) -> Finding? {
+        guard let ready = pool.status.conditions[.ready], ready.status != .true,
+            ready.reason != EtcdHostPool.connectingReason
+        else {
+            return nil
+        }
+        return Finding(
+            .poolProblem, .warning,
+            "pool \"\(pool.metadata.name)\" cannot keep its Pods: \(ready.message)",
+            remedy:
+                "Members keep serving, but a Pod that ends may not return. See `lodestone describe ehp \(shell: pool.metadata.name)`.",
+            since: ready.lastTransitionTime)
+    }
+
+    /// The command that lets the work of a held record continue.
+    package static func release(_ kind: Kind, _ metadata: ObjectMeta) -> ShellCommand {
+        metadata.command("annotate \(kind.name.lowercased()) \(metadata.name) \(ObjectMeta.heldKey)-")
+    }
+
+    /// The finding for a record that a restored controller holds; nil if it is not held.
+    package static func held(_ kind: Kind, _ metadata: ObjectMeta) -> Finding? {
+        guard let reason = metadata.annotations[ObjectMeta.heldKey] else { return nil }
+        return Finding(
+            .recordHeld, .warning,
+            "the controller leaves \(title(of: kind, metadata)) alone, because \(reason) when the controller was backed up",
+            remedy: "If that was still so when the controller was lost, run \(release(kind, metadata)). "
+                + "Otherwise delete the record, which changes no member and no data.")
+    }
+
     /// The condition with the time since which it waits for a person; nil if it does not.
     private static func unmet(_ stored: Condition, of cluster: EtcdCluster, at now: Timestamp) -> Condition? {
         var condition: Condition = stored
@@ -136,11 +166,9 @@ package enum StoppedWork {
     }
 
     private static func finding(_ subject: String, _ condition: Condition, _ remedy: Remedy) -> Finding {
-        var finding: Finding = Finding(
-            .workStopped, .warning, "\(subject) has stopped (\(condition.reason)): \(condition.message)", remedy: remedy
-        )
-        finding.since = condition.lastTransitionTime
-        return finding
+        Finding(
+            .workStopped, .warning, "\(subject) has stopped (\(condition.reason)): \(condition.message)",
+            remedy: remedy, since: condition.lastTransitionTime)
     }
 
     private static func hasLasted(_ condition: Condition, _ limit: Duration, at now: Timestamp) -> Bool {

@@ -45,14 +45,12 @@ struct GrowingStorage {
         guard let since = map.checks.pileTime, map.failures == 0, !map.faults.contains(where: \.cause.isLoss),
             !backups.contains(where: { $0.status.conditions[.stored]?.reason == EtcdBackup.hiddenReason })
         else { return nil }
-        var finding: Finding = Finding(
+        return Finding(
             .versionsPileUp, .warning,
             "\(map.storage.location) keeps deleted backups and changes as versions, and no lifecycle rule removes them; they cost money and slow down listings",
             remedy:
                 "Add a lifecycle rule for this prefix with NoncurrentVersionExpiration, for example after 14 days, and ExpiredObjectDeleteMarker. "
-                + "It must not expire current objects. If there is such a rule, give the user s3:GetLifecycleConfiguration."
-        )
-        finding.since = since
-        return finding
+                + "It must not expire current objects. If there is such a rule, give the user s3:GetLifecycleConfiguration.",
+            since: since)
     }
 }

@@ -1,13 +1,18 @@
-import Model
+package import Model
 
 /// Reports the nodes of an Imported cluster whose saved files are not current, or that have another cluster's data.
-struct NodeFindings {
+package struct NodeFindings {
     private static let longestSilence: Duration = .seconds(86_400)
 
     let cluster: EtcdCluster
     let now: Timestamp
 
-    var all: [Finding] {
+    /// The findings; `newest` is the name of the newest good backup.
+    func all(newest: String, among backups: [EtcdBackup]) -> [Finding] {
+        [missingFiles(in: newest, among: backups)].compactMap(\.self) + ofNodes
+    }
+
+    private var ofNodes: [Finding] {
         guard cluster.spec.provider == .imported else { return [] }
         let nodes: [ClusterNode] = cluster.nodes
         let strays: [Finding] = nodes.compactMap(otherCluster)
@@ -17,13 +22,37 @@ struct NodeFindings {
         return strays + [unlinked(members, nodes)].compactMap(\.self) + nodes.compactMap { outdated($0, members) }
     }
 
-    static func linking(_ members: [String], of cluster: ObjectMeta) -> Remedy {
+    package static func linking(_ members: [String], of cluster: ObjectMeta) -> Remedy {
         "Run \(cluster.command("node invite \(cluster.name) \(members)")), and paste each printed command on its node."
     }
 
-    static func syncing(on place: String, of cluster: ObjectMeta) -> Remedy {
+    private static func syncing(on place: String, of cluster: ObjectMeta) -> Remedy {
         "Run `lodestone node sync` as root on \(place). For a node that is not linked, "
             + "\(cluster.command("node invite \(cluster.name)")) prints the command."
+    }
+
+    /// Reports that the newest backup lacks node files that its cluster asks for.
+    private func missingFiles(in name: String, among backups: [EtcdBackup]) -> Finding? {
+        guard let secret = cluster.spec.backup?.nodeFiles?.secretRef.name,
+            let newest = backups.first(where: { $0.metadata.name == name })
+        else { return nil }
+        let metadata: ObjectMeta = cluster.metadata
+        let backup: ShellCommand = metadata.command("backup \(metadata.name)")
+        guard let condition = newest.status.conditions[.nodeFilesFit] else {
+            return Finding(
+                .nodeFilesMissing, .warning, "the newest backup \(name) was made without node files",
+                remedy: "Run \(backup).")
+        }
+        guard condition.status != .true else { return nil }
+        let isMissing: Bool = condition.reason == FindingCode.nodeFilesMissing.rawValue
+        var remedy: Remedy = Self.syncing(on: "each control-plane node", of: metadata)
+        if !isMissing {
+            remedy += " Remove the entries of former nodes with \(metadata.command("edit secret \(secret)"))."
+        }
+        remedy += " If the finding stays, run \(backup)."
+        return Finding(
+            isMissing ? .nodeFilesMissing : .nodeFilesOutdated, .warning,
+            "the newest backup \(name) cannot restore a lost control-plane node: \(condition.message)", remedy: remedy)
     }
 
     private func unlinked(_ members: [MemberStatus], _ nodes: [ClusterNode]) -> Finding? {

@@ -1,8 +1,8 @@
-import Model
+package import Model
 
 extension FindingCode {
     /// The storages have backups or changes that can be read without a key, although `spec.backup.encryption` is set.
-    static let backupsNotEncrypted: FindingCode = "BackupsNotEncrypted"
+    package static let backupsNotEncrypted: FindingCode = "BackupsNotEncrypted"
     /// The storages have backups or changes that are encrypted with another key than the current one.
     static let backupsHaveFormerKey: FindingCode = "BackupsHaveFormerKey"
     /// Encrypted backups have manifests of an earlier release, which a writer to the storage can change unnoticed.
@@ -17,8 +17,10 @@ enum PlainBackups {
         let maps: [RestoreMapStatus] = cluster.status.backup?.maps ?? []
         let unproven: [Finding] = maps.compactMap { self.unproven(in: $0, of: cluster) }
         // Its remedy would stop at the same objects.
-        let exposed: [Finding] = exposure(of: cluster).filter { unproven.isEmpty || $0.code != .backupsNotEncrypted }
-        return unproven + exposed + unauthenticated(in: maps, of: cluster)
+        let exposed: Finding? = exposure(of: cluster).flatMap {
+            unproven.isEmpty || $0.code != .backupsNotEncrypted ? $0 : nil
+        }
+        return unproven + [exposed, unauthenticated(in: maps, of: cluster)].compactMap(\.self)
     }
 
     private static func unproven(in map: RestoreMapStatus, of cluster: EtcdCluster) -> Finding? {
@@ -33,37 +35,31 @@ enum PlainBackups {
                 + "which encryption was turned off, run \(seal).")
     }
 
-    private static func unauthenticated(in maps: [RestoreMapStatus], of cluster: EtcdCluster) -> [Finding] {
+    private static func unauthenticated(in maps: [RestoreMapStatus], of cluster: EtcdCluster) -> Finding? {
         let count: Int = maps.map(\.unauthenticatedBackups).reduce(0, +)
-        guard count > 0, cluster.spec.backup?.encryption != nil else { return [] }
-        return [
-            Finding(
-                .backupsNotAuthenticated, .info,
-                "a writer to the storage can change the manifests of \(count.counted("encrypted backup")) unnoticed",
-                remedy: "Run \(cluster.metadata.command("backup seal \(cluster.metadata.name)")), or wait until "
-                    + "retention has removed them; new backups are authenticated.")
-        ]
+        guard count > 0, cluster.spec.backup?.encryption != nil else { return nil }
+        return Finding(
+            .backupsNotAuthenticated, .info,
+            "a writer to the storage can change the manifests of \(count.counted("encrypted backup")) unnoticed",
+            remedy: "Run \(cluster.metadata.command("backup seal \(cluster.metadata.name)")), or wait until "
+                + "retention has removed them; new backups are authenticated.")
     }
 
-    private static func exposure(of cluster: EtcdCluster) -> [Finding] {
+    private static func exposure(of cluster: EtcdCluster) -> Finding? {
         guard cluster.spec.backup?.encryption != nil, let condition = cluster.status.conditions[.encrypted]
-        else { return [] }
+        else { return nil }
         if condition.reason == SealingRequest.formerKeysReason {
             // A regular change of the key is no fault, and only the user knows why it was changed.
             let command: ShellCommand = cluster.metadata.command("backup seal \(cluster.metadata.name) --former-keys")
-            return [
-                Finding(
-                    .backupsHaveFormerKey, .info, "not all stored data has the current key: \(condition.message)",
-                    remedy: "If others may know a former key, run \(command).")
-            ]
+            return Finding(
+                .backupsHaveFormerKey, .info, "not all stored data has the current key: \(condition.message)",
+                remedy: "If others may know a former key, run \(command).")
         }
-        guard condition.status == .false else { return [] }
-        var finding: Finding = Finding(
+        guard condition.status == .false else { return nil }
+        return Finding(
             .backupsNotEncrypted, .warning, "not all stored data is encrypted: \(condition.message)",
             remedy: "Run \(cluster.metadata.command("backup seal \(cluster.metadata.name)")). Locked objects stay "
-                + "readable until their locks end; if others can read the storage, change the secrets in these objects."
-        )
-        finding.since = condition.lastTransitionTime
-        return [finding]
+                + "readable until their locks end; if others can read the storage, change the secrets in these objects.",
+            since: condition.lastTransitionTime)
     }
 }

@@ -1,5 +1,5 @@
+import Inspectors
 import Model
-import Report
 import Testing
 
 struct StoppedWorkTests {
@@ -16,8 +16,8 @@ struct StoppedWorkTests {
         (cluster.status.phase, cluster.status.members) = (.running, [member])
         cluster.status.conditions.set(condition, at: now - .seconds(seconds), generation: 2)
         change(&cluster)
-        return ReportBuilder(at: now).report([cluster], inspections: [], backups: []).clusters.flatMap(\.findings)
-            .map(\.finding).filter { $0.code == .workStopped }
+        return ClusterJudge(cluster, [], [], [], at: now).findings(besides: [])
+            .filter { $0.code == .workStopped }
     }
 
     @Test(
@@ -139,8 +139,8 @@ struct StoppedWorkTests {
         (cluster.metadata, cluster.spec.hibernated) = (ObjectMeta(name: "a", namespace: "default"), true)
         (cluster.status.phase, cluster.status.members, cluster.status.hibernation) = (.unknown, [member], state)
         cluster.status.observedTime = state.time
-        let found = ReportBuilder(at: now).report([cluster], inspections: [], backups: [], migrations: [])
-            .clusters.flatMap(\.findings).map(\.finding).filter { [.notHibernated, .statusStale].contains($0.code) }
+        let found = ClusterJudge(cluster, [], [], [], at: now).findings(besides: [])
+            .filter { [.notHibernated, .statusStale].contains($0.code) }
         #expect(found.map(\.code) == [.notHibernated])
         #expect(found.flatMap(\.remedySteps.commands).map(\.line) == ["lodestone host remove b --force"])
     }
@@ -164,8 +164,7 @@ struct StoppedWorkTests {
             inspection.status.findings = [Finding(code, .warning, "found", remedy: "Look.")]
             return inspection
         }
-        let found = ReportBuilder(at: now).report([cluster], inspections: inspections, backups: [])
-            .clusters.flatMap(\.findings).map(\.finding.code)
+        let found = inspections.flatMap(ClusterJudge(cluster, [], [], [], at: now).findings(of:)).map(\.code)
         #expect(found.filter(codes.values.contains).map(\.rawValue).sorted() == expected)
     }
 
@@ -181,8 +180,8 @@ struct StoppedWorkTests {
             cluster.metadata.finalizers = finalizers
             cluster.status.lastOperation = LastOperation(type: "Delete", state: "Error", description: "why", at: now)
             cluster.status.lastOperation?.awaitedHosts = awaited
-            return ReportBuilder(at: now).report([cluster], inspections: [], backups: [], migrations: [migration])
-                .clusters.flatMap(\.findings).map(\.finding).filter { $0.code == .workStopped }
+            return ClusterJudge(cluster, [], [], [migration], at: now).findings(besides: [])
+                .filter { $0.code == .workStopped }
                 .flatMap(\.remedySteps.commands).map(\.line)
         }
         #expect(commands(["lodestone.dev/members"], ["b"]) == ["lodestone host remove b --force"])

@@ -1,16 +1,11 @@
-import Model
+package import Model
 
 /// Writes the remedy for a frozen cluster with the name of the migration, which the health inspection does not know.
-enum FreezeRemedy {
-    /// The report of a cluster with the step for its freeze.
-    static func naming(_ migrations: [EtcdMigration], in report: ClusterReport) -> ClusterReport {
-        guard let index = report.findings.firstIndex(where: { $0.finding.code == .frozenByMigration }),
-            let remedy = migrations.filter({ $0.metadata.namespace == report.namespace })
-                .compactMap({ Self.remedy(for: $0, at: report.name) }).first
-        else { return report }
-        var report = report
-        report.findings[index].finding.remedySteps = remedy
-        return report
+package enum FreezeRemedy {
+    /// Nil if none of the migrations may have frozen the cluster.
+    package static func remedy(for cluster: ObjectMeta, among migrations: [EtcdMigration]) -> Remedy? {
+        migrations.filter { $0.metadata.namespace == cluster.namespace }
+            .compactMap { remedy(for: $0, at: cluster.name) }.first
     }
 
     /// Nil unless the migration may have frozen that cluster.

@@ -8,18 +8,16 @@ enum FailingChange {
     private static let patience: Duration = .seconds(120)
 
     /// The finding about the stored change of a cluster, if the change fails.
-    static func findings(of cluster: EtcdCluster, at now: Timestamp) -> [Finding] {
+    static func finding(of cluster: EtcdCluster, at now: Timestamp) -> Finding? {
         guard let action = cluster.status.action, !action.message.isEmpty, !cluster.spec.paused,
             action.failures >= attempts || action.startTime.map({ now - $0 >= patience }) ?? false
-        else { return [] }
+        else { return nil }
         let subject = "the step \(action.type.rawValue)" + (action.member.isEmpty ? "" : " of \(action.member)")
         let outcome = action.failures >= attempts ? "failed \(action.failures) times" : "does not succeed"
-        var finding = Finding(
+        return Finding(
             .changeFailing, .warning, members: action.member.isEmpty ? [] : [action.member],
             "\(subject) \(outcome), and later changes wait for it: \(action.message)",
             remedy: "Run \(cluster.metadata.command("describe ec \(cluster.metadata.name)")) to see the members and "
-                + "events. The controller retries the step.")
-        finding.since = action.startTime
-        return [finding]
+                + "events. The controller retries the step.", since: action.startTime)
     }
 }

@@ -1,12 +1,12 @@
-import Model
+package import Model
 
 /// The findings about rollouts over many clusters; each belongs to the cluster that holds its rollout up.
-enum FleetRolloutFindings {
+package enum FleetRolloutFindings {
     /// How long a rollout may wait for clusters or evidence without a finding.
     private static let patience: Duration = .seconds(3600)
 
     /// The findings by the `NAMESPACE/NAME` of their cluster.
-    static func byCluster(_ rollouts: [EtcdRollout], at now: Timestamp) -> [String: [Finding]] {
+    package static func byCluster(_ rollouts: [EtcdRollout], at now: Timestamp) -> [String: [Finding]] {
         var findings: [String: [Finding]] = [:]
         for case (let cluster, let finding)? in rollouts.map({ finding(of: $0, at: now) }) {
             findings[cluster, default: []].append(finding)
@@ -47,13 +47,12 @@ enum FleetRolloutFindings {
                 (state == .pending ? present : status.clusters).first { $0.state == state && !$0.reason.isEmpty }
             }).first
         else { return nil }
-        var finding = Finding(
+        let finding = Finding(
             .fleetRolloutStalled, .warning,
             "EtcdRollout \(name) waits for this cluster: \(entry.message.isEmpty ? entry.reason : entry.message)",
             remedy:
-                "Remove the cause, or leave the cluster out with \(metadata.command("rollout skip \(name) \(entry.name)"))."
-        )
-        finding.since = since
+                "Remove the cause, or leave the cluster out with \(metadata.command("rollout skip \(name) \(entry.name)")).",
+            since: since)
         return (entry.name, finding)
     }
 }

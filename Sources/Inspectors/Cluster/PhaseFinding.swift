@@ -25,27 +25,6 @@ struct PhaseFinding {
         return PlannedWork(on: cluster, at: now)?.explaining(finding) ?? finding
     }
 
-    /// The findings with what the controller knows about stopped processes, which says more than a failed connection.
-    static func addingProcesses(of cluster: EtcdCluster, to findings: [ReportedFinding]) -> [ReportedFinding] {
-        var all: [ReportedFinding] = findings
-        for member in cluster.status.members where [.failed, .backingOff].contains(member.phase) {
-            guard !member.message.isEmpty else { continue }
-            let message: String = "\(member.name): \(member.message)"
-            let own: Int? = all.firstIndex {
-                $0.finding.code == .memberUnreachable && $0.finding.members == [member.name]
-            }
-            if let own, all[own].severity > .info { all[own].finding.message = message }
-            // If no member answers, the health inspection has one finding for all of them.
-            if own == nil, let whole = findings.first(where: { $0.finding.code == .clusterUnreachable }) {
-                var single: ReportedFinding = whole
-                (single.finding.code, single.finding.members) = (.memberUnreachable, [member.name])
-                single.finding.message = message
-                all.append(single)
-            }
-        }
-        return all
-    }
-
     /// Whether the condition Ready reports the loss of the quorum, and not an obstacle that comes with it.
     private var isReadyAboutQuorum: Bool {
         let reason: String? = cluster.status.conditions[.ready]?.reason

@@ -3,21 +3,22 @@ import Model
 /// Reports a copy that has less protection than the cluster whose data it has.
 enum SourceFindings {
     /// The findings of a cluster; none if it is no copy, or is as protected as its source.
-    static func findings(of cluster: EtcdCluster) -> [Finding] { weakness(of: cluster) + age(of: cluster) }
-
-    private static func age(of cluster: EtcdCluster) -> [Finding] {
-        guard let condition = cluster.status.conditions[.refillable], condition.status == .false else { return [] }
-        var finding = Finding(
-            .standbyOutdated, .warning, "the standby cannot be refilled: \(condition.message)",
-            remedy: "Give the standby the etcd version of its source. Until then, it keeps the data that it has.")
-        finding.since = condition.lastTransitionTime
-        return [finding]
+    static func findings(of cluster: EtcdCluster) -> [Finding] {
+        [weakness(of: cluster), age(of: cluster)].compactMap(\.self)
     }
 
-    private static func weakness(of cluster: EtcdCluster) -> [Finding] {
-        guard let source = cluster.status.source, cluster.status.restore?.phase != .failed else { return [] }
+    private static func age(of cluster: EtcdCluster) -> Finding? {
+        guard let condition = cluster.status.conditions[.refillable], condition.status == .false else { return nil }
+        return Finding(
+            .standbyOutdated, .warning, "the standby cannot be refilled: \(condition.message)",
+            remedy: "Give the standby the etcd version of its source. Until then, it keeps the data that it has.",
+            since: condition.lastTransitionTime)
+    }
+
+    private static func weakness(of cluster: EtcdCluster) -> Finding? {
+        guard let source = cluster.status.source, cluster.status.restore?.phase != .failed else { return nil }
         let shortfalls = source.shortfalls(of: cluster)
-        guard !shortfalls.isEmpty else { return [] }
+        guard !shortfalls.isEmpty else { return nil }
         let fields = shortfalls.map(\.field).joined(separator: ", ")
         let edit = cluster.metadata.command("edit ec \(cluster.metadata.name)")
         let dropped: [String] = (cluster.appliedRestore?.without ?? []) + shortfalls.map(\.field)
@@ -44,10 +45,8 @@ enum SourceFindings {
             } else {
                 "Run \(edit) and set \(fields) as \(source.name) has them."
             }
-        return [
-            Finding(
-                .weakerThanSource, .warning, shortfalls.map(\.description).joined(separator: "; "),
-                remedy: remedy + " " + accept)
-        ]
+        return Finding(
+            .weakerThanSource, .warning, shortfalls.map(\.description).joined(separator: "; "),
+            remedy: remedy + " " + accept)
     }
 }

@@ -1,13 +1,13 @@
-import Model
+package import Model
 
 extension FindingCode {
     /// A cluster from an earlier release lacks a protection that new clusters get, and its owner has not declined it.
     static let unprotected: FindingCode = "Unprotected"
     /// No owner has confirmed a copy of the key of the backups on another machine.
-    static let backupKeyNotCopied: FindingCode = "BackupKeyNotCopied"
+    package static let backupKeyNotCopied: FindingCode = "BackupKeyNotCopied"
 }
 
-/// Reports the protections about which the owner of a cluster has not decided; ``MissingBackup`` covers `spec.backup`.
+/// Reports the protections about which the owner of a cluster has not decided; ``BackupFindings`` covers `spec.backup`.
 struct ProtectionFindings {
     let cluster: EtcdCluster
     let backups: [EtcdBackup]
@@ -20,10 +20,7 @@ struct ProtectionFindings {
         return [openAccess, partialBackups, clearStorage, uncopiedKey].compactMap(\.self)
     }
 
-    private func patch(_ spec: Value) -> ShellCommand {
-        let patch: Value = ["spec": spec]
-        return cluster.metadata.command("patch ec \(cluster.metadata.name) -p \(patch.json)")
-    }
+    private func patch(_ spec: Value) -> ShellCommand { cluster.metadata.patchCommand(["spec": spec]) }
 
     private var openAccess: Finding? {
         guard cluster.spec.provider == .local, cluster.spec.$tls.isAbsent,

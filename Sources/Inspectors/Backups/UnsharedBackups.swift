@@ -17,11 +17,8 @@ package struct UnsharedBackups {
             + "after a change of the leader, they cannot be restored"
     }
 
-    /// Removes the promise of a restore to any point in time from a report, and returns the finding.
-    func withdrawPromise(of report: inout BackupReport) -> Finding {
-        (report.isLogged, report.loggedFrom) = (false, nil)
-        report.recoverableTo = report.recoverableTo.map { min($0, report.time ?? $0) }
-        return Finding(
+    var finding: Finding {
+        Finding(
             .backupStorageNotShared, .warning, Self.message(missingAt: controllers),
             remedy: "Run \(metadata.command("edit ec \(metadata.name)")), and set spec.backup.storage to S3, or to a "
                 + "directory that all controllers mount at the same path. Then run "
