@@ -59,7 +59,7 @@ struct BackupClaimTests {
             _ = try await setting.pipeline.run(setting.id, from: origin, pieces(of: setting.snapshot.bytes))
             let document = try Value(json: try readFile(claim))
             #expect(document[path: "cluster", "id"] == "cdf818a4")
-            #expect(document["writer"] == .string("lodestone test, to \(setting.storage.location)"))
+            #expect(document["writer"] == "lodestone test" && document["location"] == .string(setting.storage.location))
             _ = try await setting.archive.removeLeftovers(of: orders)
             #expect(try Value(json: try readFile(claim)) == document)
             try await setting.archive.delete(setting.id, of: "cdf818a4")
