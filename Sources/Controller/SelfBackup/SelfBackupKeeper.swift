@@ -122,7 +122,6 @@ package final class SelfBackupKeeper: Component {
 
     private func header(_ recordKeys: [UInt8], hasBell: Bool) -> SelfBackupHeader {
         var header: SelfBackupHeader = describe()
-        // A restore of an earlier release rings no bell, and must wait for a listing.
         header.checkInterval = hasBell ? successors.listingInterval : successors.interval
         header.bellInterval = hasBell ? successors.bellInterval : nil
         header.recordKeys = String(decoding: recordKeys, as: UTF8.self)
