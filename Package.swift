@@ -222,7 +222,9 @@ let package = Package(
         // Tests mirror Sources.
         .target(
             name: "TestSupport",
-            dependencies: ["Model", "Threads", "Crypto", "Transport", "Etcd", "Archive", "Hosts", "CPlatform"],
+            dependencies: [
+                "Model", "System", "Threads", "Crypto", "Transport", "Etcd", "Archive", "Hosts", "CPlatform",
+            ],
             path: "Tests/TestSupport", swiftSettings: strict),
         tests(of: "Model", []),
         tests(of: "System", ["TestSupport", "Threads", "CPlatform"]),

@@ -40,12 +40,6 @@ struct HistoryChoiceTests {
         return acceptance
     }
 
-    private static func keys(_ names: String...) throws -> BackupKeyring {
-        var entries = Dictionary(uniqueKeysWithValues: names.map { ($0, SHA256.hash($0)) })
-        entries[BackupKeyring.currentEntry] = names.last.map { Array($0.utf8) }
-        return try BackupKeyring(entries: entries, source: "test")
-    }
-
     private static func choices(_ storage: any BackupStorage, _ keys: BackupKeyring? = nil) -> HistoryChoices {
         HistoryChoices(of: "prod", namespace: "default", in: storage, keys: keys)
     }
@@ -138,11 +132,14 @@ struct HistoryChoiceTests {
                 try await storage.store(
                     [1], as: try ObjectKey(["default", "prod", id.text, "b", BackupID.manifestName]))
             }
-            let (old, new) = (Self.choices(storage, try Self.keys("old")), Self.choices(storage, try Self.keys("new")))
+            let (old, new) = (
+                Self.choices(storage, try BackupKeyring(named: ["old"])),
+                Self.choices(storage, try BackupKeyring(named: ["new"]))
+            )
             try await old.store(chosen: x, abandoned: [y], time: Self.time(1))
             await #expect(throws: ArchiveError.self) { try await new.abandoned() }
             #expect(try await new.abandonedIfKnown().isEmpty)
-            try await Self.choices(storage, try Self.keys("old", "new")).renew()
+            try await Self.choices(storage, try BackupKeyring(named: ["old", "new"])).renew()
             #expect(try await new.abandoned() == [y])
             try await Self.choices(storage).store(chosen: y, abandoned: [x], time: Self.time(2))
             await #expect(throws: ArchiveError.self) { try await new.abandoned() }

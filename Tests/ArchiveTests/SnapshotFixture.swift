@@ -1,4 +1,5 @@
 import Archive
+import Crypto
 import Model
 import TestSupport
 
@@ -106,5 +107,14 @@ func tree(_ root: String) -> [String] {
     directoryEntries(root).flatMap { name in
         let below = tree("\(root)/\(name)")
         return below.isEmpty ? [name] : below.map { "\(name)/\($0)" }
+    }
+}
+
+extension BackupKeyring {
+    /// Some keys, of which the last is the current one.
+    init(named names: [String]) throws {
+        var entries = Dictionary(uniqueKeysWithValues: names.map { ($0, SHA256.hash($0)) })
+        entries[Self.currentEntry] = names.last.map { Array($0.utf8) }
+        try self.init(entries: entries, source: "test")
     }
 }

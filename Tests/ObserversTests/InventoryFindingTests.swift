@@ -19,16 +19,13 @@ struct InventoryFindingTests {
 
     /// Replaces bytes in the database of a stopped member.
     private func edit(_ member: RealEtcd.Member, _ changes: [(old: [UInt8], new: [UInt8])]) throws {
-        let file = try #require(fopen("\(member.dataDirectory)/member/snap/db", "r+"))
-        defer { fclose(file) }
-        var bytes = [UInt8](repeating: 0, count: 4 << 20)
-        bytes.removeLast(bytes.count - fread(&bytes, 1, bytes.count, file))
+        let path = "\(member.dataDirectory)/member/snap/db"
+        var bytes = try readFile(path)
         for (old, new) in changes {
             try #require(bytes.firstRange(of: old) != nil)
             bytes.replace(old, with: new)
         }
-        rewind(file)
-        try #require(fwrite(bytes, 1, bytes.count, file) == bytes.count)
+        try writeFile(bytes, to: path)
     }
 
     @Test("Changing users and leases are no difference; a member with another user and another lease is accused")

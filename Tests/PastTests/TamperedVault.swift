@@ -69,15 +69,7 @@ struct TamperedVault {
     }
 
     private static func read(_ root: String) throws -> Files {
-        var files: Files = [:]
-        for name in directoryEntries(root) {
-            if File.isDirectory("\(root)/\(name)") {
-                for (path, bytes) in try read("\(root)/\(name)") { files["\(name)/\(path)"] = bytes }
-            } else {
-                files[name] = try readFile("\(root)/\(name)")
-            }
-        }
-        return files
+        Dictionary(uniqueKeysWithValues: try filePaths(below: root).map { ($0, try readFile("\(root)/\($0)")) })
     }
 
     private func write(_ bytes: [UInt8], to path: String) throws {

@@ -17,7 +17,7 @@ struct DiskFullTests {
         options.directory = mountPoint
         var store = try await RecordStore.open(options)
         // A file that is removed later to free space, as an operator would.
-        try writeBytes([UInt8](repeating: 1, count: 1 << 20), to: mountPoint + "/filler")
+        try writeFile([UInt8](repeating: 1, count: 1 << 20), to: mountPoint + "/filler")
 
         var acknowledged: [Widget] = []
         var failure: StoreError?
@@ -60,7 +60,7 @@ struct DiskFullTests {
         options.directory = mountPoint
         options.log = log
         let store = try await RecordStore.open(options)
-        try writeBytes([UInt8](repeating: 1, count: 1 << 20), to: mountPoint + "/filler")
+        try writeFile([UInt8](repeating: 1, count: 1 << 20), to: mountPoint + "/filler")
         var (count, isFull) = (0, false)
         while !isFull, count < 2000 {
             var widget = Widget("w\(count)")

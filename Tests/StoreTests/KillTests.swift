@@ -39,7 +39,7 @@ struct KillTests {
     /// The revision of each record's last acknowledged write; 0 for a deleted record.
     private func readAcknowledgements(_ directory: String, _ name: String) throws -> [String: Int64] {
         guard access("\(directory)/\(name).log", F_OK) == 0 else { return [:] }
-        let text = String(decoding: try readBytes("\(directory)/\(name).log"), as: UTF8.self)
+        let text = String(decoding: try readFile("\(directory)/\(name).log"), as: UTF8.self)
         var revisions: [String: Int64] = [:]
         // Each line was written by one write(2), so the file has only complete lines.
         for line in text.split(separator: "\n") {

@@ -1,6 +1,5 @@
-import Glibc
 import Model
-import Testing
+import TestSupport
 
 @testable import Store
 
@@ -25,22 +24,9 @@ enum SealedSecret {
     /// Returns the files below a directory that contain any of these texts, as they are or in base64.
     static func files(below directory: String, holding texts: [String]) throws -> [String] {
         let needles = texts.flatMap { [Array($0.utf8), Array(Base64.encode(Array($0.utf8)).utf8)] }
-        var found: [String] = []
-        let listing = try #require(opendir(directory))
-        defer { closedir(listing) }
-        while let entry = readdir(listing) {
-            let name = withUnsafeBytes(of: entry.pointee.d_name) { bytes in
-                String(decoding: bytes.prefix { $0 != 0 }, as: UTF8.self)
-            }
-            guard name != ".", name != ".." else { continue }
-            let path = "\(directory)/\(name)"
-            if entry.pointee.d_type == UInt8(DT_DIR) {
-                found += try files(below: path, holding: texts)
-            } else {
-                let bytes = try readBytes(path)
-                if needles.contains(where: { !bytes.ranges(of: $0).isEmpty }) { found.append(path) }
-            }
+        return try filePaths(below: directory).map { "\(directory)/\($0)" }.filter { path in
+            let bytes = try readFile(path)
+            return needles.contains { !bytes.ranges(of: $0).isEmpty }
         }
-        return found
     }
 }

@@ -43,7 +43,7 @@ struct SealingKeyTests {
     func lost(_ loss: Loss) async throws {
         let options = try await fill()
         let path = options.keys.path
-        let good = try readBytes(path)
+        let good = try readFile(path)
         let key = try #require(try options.keys.keys()?.first)
         let text = String(decoding: good, as: UTF8.self)
         let last: Character = text.dropLast().last == "0" ? "1" : "0"
@@ -52,12 +52,12 @@ struct SealingKeyTests {
         case .otherKey:
             unlink(path)
             _ = try options.keys.keysOrFresh(at: .now)
-        case .emptied: try writeBytes([], to: path)
+        case .emptied: try writeFile([], to: path)
         case .readableByOthers: chmod(path, 0o644)
-        case .torn: try writeBytes(Array(good.dropLast(20)), to: path)
-        case .wrongName: try writeBytes(Array((text.dropLast(2) + "\(last)\n").utf8), to: path)
+        case .torn: try writeFile(Array(good.dropLast(20)), to: path)
+        case .wrongName: try writeFile(Array((text.dropLast(2) + "\(last)\n").utf8), to: path)
         }
-        let database = try readBytes(options.path)
+        let database = try readFile(options.path)
         let error = await #expect(throws: StoreError.self) { _ = try await scratch.open() }
         let sentence = error?.description ?? ""
         #expect(sentence.contains(path))
@@ -66,9 +66,9 @@ struct SealingKeyTests {
         for word in text.split(whereSeparator: \.isWhitespace) where word.count == 64 {
             #expect(!sentence.contains(word.prefix(20)))
         }
-        #expect(try readBytes(options.path) == database)
+        #expect(try readFile(options.path) == database)
         if loss == .gone { #expect(access(path, F_OK) != 0, "a new key would hide that the right one is missing") }
-        try writeBytes(good, to: path)
+        try writeFile(good, to: path)
         chmod(path, 0o600)
         let store = try await scratch.open()
         #expect(try await store.list(Secret.self).count == 3)

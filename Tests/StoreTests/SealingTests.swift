@@ -93,7 +93,7 @@ struct SealingTests {
         store = try await scratch.open()
         #expect(store.sealing == SealingReport(rows: 0, isSwept: true))
         await store.close()
-        #expect(try readBytes(options.path).ranges(of: former).isEmpty)
+        #expect(try readFile(options.path).ranges(of: former).isEmpty)
     }
 
     /// Changes made to the rows of a closed store from outside.

@@ -49,7 +49,7 @@ struct StoreFileTests {
             for index in 0..<200 { try await store.create(Widget("w\(index)", labels: ["l": "\(index)"])) }
             await store.close()
         }
-        let original = try readBytes(options.path)
+        let original = try readFile(options.path)
         var bytes = original
         switch damage {
         case .text: bytes = Array("kind: EtcdCluster\n".utf8)
@@ -61,19 +61,19 @@ struct StoreFileTests {
             unlink(options.path)
             let other = try SQLiteConnection(path: options.path, mode: .create)
             try other.execute("CREATE TABLE meta (name TEXT)")
-            bytes = try readBytes(options.path)
+            bytes = try readFile(options.path)
         }
-        try writeBytes(bytes, to: options.path)
+        try writeFile(bytes, to: options.path)
         let error = await #expect(throws: StoreError.self) { try await scratch.open() }
         guard case .corrupt(options.path, _)? = error else {
             Issue.record("\(String(describing: error))")
             return
         }
         #expect(error?.description.contains("It was not changed.") == true)
-        #expect(try readBytes(options.path) == bytes)
+        #expect(try readFile(options.path) == bytes)
         // The good copy is all that is needed.
         for leftover in ["-wal", "-shm"] { unlink(options.path + leftover) }
-        try writeBytes(original, to: options.path)
+        try writeFile(original, to: options.path)
         #expect(try await scratch.open().list(Widget.self).count == 200)
     }
 
@@ -114,7 +114,7 @@ struct StoreFileTests {
     @Test("An interrupted first start does not block the next one")
     func interruptedStart() async throws {
         let options = try scratch.options()
-        try writeBytes(Array("half made".utf8), to: options.path + ".new")
+        try writeFile(Array("half made".utf8), to: options.path + ".new")
         try await (try await scratch.open()).create(Widget("a"))
         #expect(access(options.path + ".new", F_OK) != 0)
     }
@@ -138,21 +138,4 @@ struct StoreFileTests {
         #expect(access(options.path + "-wal", F_OK) != 0)
         #expect(try await scratch.open().list(Widget.self).count == 1)
     }
-}
-
-/// Returns all bytes of a file.
-func readBytes(_ path: String) throws -> [UInt8] {
-    let file = try #require(fopen(path, "r"))
-    defer { fclose(file) }
-    var bytes: [UInt8] = []
-    var chunk = [UInt8](repeating: 0, count: 65536)
-    while case let count = fread(&chunk, 1, chunk.count, file), count > 0 { bytes += chunk[..<count] }
-    return bytes
-}
-
-/// Replaces the content of a file.
-func writeBytes(_ bytes: [UInt8], to path: String) throws {
-    let file = try #require(fopen(path, "w"))
-    defer { fclose(file) }
-    #expect(fwrite(bytes, 1, bytes.count, file) == bytes.count)
 }

@@ -1,6 +1,7 @@
 import Glibc
 import Model
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import Telemetry
@@ -97,7 +98,7 @@ struct LoggerTests {
                 }
             }
         }
-        let lines = try readText(path).split(separator: "\n")
+        let lines = try #require(readTextFile(path)).split(separator: "\n")
         #expect(lines.count == 1600)
         #expect(lines.allSatisfy { $0.contains(" INFO    x: line task=") })
     }
@@ -145,13 +146,4 @@ private final class Collected: Sendable {
             lines.withLock { $0.append(String(decoding: line, as: UTF8.self)) }
         }
     }
-}
-
-/// The text of a file.
-func readText(_ path: String) throws -> String {
-    let file = try #require(fopen(path, "r"))
-    defer { fclose(file) }
-    var bytes: [UInt8] = []
-    while case let byte = getc(file), byte != EOF { bytes.append(UInt8(byte)) }
-    return String(decoding: bytes, as: UTF8.self)
 }

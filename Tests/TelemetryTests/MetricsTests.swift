@@ -136,12 +136,9 @@ struct MetricsTests {
             unlink(path)
             unlink(path + ".out")
         }
-        let file = try #require(fopen(path, "w"))
-        let body = await metrics.exposition()
-        #expect(fwrite(body, 1, body.count, file) == body.count)
-        fclose(file)
+        try writeFile(await metrics.exposition(), to: path)
         let status = system("'\(Self.tool)' check metrics < \(path) > \(path).out 2>&1")
-        #expect(try readText(path + ".out") == "")
+        #expect(readTextFile(path + ".out") == "")
         #expect(status == 0)
     }
 

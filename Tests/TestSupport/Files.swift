@@ -1,20 +1,10 @@
 import Glibc
+import System
 
 /// The bytes of a file.
 public func readFile(_ path: String) throws -> [UInt8] {
-    let descriptor = open(path, O_RDONLY | O_CLOEXEC)
-    guard descriptor >= 0 else { throw TestSupportError(call: "open(\(path))", code: errno) }
-    defer { close(descriptor) }
-    var bytes: [UInt8] = []
-    let chunk = UnsafeMutableRawBufferPointer.allocate(byteCount: 65_536, alignment: 1)
-    defer { chunk.deallocate() }
-    while true {
-        let count = read(descriptor, chunk.baseAddress, chunk.count)
-        if count < 0 && errno == EINTR { continue }
-        guard count >= 0 else { throw TestSupportError(call: "read(\(path))", code: errno) }
-        if count == 0 { return bytes }
-        bytes.append(contentsOf: chunk[..<count])
-    }
+    guard let bytes = try File.read(path) else { throw TestSupportError(call: "open(\(path))", code: ENOENT) }
+    return bytes
 }
 
 /// The whole of a file as text, or nil when it cannot be read; ill-formed UTF-8 is repaired.
@@ -28,16 +18,20 @@ public func writeFile(_ bytes: [UInt8], to path: String, mode: UInt32 = 0o644) t
     let descriptor = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode)
     guard descriptor >= 0 else { throw TestSupportError(call: "open(\(path))", code: errno) }
     defer { close(descriptor) }
-    var rest = bytes[...]
-    while !rest.isEmpty {
-        let count = rest.withUnsafeBytes { write(descriptor, $0.baseAddress, $0.count) }
-        if count < 0 && errno == EINTR { continue }
-        guard count > 0 else { throw TestSupportError(call: "write(\(path))", code: errno) }
-        rest = rest.dropFirst(count)
-    }
+    try File.write(bytes, to: descriptor, path)
 }
 
 /// Writes text to a file, replacing what it held.
 public func writeTextFile(_ path: String, _ text: String, mode: UInt32 = 0o644) throws {
     try writeFile(Array(text.utf8), to: path, mode: mode)
+}
+
+/// The names in a directory, sorted; empty when it cannot be read.
+public func directoryEntries(_ path: String) -> [String] { (try? File.names(in: path)) ?? [] }
+
+/// The relative paths of all files below a directory, including hidden ones.
+public func filePaths(below root: String) -> [String] {
+    directoryEntries(root).flatMap { name in
+        File.isDirectory("\(root)/\(name)") ? filePaths(below: "\(root)/\(name)").map { "\(name)/\($0)" } : [name]
+    }
 }

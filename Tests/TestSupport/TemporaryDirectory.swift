@@ -72,20 +72,6 @@ public func withTemporaryDirectory<Result>(
     return result
 }
 
-/// The names in a directory, sorted, without `.` and `..`; empty when it cannot be read.
-public func directoryEntries(_ path: String) -> [String] {
-    guard let stream = opendir(path) else { return [] }
-    defer { closedir(stream) }
-    var names: [String] = []
-    while let entry = readdir(stream) {
-        let name = withUnsafePointer(to: &entry.pointee.d_name) { tuple in
-            tuple.withMemoryRebound(to: CChar.self, capacity: 256) { String(cString: $0) }
-        }
-        if name != "." && name != ".." { names.append(name) }
-    }
-    return names.sorted()
-}
-
 /// Removes a file or a directory with all it holds; symbolic links are removed, not followed.
 public func removeTree(_ path: String) {
     if unlink(path) == 0 || errno == ENOENT { return }

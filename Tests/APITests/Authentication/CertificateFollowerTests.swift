@@ -56,6 +56,13 @@ struct CertificateFollowerTests {
             try writeTextFile("\(path)/ca.crt", authority.certificatePEM)
         }
 
+        /// Starts a watch with the certificate of the first client.
+        func watch(at url: String, into output: String) async throws -> ChildProcess {
+            let certificates = ["--cacert", directory.file("ca0.pem"), "--cert", directory.file("client0.pem")]
+            let arguments = ["-sSN", "--noproxy", "*", "\(url)\(Sample.clusters)?watch=true"]
+            return try await ChildProcess.start("/usr/bin/curl", certificates + arguments, output: output)
+        }
+
         /// Changes the link in one step, as Kubernetes does for the files of a Secret.
         func switchLink(to target: String) {
             symlink(target, directory.file("link.new"))
@@ -151,12 +158,7 @@ struct CertificateFollowerTests {
         _ = try await party.api.call("POST", Sample.clusters, Sample.cluster("demo"))
         try await party.api.serving { server in
             let output = party.directory.file("watch")
-            let watch = try await ChildProcess.start(
-                "/usr/bin/curl",
-                [
-                    "-sSN", "--noproxy", "*", "--cacert", party.directory.file("ca0.pem"), "--cert",
-                    party.directory.file("client0.pem"), "\(server.url)\(Sample.clusters)?watch=true",
-                ], output: output)
+            let watch = try await party.watch(at: server.url, into: output)
             defer { watch.signal(9) }
             try await eventually("the watch is open") { (readTextFile(output) ?? "").contains("ADDED") }
 
@@ -217,12 +219,7 @@ struct CertificateFollowerTests {
         _ = try await party.api.call("POST", Sample.clusters, Sample.cluster("demo"))
         try await party.api.serving { server in
             let output = party.directory.file("watch")
-            let watch = try await ChildProcess.start(
-                "/usr/bin/curl",
-                [
-                    "-sSN", "--noproxy", "*", "--cacert", party.directory.file("ca0.pem"), "--cert",
-                    party.directory.file("client0.pem"), "\(server.url)\(Sample.clusters)?watch=true",
-                ], output: output)
+            let watch = try await party.watch(at: server.url, into: output)
             defer { watch.signal(9) }
             try await eventually("the watch is open") { (readTextFile(output) ?? "").contains("ADDED") }
             let both = party.authorities.map(\.certificatePEM).joined(separator: "\n")

@@ -2,6 +2,7 @@ import Crypto
 import Etcd
 import Glibc
 import Model
+import System
 import TestSupport
 import Testing
 
@@ -88,7 +89,7 @@ private struct Scene {
     func check(_ damage: Damage, _ random: inout SeededRandom) async throws {
         let (id, home) = place(of: damage)
         let (bytes, document) = try made(damage, &random)
-        try makeDirectories(home)
+        try File.makeDirectory(home)
         try writeFile(bytes, to: "\(home)/\(form.objectName)")
         try writeFile(document, to: "\(home)/\(BackupID.manifestName)")
         let target = "\(setting.root)-target"
@@ -121,12 +122,6 @@ private struct Scene {
         guard damage == .foreignIncarnation else { return (setting.id, setting.home) }
         let other = ClusterIncarnation(namespace: "default", name: "orders", incarnation: "0another")
         return (BackupID(cluster: other, name: "b1"), "\(setting.root)/default/orders/0another/b1")
-    }
-
-    private func makeDirectories(_ path: String) throws {
-        let parent = path.split(separator: "/").dropLast().reduce(into: "") { $0 += "/\($1)" }
-        if access(parent, F_OK) != 0 { mkdir(parent, 0o700) }
-        if access(path, F_OK) != 0 { mkdir(path, 0o700) }
     }
 
     private func keys(for damage: Damage) -> BackupKeyring? {

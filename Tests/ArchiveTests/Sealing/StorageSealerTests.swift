@@ -21,7 +21,7 @@ struct StorageSealerTests {
         /// Stores the objects; an encrypted backup has node files too.
         init(_ storage: any BackupStorage, key: String?, scratch: String) async throws {
             (self.storage, self.scratch, hasNodeFiles) = (storage, scratch, key != nil)
-            let form = StoredForm(compression: .zstd, key: try key.map { try Self.keys([$0]).current() })
+            let form = StoredForm(compression: .zstd, key: try key.map { try BackupKeyring(named: [$0]).current() })
             var (source, secret, files) = (origin, Secret(), NodeFileSet())
             (files.node, files.distribution) = ("cp1", "kubeadm")
             secret.data["cp1"] = Base64.encode(files.encoded.jsonBytes)
@@ -36,26 +36,19 @@ struct StorageSealerTests {
                 .store(Self.content, as: "1", isFinished: true, clusterID: clusterID)
         }
 
-        /// Some keys, of which the last is the current one.
-        static func keys(_ names: [String]) throws -> BackupKeyring {
-            var entries = Dictionary(uniqueKeysWithValues: names.map { ($0, SHA256.hash($0)) })
-            entries[BackupKeyring.currentEntry] = names.last.map { Array($0.utf8) }
-            return try BackupKeyring(entries: entries, source: "test")
-        }
-
         func objects(in other: (any BackupStorage)? = nil) -> ClusterObjects {
             ClusterObjects(
                 in: other ?? storage, namespace: "default", name: "orders", owners: [orders.incarnation: clusterID])
         }
 
         func seal(in other: (any BackupStorage)? = nil, formerKeys: Bool = false) async throws -> SealingTally {
-            var sealer = StorageSealer(objects(in: other), keys: try Self.keys(["old", "new"]))
+            var sealer = StorageSealer(objects(in: other), keys: try BackupKeyring(named: ["old", "new"]))
             sealer.includesFormerKeys = formerKeys
             return try await sealer.run()
         }
 
         var showsFormerKey: Bool {
-            get async throws { try await objects().exposure(keys: Self.keys(["new"])).withFormerKey != nil }
+            get async throws { try await objects().exposure(keys: BackupKeyring(named: ["new"])).withFormerKey != nil }
         }
 
         var names: [String] {
@@ -64,7 +57,7 @@ struct StorageSealerTests {
 
         /// Reads everything with these keys.
         func expectWhole(with names: [String]) async throws {
-            let keys = try Self.keys(names)
+            let keys = try BackupKeyring(named: names)
             let log = ChangeLog(of: orders, in: storage, keys: keys)
             #expect(try await log.segments() == Self.segments)
             for key in try await log.objects().values { #expect(try await log.plainBytes(at: key) == Self.content) }
@@ -182,7 +175,7 @@ struct StorageSealerTests {
 
     @Test("A copy gets plain segments only encrypted, and only once")
     func copy() async throws {
-        let keys = try Shelf.keys(["new"])
+        let keys = try BackupKeyring(named: ["new"])
         try await withLogSource { source in
             let last = try await source.client.put("a", "secret").header.revision
             try await source.record(after: source.base, through: last)
@@ -211,7 +204,7 @@ struct StorageSealerTests {
             let shelf = try await Shelf(MemoryStorage(), key: name, scratch: directory)
             let keys = try BackupKeyring(
                 entries: ["new": SHA256.hash("other"), "current": Array("new".utf8)], source: "next")
-            for (former, left) in [([], 5), ([try Shelf.keys([name])], 0)] {
+            for (former, left) in [([], 5), ([try BackupKeyring(named: [name])], 0)] {
                 var sealer = StorageSealer(shelf.objects(), keys: keys, former: former)
                 sealer.includesFormerKeys = true
                 let tally = try await sealer.run()

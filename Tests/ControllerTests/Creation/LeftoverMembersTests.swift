@@ -1,7 +1,8 @@
 import Glibc
-import Model
 import Hosts
+import Model
 import Observers
+import TestSupport
 import Testing
 
 @testable import Controller
@@ -24,9 +25,7 @@ struct LeftoverMembersTests {
             // An empty home holds nothing that could be lost.
             try await local.planner.requireNoLeftovers(of: cluster)
             for path in ["snap/db", "wal/0.wal"] {
-                let file = try #require(fopen("\(home)/data/member/\(path)", "w"))
-                fputs("data", file)
-                fclose(file)
+                try writeTextFile("\(home)/data/member/\(path)", "data")
             }
             let problem = await #expect(throws: AccessProblem.self) {
                 try await local.planner.requireNoLeftovers(of: cluster)

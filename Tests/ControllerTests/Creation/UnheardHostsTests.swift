@@ -73,9 +73,7 @@ struct UnheardHostsTests {
     @Test("With records that are older than a silent machine's members, no cluster is planned or adopted")
     func olderRecords() async throws {
         try await ControllerParts.run(machines: ["b"]) { parts in
-            var host = EtcdHost()
-            (host.metadata, host.spec.url) = (ObjectMeta(name: "b"), "https://127.0.0.1:1")
-            host = try await parts.store.create(host)
+            var host = try await parts.addMachine("b")
             host = HostStep.step(host, HostFacts(answer: .status(EtcdHostStatus(), clockOffset: 0)), now: .now).record
             try await parts.store.updateStatus(host)
             parts.machines["b"]?.isSilent = true

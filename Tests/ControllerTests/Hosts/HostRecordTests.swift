@@ -16,13 +16,6 @@ struct HostRecordTests {
         return try await parts.store.updateStatus(record)
     }
 
-    private func createMachine(_ name: String, in parts: ControllerParts) async throws {
-        var record = EtcdHost()
-        record.metadata = ObjectMeta(name: name)
-        record.spec.url = "https://127.0.0.1:1"
-        try await parts.store.create(record)
-    }
-
     /// A cluster whose second member is on machine `b`.
     private func createCluster(in parts: ControllerParts) async throws {
         var cluster = EtcdCluster()
@@ -55,7 +48,7 @@ struct HostRecordTests {
     @Test("A machine that does not answer is unknown, and the finding names its members")
     func silent() async throws {
         try await ControllerParts.run(machines: ["b"]) { parts in
-            try await createMachine("b", in: parts)
+            try await parts.addMachine("b")
             try await parts.services.prepareHosts()
             try await createCluster(in: parts)
             #expect(parts.services.local.hosts.expectsAnswers && parts.services.findings.isEmpty)
@@ -85,7 +78,7 @@ struct HostRecordTests {
     @Test("A drained machine reports the members that still have to move, and then that it is drained")
     func drained() async throws {
         try await ControllerParts.run(machines: ["b"]) { parts in
-            try await createMachine("b", in: parts)
+            try await parts.addMachine("b")
             try await createCluster(in: parts)
             var record = try await parts.store.get(EtcdHost.self, named: "b")
             record.spec.drained = true

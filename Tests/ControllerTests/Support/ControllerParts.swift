@@ -85,6 +85,14 @@ struct ControllerParts {
         await store.close()
     }
 
+    @discardableResult
+    func addMachine(_ name: String) async throws -> EtcdHost {
+        var record = EtcdHost()
+        record.metadata = ObjectMeta(name: name)
+        record.spec.url = "https://127.0.0.1:1"
+        return try await store.create(record)
+    }
+
     /// The record of an imported cluster at these endpoints, stored.
     func importCluster(
         _ name: String, at endpoints: [String], _ change: (inout EtcdCluster) -> Void = { _ in }

@@ -42,16 +42,9 @@ struct TestFleet {
         }
     }
 
-    func addMachine(_ name: String) async throws {
-        var record = EtcdHost()
-        record.metadata = ObjectMeta(name: name)
-        record.spec.url = "https://127.0.0.1:1"
-        try await parts.store.create(record)
-    }
-
     /// Adds all machines, and waits until they and the controller's own answer.
     func addMachines() async throws {
-        for name in parts.machines.keys.sorted() { try await addMachine(name) }
+        for name in parts.machines.keys.sorted() { try await parts.addMachine(name) }
         try await parts.services.prepareHosts()
         try await waitForMachines(parts.machines.count + 1)
     }

@@ -121,21 +121,11 @@ private struct Scene {
             let directory = "\(place)/\(backup.status.location.split(separator: "/").last ?? "")"
             return ["\(directory)/manifest.json", "\(directory)/snapshot.db.zst", "\(place)/owner.json"]
         }
-        let near = files(below: "\(fixture.data)/backups", "").filter { $0 != "lodestone-storage.txt" }
+        let near = filePaths(below: "\(fixture.data)/backups").filter { $0 != "lodestone-storage.txt" }
         #expect(Set(names.objects + near) == Set(expected), "round \(round)")
         #expect(names.objects.count + near.count == Set(expected).count)
-        let scratch = files(below: "\(fixture.data)/scratch", "")
+        let scratch = filePaths(below: "\(fixture.data)/scratch")
         #expect(scratch.isEmpty, "round \(round): \(scratch)")
         #expect(directoryEntries("\(fixture.data)/members/.restore").isEmpty)
-    }
-
-    /// The paths of all files below a directory, hidden ones included.
-    private func files(below root: String, _ prefix: String) -> [String] {
-        directoryEntries(root).flatMap { name -> [String] in
-            var status = stat()
-            guard lstat("\(root)/\(name)", &status) == 0 else { return [] }
-            guard status.st_mode & S_IFMT == S_IFDIR else { return [prefix + name] }
-            return files(below: "\(root)/\(name)", "\(prefix)\(name)/")
-        }
     }
 }

@@ -50,12 +50,8 @@ struct KubeadmTests {
 
         /// The objects with data in both storages, with the name of their key; nil for those in clear.
         var keys: [String: String?] {
-            func files(_ path: String) -> [String] {
-                let names = directoryEntries(path).filter { !$0.hasPrefix(".") }
-                return names.isEmpty ? [path] : names.flatMap { files("\(path)/\($0)") }
-            }
-            let objects = [first, copy].flatMap(files).filter {
-                !$0.hasSuffix(".json") && !$0.hasSuffix("/lodestone-storage.txt")
+            let objects = [first, copy].flatMap { root in filePaths(below: root).map { "\(root)/\($0)" } }.filter {
+                !$0.contains("/.") && !$0.hasSuffix(".json") && !$0.hasSuffix("/lodestone-storage.txt")
             }
             return objects.reduce(into: [:]) { keys, path in
                 guard let bytes = try? readFile(path) else { return }

@@ -6,6 +6,18 @@ import Testing
 /// Clusters of one member whose files are damaged or gone.
 @Suite(.timeLimit(.minutes(5)))
 struct LostHistoryTests {
+    private static func manifest(of etcd: RealEtcd) -> String {
+        """
+        apiVersion: lodestone.dev/v1alpha1
+        kind: EtcdCluster
+        metadata: {name: cp}
+        spec:
+          provider: Imported
+          endpoints: ["\(etcd.endpoints[0])"]
+          backup: {interval: 1h, retention: {keepLast: 1}, log: {interval: 1s}}
+        """
+    }
+
     @Test(
         "An imported member that starts empty is critical, and the former backup stays the latest until it is accepted")
     func emptyStart() async throws {
@@ -19,16 +31,7 @@ struct LostHistoryTests {
         try await withRealEtcd { etcd in
             try await ControllerFixture.run { fixture, controller in
                 try await SteadyWriter.fill(etcd.endpoints[0], ["former/1", "former/2"])
-                try await fixture.apply(
-                    """
-                    apiVersion: lodestone.dev/v1alpha1
-                    kind: EtcdCluster
-                    metadata: {name: cp}
-                    spec:
-                      provider: Imported
-                      endpoints: ["\(etcd.endpoints[0])"]
-                      backup: {interval: 1h, retention: {keepLast: 1}, log: {interval: 1s}}
-                    """)
+                try await fixture.apply(Self.manifest(of: etcd))
                 try await fixture.wait(for: EtcdCluster.self, "cp", until: "has a log") {
                     $0.status.backup?.log?.revision == 3
                 }
@@ -64,16 +67,7 @@ struct LostHistoryTests {
             }
         }
         try await SteadyWriter.fill(etcd.endpoints[0], (0..<20).map { "key/\($0)" })
-        try await fixture.apply(
-            """
-            apiVersion: lodestone.dev/v1alpha1
-            kind: EtcdCluster
-            metadata: {name: cp}
-            spec:
-              provider: Imported
-              endpoints: ["\(etcd.endpoints[0])"]
-              backup: {interval: 1h, retention: {keepLast: 1}, log: {interval: 1s}}
-            """)
+        try await fixture.apply(Self.manifest(of: etcd))
         let former = try await wait("a backup exists") { $0.status.backup?.revision == 21 }
         try await etcd.kill(0)
         try #require(rename(etcd.members[0].dataDirectory, "\(etcd.scratchDirectory)/gone") == 0)

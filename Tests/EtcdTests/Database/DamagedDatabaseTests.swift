@@ -86,11 +86,7 @@ struct DamagedDatabaseTests {
             var damaged = Array(snapshot.dropLast(32))
             let file = try DatabaseFile(path: path)
             let reader = file.makeReader()
-            var tree = BucketTree(reader: reader)
-            let buckets = try tree.buckets(in: .tree(file.meta.root))
-            guard case .tree(let root) = try #require(buckets["key"]) else {
-                throw TestSupportError("the bucket has no tree")
-            }
+            let root = try keyRoot(of: file)
             #expect(try reader.page(root).header.kind == .branch)
             // The first child of the root is the root itself.
             let child = Int(root) * file.pageSize + 16 + 8
@@ -108,11 +104,7 @@ struct DamagedDatabaseTests {
             let bare = Array(snapshot.dropLast(32))
             let file = try DatabaseFile(path: path)
             let reader = file.makeReader()
-            var tree = BucketTree(reader: reader)
-            let buckets = try tree.buckets(in: .tree(file.meta.root))
-            guard case .tree(let root) = try #require(buckets["key"]) else {
-                throw TestSupportError("the bucket has no tree")
-            }
+            let root = try keyRoot(of: file)
             let count = Int(try reader.page(root).header.count)
             #expect(count >= 3)
             for (left, right) in [(0, 1), (1, 2), (0, count - 1)] {
@@ -212,10 +204,7 @@ struct DamagedDatabaseTests {
     /// The page number and element count of the first leaf with records.
     private func firstRecordLeaf(of file: DatabaseFile) throws -> (UInt64, Int) {
         let reader = file.makeReader()
-        var tree = BucketTree(reader: reader)
-        guard case .tree(var page) = try #require(try tree.buckets(in: .tree(file.meta.root))["key"]) else {
-            throw TestSupportError("the bucket has no tree")
-        }
+        var page = try keyRoot(of: file)
         while try reader.page(page).header.kind == .branch {
             var first: UInt64?
             try reader.page(page).forEachEntry(fault: { reader.damage(nil, $0) }) { (entry) throws(DatabaseError) in
@@ -246,4 +235,13 @@ private func withSnapshot(_ body: ([UInt8], String) async throws -> Void) async 
         try writeFile(snapshot, to: path)
         try await body(snapshot, path)
     }
+}
+
+/// The root page of the bucket `key`.
+private func keyRoot(of file: DatabaseFile) throws -> UInt64 {
+    var tree = BucketTree(reader: file.makeReader())
+    guard case .tree(let root) = try #require(try tree.buckets(in: .tree(file.meta.root))["key"]) else {
+        throw TestSupportError("the bucket has no tree")
+    }
+    return root
 }

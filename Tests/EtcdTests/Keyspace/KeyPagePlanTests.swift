@@ -33,7 +33,7 @@ struct KeyPagePlanTests {
         }
     }
 
-    private static func position(of key: [UInt8], in keys: [[UInt8]]) -> Int {
+    static func position(of key: [UInt8], in keys: [[UInt8]]) -> Int {
         var (low, high) = (0, keys.count)
         while low < high {
             let middle = (low + high) / 2

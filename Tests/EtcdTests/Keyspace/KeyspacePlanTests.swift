@@ -20,8 +20,8 @@ struct KeyspacePlanTests {
         var widest = 0
 
         mutating func answer(_ fetch: KeyspacePlan.Fetch) -> (page: KeyspacePlan.Page, keys: [[UInt8]]) {
-            let lower = Self.position(of: fetch.range.start, in: keys)
-            let upper = fetch.range.upperBound.map { Self.position(of: $0, in: keys) } ?? keys.count
+            let lower = KeyPagePlanTests.position(of: fetch.range.start, in: keys)
+            let upper = fetch.range.upperBound.map { KeyPagePlanTests.position(of: $0, in: keys) } ?? keys.count
             let count = max(upper - lower, 0)
             let taken = Array(keys[lower..<lower + min(count, fetch.limit)])
             requests += 1
@@ -34,15 +34,6 @@ struct KeyspacePlanTests {
                 byteCount: taken.indices.reduce(0) { $0 + size(lower + $1) },
                 sample: sample.map(\.element))
             return (page, taken)
-        }
-
-        static func position(of key: [UInt8], in keys: [[UInt8]]) -> Int {
-            var (low, high) = (0, keys.count)
-            while low < high {
-                let middle = (low + high) / 2
-                if keys[middle].precedes(key) { low = middle + 1 } else { high = middle }
-            }
-            return low
         }
     }
 

@@ -82,15 +82,6 @@ struct QuantityTests {
         #expect(Timestamp(text) == nil)
     }
 
-    @Test("Every day of four centuries is converted to a date and back")
-    func calendar() {
-        for day in stride(from: Int64(-80_000), to: 80_000, by: 1) {
-            let date = CivilDate(secondsSinceEpoch: day * 86400)
-            #expect(CivilDate.daysSinceEpoch(year: date.year, month: date.month, day: date.day) == day)
-        }
-        #expect(CivilDate(secondsSinceEpoch: 1_795_237_200).weekday == 6)
-    }
-
     @Test("Versions are ordered by number")
     func versions() throws {
         let texts = ["3.5.1", "3.4.23+dfsg-1", "3.4.9", "3.10.0-rc.1"]

@@ -75,13 +75,7 @@ struct GRPCConnectionTests {
             #expect(error?.message == "the server does not support gRPC: it answered HTTP/2 404, text/html")
         }
         let fixture = try TLSFixture()
-        try await withServer { options in
-            options.tls = fixture.http
-        } handler: {
-            await echo($0)
-        } _: { server in
-            let engine = HTTPEngine()
-            defer { engine.shutdown() }
+        try await withEchoServer(tls: fixture) { server, engine in
             let endpoint = try Endpoint(url: "https://127.0.0.1:\(server.port)", tls: fixture.client)
             let error = await GRPCChannel(engine: engine, endpoint: endpoint).attempt("/a/b", []).failure
             #expect(error?.message.contains("does not support gRPC") == true, "\(error?.message ?? "")")

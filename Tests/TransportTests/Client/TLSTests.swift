@@ -62,13 +62,7 @@ struct TLSTests {
     @Test("A server without HTTP/2 gives its pages to a client that would share a connection")
     func pagesWithoutHTTP2() async throws {
         let fixture = try TLSFixture()
-        try await withServer { options in
-            options.tls = fixture.http
-        } handler: {
-            await echo($0)
-        } _: { server in
-            let engine = HTTPEngine()
-            defer { engine.shutdown() }
+        try await withEchoServer(tls: fixture) { server, engine in
             let endpoint = try Endpoint(url: "https://127.0.0.1:\(server.port)", tls: fixture.client)
             let http = HTTPClient(engine: engine, endpoint: endpoint, sharesConnection: true)
             #expect(try await http.send(HTTPClientRequest(path: "/")).status == 200)
@@ -78,13 +72,7 @@ struct TLSTests {
     @Test("A client key with a passphrase is an error, not a crash")
     func encryptedKey() async throws {
         let fixture = try TLSFixture()
-        try await withServer { options in
-            options.tls = fixture.http
-        } handler: {
-            await echo($0)
-        } _: { server in
-            let engine = HTTPEngine()
-            defer { engine.shutdown() }
+        try await withEchoServer(tls: fixture) { server, engine in
             var options = fixture.client
             options.clientKey = EncryptedKey.pem
             let endpoint = try Endpoint(url: "https://127.0.0.1:\(server.port)", tls: options)

@@ -54,3 +54,10 @@ func heldSockets(port: UInt16) throws -> Int {
         return fields.count > 9 && fields[1].hasSuffix(suffix) && fields[9] != "0"
     }
 }
+
+/// Runs `body` with an echoing server that has TLS, and an engine for its clients.
+func withEchoServer(tls: TLSFixture, _ body: (HTTPServer, HTTPEngine) async throws -> Void) async throws {
+    let engine = HTTPEngine()
+    defer { engine.shutdown() }
+    try await withServer({ $0.tls = tls.http }, handler: { await echo($0) }, { try await body($0, engine) })
+}
