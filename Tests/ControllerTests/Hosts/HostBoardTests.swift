@@ -33,6 +33,18 @@ struct HostBoardTests {
         return record
     }
 
+    @Test("Only a controller that asks an outdated agent reports it")
+    func outdated() throws {
+        let board = try board()
+        var record = Self.record
+        record.status.version = "1.3.0"
+        OutdatedAgents.mark(&record, at: .now)
+        _ = try board.connect(record)
+        #expect(board.findings().isEmpty)
+        board.put(record, silence: nil)
+        #expect(board.findings().map(\.code) == [.agentTooOld])
+    }
+
     @Test("A machine is silent since this controller got no answer, whatever its record says")
     func silence() throws {
         let board = try board()

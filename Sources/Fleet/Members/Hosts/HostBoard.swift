@@ -264,7 +264,9 @@ package final class HostBoard: Sendable {
 
     /// A finding for each silent host, and one for all outdated agents.
     package func findings() -> [Finding] {
-        let outdated: Finding? = OutdatedAgents.finding(among: entries.withLock { $0.values.map(\.record) })
+        // A controller that does not lead asks no host, so its entries keep the records of its start.
+        let asked: [EtcdHost] = entries.withLock { $0.values.filter(\.isAsked).map(\.record) }
+        let outdated: Finding? = OutdatedAgents.finding(among: asked)
         return silenceFindings + [outdated].compactMap(\.self)
     }
 
