@@ -16,10 +16,10 @@ struct SwitchedGatewayTests {
             let cluster = try await parts.importCluster("orders", at: ["http://127.0.0.1:1"])
             var gateway = GatewayRecords.gateway(on: ["a"])
             let route = gateway.status.route
-            gateway.noteServing(cluster, since: .now)
             gateway.spec.clusterRef.name = isSwitched ? "restored" : "orders"
             gateway = try await parts.store.create(gateway)
             gateway.status = EtcdGatewayStatus()
+            gateway.noteServing(cluster, since: .now)
             gateway.status.route =
                 isSwitched ? route?.next(to: "restored", continuesHistory: false, cause: .user) : route
             gateway = try await parts.store.updateStatus(gateway)
