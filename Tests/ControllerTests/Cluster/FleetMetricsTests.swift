@@ -173,7 +173,8 @@ struct FleetMetricsTests {
         var migration = EtcdMigration()
         migration.metadata = ObjectMeta(name: "move")
         (migration.spec.sourceRef.name, migration.status.phase) = ("orders", .failed)
-        let silent = Finding(.hostSilent, .warning, "machine \"b\" does not answer", remedy: "")
+        var silent = Finding(.hostSilent, .warning, "it does not answer", remedy: "")
+        silent.host = "b"
         let records = FleetRecords(
             clusters: [cluster], inspections: inspections, migrations: [migration], findings: [silent])
         let families = FleetMetrics.families(
