@@ -297,6 +297,8 @@ struct BackupPipelineTests {
 /// A storage with its archive and its pipeline.
 struct Setting {
     let root: String
+    /// The directory for temporary files, if the test has chosen one.
+    var scratch: String = ""
     let storage: DirectoryStorage
     let archive: BackupArchive
     let pipeline: BackupPipeline

@@ -122,7 +122,7 @@ struct CutUploadTests {
     }
 
     private func accept(
-        _ pipeline: BackupPipeline, _ archive: BackupArchive, _ id: BackupID, _ setting: FormSetting
+        _ pipeline: BackupPipeline, _ archive: BackupArchive, _ id: BackupID, _ setting: Setting
     ) async throws {
         _ = try await pipeline.run(id, from: origin, pieces(of: setting.snapshot.bytes))
         #expect(try await archive.backups(of: orders).backups.map(\.name) == [id.name])

@@ -61,14 +61,14 @@ private enum Damage: CaseIterable {
 
 /// Two backups of one cluster with different contents in the same form.
 private struct Scene {
-    let setting: FormSetting
+    let setting: Setting
     let form: StoredForm
     let object: [UInt8]
     let manifest: BackupManifest
     let otherObject: [UInt8]
     let otherManifest: BackupManifest
 
-    init(_ setting: FormSetting, _ form: StoredForm) async throws {
+    init(_ setting: Setting, _ form: StoredForm) async throws {
         self.setting = setting
         self.form = form
         let plain = "\(setting.root)-plain.db"

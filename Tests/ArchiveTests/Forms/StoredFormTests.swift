@@ -220,22 +220,9 @@ struct StoredFormTests {
     static func key(_ id: String) -> SealingKey? { SealingKey(id: id, bytes: bytes(UInt8(id.dropFirst()) ?? 0)) }
 }
 
-/// A storage with its archive and its pipeline for a form.
-struct FormSetting {
-    let root: String
-    let scratch: String
-    let storage: DirectoryStorage
-    let archive: BackupArchive
-    let pipeline: BackupPipeline
-    let snapshot: SnapshotFixture.Snapshot
-    let id = BackupID(cluster: orders, name: "b1")
-
-    var home: String { "\(root)/default/orders/8e9e05c5/b1" }
-}
-
 /// Runs `body` with an archive that stores backups in a form, with the key for them.
 func withForm(
-    _ form: StoredForm, scratch: String? = nil, _ body: (FormSetting) async throws -> Void
+    _ form: StoredForm, scratch: String? = nil, _ body: (Setting) async throws -> Void
 ) async throws {
     let snapshot = try await SnapshotFixture.shared.snapshot()
     try await withTemporaryDirectory { directory in
@@ -244,7 +231,7 @@ func withForm(
         let storage = try DirectoryStorage(path: root)
         let keys = form.key.map { BackupKeyring($0, source: "test") }
         try await body(
-            FormSetting(
+            Setting(
                 root: root, scratch: scratch, storage: storage,
                 archive: BackupArchive(storage: storage, scratch: scratch, keys: keys),
                 pipeline: BackupPipeline(storage: storage, writer: "lodestone test", form: form, scratch: scratch),

@@ -1,4 +1,5 @@
 import Glibc
+import System
 
 /// Changes one bit of every occurrence of a text in a file, as a failing disk would, and returns how many there were.
 ///
@@ -9,20 +10,13 @@ public func damage(_ path: String, at text: String) throws -> Int {
 
 /// Overwrites each occurrence of some bytes with what `change` makes of the file from there on.
 private func replace(_ needle: [UInt8], in path: String, _ change: (ArraySlice<UInt8>) -> [UInt8]) throws -> Int {
-    let descriptor = open(path, O_RDWR | O_CLOEXEC)
-    guard descriptor >= 0 else { throw TestSupportError(call: "open(\(path))", code: errno) }
+    let descriptor = try File.open(path, O_WRONLY)
     defer { close(descriptor) }
-    let size = Int(lseek(descriptor, 0, SEEK_END))
-    var bytes = [UInt8](repeating: 0, count: size)
-    guard pread(descriptor, &bytes, size, 0) == size else { throw TestSupportError(call: "read(\(path))", code: errno) }
-
+    let bytes = try readFile(path)
     guard let first = needle.first else { return 0 }
     var found = 0
     for index in places(of: first, in: bytes) where bytes[index...].starts(with: needle) {
-        let changed = change(bytes[index...])
-        guard pwrite(descriptor, changed, changed.count, off_t(index)) == changed.count else {
-            throw TestSupportError(call: "write(\(path))", code: errno)
-        }
+        try File.write(change(bytes[index...]), to: descriptor, path, at: index)
         found += 1
     }
     return found

@@ -1,13 +1,13 @@
 import Glibc
+import System
 
 /// Changes one bit in the middle of a file.
 public func flipBit(inTheMiddleOf path: String) throws {
-    let descriptor = open(path, O_RDWR | O_CLOEXEC)
-    guard descriptor >= 0 else { throw TestSupportError("\(path) cannot be opened.") }
+    let descriptor = try File.open(path, O_RDWR)
     defer { close(descriptor) }
-    let middle = lseek(descriptor, 0, SEEK_END) / 2
-    var byte: UInt8 = 0
-    guard pread(descriptor, &byte, 1, middle) == 1 else { throw TestSupportError("\(path) cannot be read.") }
-    byte ^= 1
-    guard pwrite(descriptor, &byte, 1, middle) == 1 else { throw TestSupportError("\(path) cannot be written.") }
+    let middle = Int(lseek(descriptor, 0, SEEK_END)) / 2
+    guard let byte = try File.read(path, from: middle, upTo: 1)?.first else {
+        throw TestSupportError("\(path) is empty.")
+    }
+    try File.write([byte ^ 1], to: descriptor, path, at: middle)
 }
