@@ -47,6 +47,13 @@ let plans: [SwiftSetting] =
 /// The checks of exclusive access at run time cost a tenth of its CPU. Debug builds, and so the tests, keep them.
 let hot: [SwiftSetting] = service + [.unsafeFlags(["-enforce-exclusivity=unchecked"], .when(configuration: .release))]
 
+/// Each start reads the table of relocations, which has several megabytes unless it is packed.
+///
+/// That needs the linker of the toolchain, and glibc 2.36 as in Debian 12.
+let packedRelocations: [LinkerSetting] = [
+    .unsafeFlags(["-use-ld=lld", "-Xlinker", "-z", "-Xlinker", "pack-relative-relocs"], .when(configuration: .release))
+]
+
 // The commit that `make release` builds. Only CBuild and Build are compiled again for another one.
 let commit = Context.environment["LODESTONE_COMMIT"] ?? "unknown"
 
@@ -208,7 +215,7 @@ let package = Package(
                 "Hosts", "Inspectors", "ControllerRuntime", "Members", "Admission", "Services", "Controller", "API",
                 "Client", "Build", "CPlatform", "KeyRestore", "Gateway", "System", "Threads", "Trends", "Plans",
                 "CMalloc", "Report",
-            ], swiftSettings: unoptimised),
+            ], swiftSettings: unoptimised, linkerSettings: packedRelocations),
 
         // Programs that compare with stock tools; scripts/bench runs them.
         .executableTarget(
