@@ -46,8 +46,7 @@ final class XMLReader {
         }
         if status == XML_STATUS_OK, let root = elements.first?.children.first { return root }
         let problem: String = refusal ?? String(cString: XML_ErrorString(XML_GetErrorCode(parser)))
-        let offset: Int = max(0, XML_GetCurrentByteIndex(parser))
-        throw Malformed(description: "the answer is not valid XML: at byte \(offset), \(problem)")
+        throw Malformed(description: "the answer is not valid XML: \(problem)")
     }
 
     private func open(_ name: String) {
