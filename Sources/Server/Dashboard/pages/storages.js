@@ -20,7 +20,8 @@ function partsOf(map, start) {
   const spans = (map?.spans ?? []).map(withTimes).map((span) => ({ ...span, from: Math.max(span.from, start) }))
     .filter((span) => span.from < span.to);
   // Without a change log, the time between two backups is no news.
-  const isNews = (gap) => !["NotRecorded", "Withdrawn"].includes(gap.cause) || spans.some((span) => span.to <= gap.from);
+  const isNews = (gap) => !["NotRecorded", "Withdrawn"].includes(gap.cause)
+    || spans.some((span) => span.to <= gap.from);
   return { spans, gaps: (map?.gaps ?? []).map(withTimes).filter(isNews) };
 }
 
