@@ -7,6 +7,18 @@ import Testing
 
 /// The node is `a`, of the members `a`, `b` and `c`; its disk has revision 100, and the storage 90.
 struct NodeChoiceTests {
+    /// The facts and the wishes of one run; a test changes the facts by their own names.
+    @dynamicMemberLookup private struct Run {
+        var facts: NodeFacts
+        var wishes: NodeWishes
+        var plan: NodeRepairPlan { NodeRepairPlan(facts, wishes) }
+
+        subscript<Fact>(dynamicMember path: WritableKeyPath<NodeFacts, Fact>) -> Fact {
+            get { facts[keyPath: path] }
+            set { facts[keyPath: path] = newValue }
+        }
+    }
+
     private static let old = ClusterID(7)
     private static let new = successor(of: old)
 
@@ -34,14 +46,13 @@ struct NodeChoiceTests {
         }
     }
 
-    private static func facts(_ sightings: [PeerSighting], gone: String = "") -> NodeFacts {
+    private static func facts(_ sightings: [PeerSighting]) -> NodeFacts {
         var facts = NodeFacts(own: members("a")[0], stored: .init(cluster: old, revision: 90))
         facts.sightings = sightings
         facts.remembered = members("abc")
         facts.history = [old]
         facts.disk = .init(
             identity: RaftIdentity(member: 97, cluster: old), members: members("abc"), revision: 100, isWhole: true)
-        facts.gone = gone.map(String.init)
         return facts
     }
 
@@ -50,24 +61,25 @@ struct NodeChoiceTests {
     /// Any other line is a beginning of one history, in which a raised revision counts as the one before the raise.
     private func measured(
         _ sightings: [PeerSighting], gone: String = "", own: [String: MeasuredWrites] = [:],
-        change: (inout NodeFacts) -> Void = { _ in }
-    ) -> NodeFacts {
-        var facts = Self.facts(sightings, gone: gone)
-        change(&facts)
+        change: (inout Run) -> Void = { _ in }
+    ) -> Run {
+        var run = Run(facts: Self.facts(sightings), wishes: NodeWishes(gone: gone.map(String.init)))
+        change(&run)
+        var facts = run.facts
         func describe(_ line: HistoryLine) -> (name: String, revision: Int64) {
             if let group = facts.lines.group(of: line) { return (group.names.joined(), group.revision ?? 0) }
             return line == .disk
                 ? ("disk", facts.disk.reach ?? facts.ownSighting?.revision ?? 0)
                 : ("storage", facts.stored?.revision ?? 0)
         }
-        while let pair = NodeChoice.missingComparison(in: facts) {
+        while let pair = NodeChoice.missingComparison(in: facts, run.wishes) {
             let (line, other) = (describe(pair.line), describe(pair.other))
             let (last, reach) = (line.revision % 1_000_000_000, other.revision % 1_000_000_000)
             let ahead = UnsharedWrites(
                 count: Int(max(0, last - reach)), sharedRevision: min(last, reach), lastRevision: last)
             facts.comparisons[pair] = own[line.name] ?? .compared(ahead)
         }
-        return facts
+        return Run(facts: facts, wishes: run.wishes)
     }
 
     private static func writes(_ count: Int, unverified: Int = 0, after shared: Int64 = 50) -> MeasuredWrites {
@@ -76,9 +88,9 @@ struct NodeChoiceTests {
 
     private func choice(
         _ sightings: [PeerSighting]..., gone: String = "", own: [String: MeasuredWrites] = [:],
-        change: (inout NodeFacts) -> Void = { _ in }
+        change: (inout Run) -> Void = { _ in }
     ) -> String {
-        let plan = NodeRepairPlan(measured(sightings.flatMap(\.self), gone: gone, own: own, change: change))
+        let plan = measured(sightings.flatMap(\.self), gone: gone, own: own, change: change).plan
         guard plan.unchosenLoss.isEmpty else { return "asks" }
         switch plan.choice {
         case .join(let group, let former): return "join \(group.names.joined()) -\(former.map(\.name).joined())"
@@ -119,7 +131,7 @@ struct NodeChoiceTests {
         #expect(choice(Self.seen("abc")) { $0.outvoted = ["a"] } == "join abc -a")
         #expect(choice(Self.seen("abc")) { $0.outvoted = ["b"] } == "wrongMembers")
         #expect(choice(Self.seen("bc")) { $0.isDisputed = true } == "disputed")
-        #expect(choice(Self.seen("ab")) { $0.replaces = true } == "needed")
+        #expect(choice(Self.seen("ab")) { $0.wishes.replaces = true } == "needed")
         #expect(choice(Self.seen("abc")) { $0.own = EtcdMember(name: "a", peerURLs: ["http://x:2380"]) } == "nameInUse")
     }
 
@@ -127,9 +139,9 @@ struct NodeChoiceTests {
     func identity() {
         #expect(choice(Self.seen("abc")) { $0.own.peerURLs = ["http://x:2380"] } == "nothing")
         #expect(choice(Self.seen("bc")) { $0.own.peerURLs = ["http://x:2380"] } == "start")
-        #expect(choice(Self.seen("abc")) { $0.isMoving = true } == "start")
-        #expect(choice(Self.seen("ab")) { $0.isMoving = true } == "needed")
-        #expect(choice { $0.gone = ["62", "63"] } == "disk")
+        #expect(choice(Self.seen("abc")) { $0.wishes.isMoving = true } == "start")
+        #expect(choice(Self.seen("ab")) { $0.wishes.isMoving = true } == "needed")
+        #expect(choice { $0.wishes.gone = ["62", "63"] } == "disk")
         let twins = choice(Self.seen("bcd", of: "abcde"), gone: "") {
             $0.disk = .init()
             for index in $0.sightings.indices { $0.sightings[index].members[4].name = "a" }
@@ -146,7 +158,7 @@ struct NodeChoiceTests {
         #expect(choice(gone: "bc") { $0.stored?.revision = 101 } == "storage")
         #expect(choice(gone: "bc") { ($0.disk.revision, $0.disk.pending) = (88, 2) } == "disk")
         #expect(choice(gone: "bc") { $0.outvoted = ["a"] } == "asks")
-        #expect(choice(gone: "bc") { ($0.outvoted, $0.replaces) = (["a"], true) } == "storage")
+        #expect(choice(gone: "bc") { ($0.outvoted, $0.wishes.replaces) = (["a"], true) } == "storage")
         #expect(choice { $0.disk = .init() } == "silent bc")
         #expect(
             choice(gone: "bc") { ($0.disk, $0.own) = (.init(), EtcdMember(name: "a", peerURLs: ["http://x:2380"])) }
@@ -163,7 +175,7 @@ struct NodeChoiceTests {
 
     @Test("An erased disk on which etcd has started founds no empty cluster")
     func blankDisk() {
-        func blank(_ facts: inout NodeFacts) { (facts.disk.revision, facts.stored) = (1, nil) }
+        func blank(_ facts: inout Run) { (facts.disk.revision, facts.stored) = (1, nil) }
         #expect(choice(change: blank) == "noData")
         #expect(choice(gone: "bc", change: blank) == "noData")
         #expect(choice(Self.seen("de", of: "ade"), change: blank) == "join de -a")
@@ -190,7 +202,7 @@ struct NodeChoiceTests {
     func twoHistories() {
         let (successor, forced) = (Self.seen("c", 1_000_000_060, of: "c", in: Self.new), Self.seen("b", 900, of: "b"))
         let both = ["ab": Self.writes(55), "c": Self.writes(2)]
-        func follow(_ facts: inout NodeFacts) {
+        func follow(_ facts: inout Run) {
             (facts.recorded, facts.stored) = (Self.new, .init(cluster: Self.new, revision: 1_000_000_060))
         }
         #expect(choice(Self.seen("ab"), successor, own: both, change: follow) == "twoHistories")
@@ -198,17 +210,17 @@ struct NodeChoiceTests {
         #expect(choice(Self.seen("ab"), successor, own: ["ab": .failed(""), "c": .failed("")]) == "twoHistories")
         #expect(choice(Self.seen("ab"), own: ["storage": Self.writes(2)], change: follow) == "twoHistories")
         #expect(choice(Self.seen("ab"), successor, own: both) { $0.abandoned = [Self.new] } == "nothing")
-        #expect(choice(Self.seen("ab"), successor, own: both) { $0.chosen = Self.members("c")[0] } == "join c -")
+        #expect(choice(Self.seen("ab"), successor, own: both) { $0.wishes.join = "http://c:2379" } == "join c -")
         #expect(choice(forced, own: ["disk": Self.writes(5)]) == "twoHistories")
-        #expect(choice(forced, own: ["disk": Self.writes(5)]) { $0.replaces = true } == "join b -")
-        #expect(choice(forced, gone: "bc", own: ["disk": Self.writes(5)]) { $0.keeps = true } == "disk")
+        #expect(choice(forced, own: ["disk": Self.writes(5)]) { $0.wishes.replaces = true } == "join b -")
+        #expect(choice(forced, gone: "bc", own: ["disk": Self.writes(5)]) { $0.wishes.keeps = true } == "disk")
         #expect(choice(Self.seen("bc", 900), own: ["disk": Self.writes(5)]) == "twoHistories")
 
         let fork = ["disk": Self.writes(57), "storage": Self.writes(2)]
         #expect(choice(gone: "bc", change: follow) == "disk")
         #expect(choice(gone: "bc", own: fork, change: follow) == "twoHistories")
-        #expect(choice(gone: "bc", own: fork) { $0.keeps = true } == "disk")
-        #expect(choice(gone: "bc", own: fork) { $0.replaces = true } == "storage")
+        #expect(choice(gone: "bc", own: fork) { $0.wishes.keeps = true } == "disk")
+        #expect(choice(gone: "bc", own: fork) { $0.wishes.replaces = true } == "storage")
     }
 
     @Test("A loss that no option has chosen needs a person's own yes")
@@ -223,14 +235,14 @@ struct NodeChoiceTests {
 
     @Test("All that can be tried comes before the first step that cannot be taken back")
     func steps() {
-        func steps(_ facts: NodeFacts) -> String {
-            NodeRepairPlan(facts).steps.map { "\($0)".prefix(while: \.isLetter) }.joined(separator: " ")
+        func steps(_ run: Run) -> String {
+            run.plan.steps.map { "\($0)".prefix(while: \.isLetter) }.joined(separator: " ")
         }
         let joining = "addLearner setAside start promote"
         #expect(
             steps(measured(Self.seen("bc")) { $0.hasFailedToStart = true })
                 == "stop writeFiles tryEtcd remove \(joining)")
-        #expect(steps(measured(Self.seen("abc")) { $0.replaces = true }) == "remove stop writeFiles \(joining)")
+        #expect(steps(measured(Self.seen("abc")) { $0.wishes.replaces = true }) == "remove stop writeFiles \(joining)")
         #expect(
             steps(
                 measured(Self.seen("a", 1_000_000_090, of: "a", in: Self.new) + Self.seen("bc")) {
@@ -239,7 +251,7 @@ struct NodeChoiceTests {
         #expect(
             steps(measured([], gone: "bc")) == "stop awaitTurn writeFiles tryEtcd build awaitTurn claim setAside start")
 
-        func tight(_ facts: inout NodeFacts) {
+        func tight(_ facts: inout Run) {
             facts.room = .init(free: .mebibytes(300), overhead: .mebibytes(200))
             (facts.disk.byteCount, facts.hasFailedToStart) = (101 << 20, true)
             for index in facts.sightings.indices { facts.sightings[index].databaseSize = 101 << 20 }
@@ -278,7 +290,7 @@ struct NodeChoiceTests {
     @Test("A member that has started empty serves, but is not the cluster")
     func empty() {
         let empty = Self.seen("a", 1, of: "a")
-        func blind(_ facts: inout NodeFacts) {
+        func blind(_ facts: inout Run) {
             (facts.stored, facts.disk.revision, facts.disk.members) = (nil, nil, Self.members("a"))
         }
         #expect(choice(empty, Self.seen("bc"), change: blind) == "join bc -a")
@@ -286,12 +298,12 @@ struct NodeChoiceTests {
         #expect(choice(Self.seen("a", 200, of: "a"), Self.seen("bc"), change: blind) == "twoHistories")
         #expect(choice(empty, gone: "bc") == "twoHistories")
         #expect(choice(empty, change: blind) == "otherCluster")
-        #expect(choice(empty, gone: "bc") { $0.replaces = true } == "storage")
+        #expect(choice(empty, gone: "bc") { $0.wishes.replaces = true } == "storage")
         #expect(choice(Self.seen("b", 1, of: "b"), gone: "c") { $0.stored = nil } == "twoHistories")
         #expect(choice(Self.seen("b", 1, of: "b"), gone: "bc") == "disk")
         #expect(choice(Self.seen("bc", 1)) { $0.stored = nil } == "twoHistories")
         #expect(choice(Self.seen("x", 900, of: "x", in: 8)) == "otherCluster")
-        #expect(choice(Self.seen("x", 900, of: "x", in: 8)) { $0.chosen = Self.members("x")[0] } == "join x -")
+        #expect(choice(Self.seen("x", 900, of: "x", in: 8)) { $0.wishes.join = "http://x:2379" } == "join x -")
     }
 
     @Test("restore member sees a serving majority and newer data, but not the members that were restored like it")

@@ -18,6 +18,7 @@ struct NodeDiagnosisTests {
         }
 
         var facts = NodeFacts(own: members[0])
+        var wishes = NodeWishes()
         var machine = MachineFacts(time: now, dataDirectory: "/data")
 
         init() {
@@ -74,7 +75,8 @@ struct NodeDiagnosisTests {
         var node = Node()
         spoil(&node)
         return NodeDiagnosis(
-            node.facts, node.machine, .init(recover: "recover", recoverElsewhere: "recover", namesUser: false))
+            node.facts, node.machine, .init(recover: "recover", recoverElsewhere: "recover", namesUser: false),
+            wishes: node.wishes)
     }
 
     /// Each cause as `CODE treatment: commands`.
@@ -290,11 +292,11 @@ struct NodeDiagnosisTests {
         #expect(causes(add) == ["MemberNeverStarted advice: recover; recover --gone d"])
         #expect(
             diagnosis {
-                add(&$0); $0.facts.gone = ["d"]
+                add(&$0); $0.wishes.gone = ["d"]
             }.cures == [.remove([added])])
         #expect(
             diagnosis {
-                add(&$0); $0.facts.gone = ["d"]; $0.loseQuorum()
+                add(&$0); $0.wishes.gone = ["d"]; $0.loseQuorum()
             }.cures == [])
         #expect(
             causes {

@@ -121,6 +121,13 @@ struct NodeEvidence {
 
     var survey: PeerSurvey { nodeSurvey.peers }
 
+    var wishes: NodeWishes {
+        var wishes: NodeWishes = NodeWishes(
+            gone: options.gone, join: options.join, keeps: options.keeps, replaces: options.replaces)
+        wishes.isMoving = options.address != nil && preparation.writer != nil
+        return wishes
+    }
+
     /// The option for the namespace of the record, unless it is the usual one.
     var namespaceArguments: [String] {
         let namespace: String? =
@@ -138,16 +145,17 @@ struct NodeEvidence {
     /// Adds the comparisons that the choice and its loss depend on.
     func measure(_ facts: inout NodeFacts) async throws {
         let comparer: LineComparer = LineComparer(
-            survey: nodeSurvey, storage: storage, scratch: session.path(options.storage.reading.scratch))
+            survey: nodeSurvey, storage: storage, wishes: wishes, scratch: session.path(options.storage.reading.scratch)
+        )
         var asked: Set<LinePair> = []
         while true {
-            if let pair = NodeChoice.missingComparison(in: facts) {
+            if let pair = NodeChoice.missingComparison(in: facts, wishes) {
                 if facts.comparisons.isEmpty { try session.console.note("comparing the data, write by write") }
                 facts.comparisons[pair] = try await comparer.measure(pair, facts)
                 continue
             }
             // The change log is asked last, because that costs a restore.
-            guard let line = NodeRepairPlan(facts).givenUp.first(where: { $0.pair.line == .disk }),
+            guard let line = NodeRepairPlan(facts, wishes).givenUp.first(where: { $0.pair.line == .disk }),
                 asked.insert(line.pair).inserted, let revision = facts.lines.revisionForChangeLog(line.pair),
                 let logged = await comparer.askChangeLog(about: line.pair, at: revision, facts)
             else { return try Task.checkCancellation() }
@@ -158,24 +166,24 @@ struct NodeEvidence {
     /// Looks until the answers are steady: an election or a start takes some seconds.
     func look(hasFailedToStart: Bool) async throws -> NodeFacts {
         var facts: NodeFacts = try await lookOnce()
-        if NodeChoice(facts).group == nil, let storage, storage.members.isEmpty,
-            facts.replaces || facts.disk.reach ?? 0 < storage.plan.revision
+        if NodeChoice(facts, wishes).group == nil, let storage, storage.members.isEmpty,
+            wishes.replaces || facts.disk.reach ?? 0 < storage.plan.revision
         {
             // Only the database in the backup has all members for certain.
             _ = try await storage.fetch()
             facts = try await lookOnce()
         }
-        if case .refuse(.untrusted) = NodeChoice(facts) {
+        if case .refuse(.untrusted) = NodeChoice(facts, wishes) {
             // A member that ends at each start can end during a handshake.
             try await Task.sleep(for: .seconds(2))
             facts = try await lookOnce()
         }
         let end: ContinuousClock.Instant = .now + .seconds(20)
-        while .now < end, Self.isUnsteady(facts) {
+        while .now < end, isUnsteady(facts) {
             try await Task.sleep(for: .seconds(2))
             facts = try await lookOnce()
         }
-        if let group = NodeChoice(facts).group, group.sightings.count > 1 { try await compare(group, &facts) }
+        if let group = NodeChoice(facts, wishes).group, group.sightings.count > 1 { try await compare(group, &facts) }
         facts.hasFailedToStart = hasFailedToStart
         try Task.checkCancellation()
         return facts
@@ -185,14 +193,14 @@ struct NodeEvidence {
     func diagnose(_ facts: inout NodeFacts, _ commands: NodeDiagnosis.Commands) async throws -> NodeDiagnosis {
         var machine: MachineFacts = try await nodeSurvey.machine(beside: facts, at: session.now())
         machine.etcdVersion = storage?.plan.backup.etcdVersion
-        let diagnosis: NodeDiagnosis = NodeDiagnosis(facts, machine, commands)
+        let diagnosis: NodeDiagnosis = NodeDiagnosis(facts, machine, commands, wishes: wishes)
         facts.hasFailedToStart = facts.hasFailedToStart || diagnosis.needsNewData
         facts.room = diagnosis.room
         return diagnosis
     }
 
-    private static func isUnsteady(_ facts: NodeFacts) -> Bool {
-        switch NodeChoice(facts) {
+    private func isUnsteady(_ facts: NodeFacts) -> Bool {
+        switch NodeChoice(facts, wishes) {
         case .refuse(.noLeader), .refuse(.needed), .refuse(.silentBeside): true
         case .join(let group, _): facts.ownSighting.map { $0.cluster == group.cluster && !$0.serves } ?? false
         case .found, .start: facts.ownSighting.map { $0.members.count == 1 && !$0.serves } ?? false
@@ -207,8 +215,6 @@ struct NodeEvidence {
         var facts: NodeFacts = NodeFacts(own: node.member, stored: storage?.stored, storageProblem: storageProblem)
         facts.recorded = controller.flatMap { ClusterID(text: $0.record.wantedClusterID) }
         facts.left = (controller?.record.formerClusterIDs ?? []).compactMap { ClusterID(text: $0) }
-        (facts.gone, facts.replaces, facts.keeps) = (options.gone, options.replaces, options.keeps)
-        facts.isMoving = options.address != nil && preparation.writer != nil
         facts.remembered = [storage?.members, controller?.members, link?.members].flatMap { $0 ?? [] }
         facts.history = (storage?.history ?? []).union(
             ([controller?.cluster] + notes.map { ClusterID(text: $0.clusterID) }).compactMap(\.self))
@@ -231,8 +237,8 @@ struct NodeEvidence {
         let further: [EtcdMember] = facts.remembered + noted + (hasOwnFiles ? servers : []) + named
         try await nodeSurvey.look(
             &facts, further: further, unproven: preparation.savedMembers + (hasOwnFiles ? [] : servers))
-        if let url = options.join { facts.chosen = await survey.ask(EtcdMember(clientURLs: [url])).member }
-        if NodeChoice(facts).group == nil, let controller, controller.cluster == facts.disk.identity?.cluster {
+        if let url = options.join { facts.joinTarget = await survey.ask(EtcdMember(clientURLs: [url])).member }
+        if NodeChoice(facts, wishes).group == nil, let controller, controller.cluster == facts.disk.identity?.cluster {
             facts.outvoted = controller.record.status.outvotedMembers.map(
                 \.name)
         }
@@ -254,7 +260,7 @@ struct NodeEvidence {
         let evidence: [MemberEvidence] = judgement.evidence.filter { group.names.contains($0.member) }
         facts.outvoted = MemberVerdict(judgement.evidence).outvoted.map(\.member).filter(group.names.contains)
         facts.isDisputed = facts.outvoted.isEmpty && Set(evidence.compactMap(\.group)).count > 1
-        if case .nothing = NodeChoice(facts), !evidence.allSatisfy({ $0.verdict == .consistent }) {
+        if case .nothing = NodeChoice(facts, wishes), !evidence.allSatisfy({ $0.verdict == .consistent }) {
             try session.warnOnce("the data of the members could not be compared: \(judgement.message)")
         }
     }

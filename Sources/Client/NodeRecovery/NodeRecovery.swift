@@ -79,16 +79,16 @@ struct NodeRecovery {
             throw refusal(RefusalText(recovery: text(facts)).text(of: diagnosis.obstacles))
         }
         // A comparison with the storage is worth its time only when the log has ended.
-        if !Self.founds(facts) { try await evidence.measure(&facts) }
-        if Self.founds(facts) {
+        if !founds(facts) { try await evidence.measure(&facts) }
+        if founds(facts) {
             if try await requireEndedLog(facts) {
                 (facts, diagnosis) = try await look(hasFailedToStart: hasFailedToStart)
             }
             try await evidence.measure(&facts)
         }
-        if Self.founds(facts), facts.groups.isEmpty { try await requireSilenceAtController() }
+        if founds(facts), facts.groups.isEmpty { try await requireSilenceAtController() }
 
-        let plan: NodeRepairPlan = NodeRepairPlan(facts)
+        let plan: NodeRepairPlan = NodeRepairPlan(facts, evidence.wishes)
         try show(text(facts).rows(for: plan) + text(facts).rows(with: diagnosis, beside: plan))
         if case .refuse(let cause) = plan.choice {
             throw refusal(RefusalText(recovery: text(facts)).text(of: cause, after: cured))
@@ -114,8 +114,8 @@ struct NodeRecovery {
         return (facts, diagnosis)
     }
 
-    private static func founds(_ facts: NodeFacts) -> Bool {
-        if case .found = NodeChoice(facts) { true } else { false }
+    private func founds(_ facts: NodeFacts) -> Bool {
+        if case .found = NodeChoice(facts, evidence.wishes) { true } else { false }
     }
 
     /// Proves what can be proven, asks, and acts.
@@ -252,7 +252,7 @@ struct NodeRecovery {
 
     /// The answer to the question may have taken long.
     private func requireSame(as facts: NodeFacts) async throws {
-        if NodeChoice(facts).group == nil { try await evidence.storage?.refresh() }
+        if NodeChoice(facts, evidence.wishes).group == nil { try await evidence.storage?.refresh() }
         let now: NodeFacts = try await evidence.lookOnce()
         guard now.peers.map(\.cluster) == facts.peers.map(\.cluster),
             now.sightings.map(\.serves) == facts.sightings.map(\.serves),

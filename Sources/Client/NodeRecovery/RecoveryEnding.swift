@@ -40,7 +40,7 @@ struct RecoveryEnding {
         }
         for seen in apart {
             try session.warnOnce(
-                "\(seen.member.label.inert) runs in another cluster\(seen.serves ? ", and clients can write to it" : ""); run \(facts.needsJoin(seen, to: group) ? joining : text.elsewhere) there"
+                "\(seen.member.label.inert) runs in another cluster\(seen.serves ? ", and clients can write to it" : ""); run \(plan.wishes.needsJoin(seen, to: group, facts) ? joining : text.elsewhere) there"
             )
         }
         if !down.isEmpty { try say("Run \(text.elsewhere) on \(down.listed).") }
@@ -48,8 +48,9 @@ struct RecoveryEnding {
             (facts.disk.members + facts.remembered).contains(where: { !group.members.map(\.name).contains($0.name) })
         {
             // --join also accepts a loss, so it is named only after a choice, or if the nodes cannot find this one.
-            let isFound: Bool = !facts.isMoving && preparation.writer == nil || evidence.storage?.isWritable == true
-            let next: ShellCommand = isFound && !facts.hasChoice ? text.elsewhere : joining
+            let isFound: Bool =
+                !plan.wishes.isMoving && preparation.writer == nil || evidence.storage?.isWritable == true
+            let next: ShellCommand = isFound && !plan.wishes.hasChoice ? text.elsewhere : joining
             try say(
                 "On each further node, one after the other, run \(next).\(command.source == nil ? " An erased node also needs --from LOCATION --key-file FILE." : "")"
             )
@@ -89,7 +90,7 @@ struct RecoveryEnding {
             return .success
         }
         let isChosen: Bool =
-            facts.hasChoice || !plan.abandoning.isEmpty || hasActed && plan.choice.group == nil
+            plan.wishes.hasChoice || !plan.abandoning.isEmpty || hasActed && plan.choice.group == nil
         let isNew: Bool
         do {
             isNew = try await controller.follow(group, facts, moved: preparation.savedMembers, isChosen: isChosen)

@@ -9,6 +9,7 @@ struct RefusalText {
     let recovery: NodeRecoveryText
 
     private var facts: NodeFacts { recovery.facts }
+    private var wishes: NodeWishes { evidence.wishes }
     private var evidence: NodeEvidence { recovery.evidence }
     private var node: NodeDescription { recovery.node }
     private var name: String { recovery.name }
@@ -30,10 +31,10 @@ struct RefusalText {
     }
 
     private func choosing(_ line: HistoryLine, over other: HistoryLine) -> ShellCommand {
-        command(LineChoice(line, over: other, facts))
+        command(wishes.choosing(line, over: other, facts))
     }
 
-    private func command(_ choice: LineChoice) -> ShellCommand {
+    private func command(_ choice: NodeWishes) -> ShellCommand {
         again { ($0.gone, $0.join, $0.keeps, $0.replaces) = (choice.gone, choice.join, choice.keeps, choice.replaces) }
     }
 
@@ -71,7 +72,7 @@ struct RefusalText {
             return
                 "the backups are not those of \(shown(group)), and have none of its members; check the name and --from"
         case .otherCluster(let group):
-            let without: ShellCommand = command(LineChoice(against: group, facts))
+            let without: ShellCommand = command(wishes.choosing(against: group, facts))
             return
                 "the serving cluster of \(shown(group)) \(facts.abandoned.contains(group.cluster) ? "was abandoned in an earlier repair" : "has other or older data than this cluster had, as after a start without data")\n"
                 + "to continue without its data, run \(without)\nif it is the right cluster, run \(choosing(HistoryLine(group), over: .disk))"
@@ -96,13 +97,13 @@ struct RefusalText {
             return
                 "enough members answer for a majority, but they have no leader; check the network and the peer certificates between them, and their disks"
         case .newerPeer(let peer)
-        where facts.ownSighting == nil && facts.disk.isWhole && !facts.replaces
+        where facts.ownSighting == nil && facts.disk.isWhole && !wishes.replaces
             && facts.disk.reach ?? 0 > peer.revision ?? .max:
             return
                 "\(peer.member.label) has a newer database, but the write-ahead log of this node may reach further; start etcd here, and run the command again"
         case .newerPeer(let peer):
             let there: ShellCommand =
-                "\(elsewhere) --gone \((facts.gone + [name]).filter { $0 != peer.member.label }.distinct.joined(separator: ","))"
+                "\(elsewhere) --gone \((wishes.gone + [name]).filter { $0 != peer.member.label }.distinct.joined(separator: ","))"
             return
                 "\(peer.member.label) is alive and \(peer.revision.map { "has revision \($0), which is newer than this disk" } ?? "may have newer data"); "
                 + "run \(there) on \(peer.member.label) first, and then this command again"

@@ -7,7 +7,7 @@ final class NodeAdministrator {
     /// A command that is to be typed on a node.
     struct Command {
         let node: NodeSite.Node
-        var options = RepairModel.Options()
+        var options = NodeWishes()
         var hasFailedToStart = false
     }
 
@@ -80,11 +80,7 @@ final class NodeAdministrator {
 
     private func follow(_ run: RepairModel, _ typed: Command) -> Command? {
         var next = Command(node: typed.node, options: typed.options)
-        func choosing(_ choice: LineChoice) -> Command {
-            Command(
-                node: typed.node,
-                options: .init(gone: choice.gone, join: choice.join, keeps: choice.keeps, replaces: choice.replaces))
-        }
+        func typing(_ options: NodeWishes) -> Command { Command(node: typed.node, options: options) }
         if run.outcome == .failed {
             next.hasFailedToStart = run.plan.isPlainStart
             // `lodestone check` then names the cause.
@@ -92,18 +88,21 @@ final class NodeAdministrator {
             return next
         }
         if let line = run.plan.unchosenLoss.first, run.outcome == .refused {
-            return choosing(LineChoice(line.pair.other, over: line.pair.line, run.facts))
+            return typing(typed.options.choosing(line.pair.other, over: line.pair.line, run.facts))
         }
         guard case .refuse(let refusal) = run.plan.choice else { return bringInNext(after: run) }
         switch refusal {
         case .twoHistories(let one, let other):
             let (chosen, rejected) = prefers(one, to: other, run) ? (one, other) : (other, one)
             life.count("\(chosen == .disk ? "the disk" : chosen == .storage ? "the storage" : "a cluster") is chosen")
-            return choosing(LineChoice(chosen, over: rejected, run.facts))
+            return typing(typed.options.choosing(chosen, over: rejected, run.facts))
         case .otherCluster(let group):
             let line = HistoryLine(group)
             let isRight = prefers(line, to: run.lines[.storage] == nil ? .disk : .storage, run)
-            return choosing(isRight ? LineChoice(line, over: .disk, run.facts) : LineChoice(against: group, run.facts))
+            return typing(
+                isRight
+                    ? typed.options.choosing(line, over: .disk, run.facts)
+                    : typed.options.choosing(against: group, run.facts))
         case .silent(let names), .silentBeside(let names), .otherLearners(let names):
             let reachable = site.nodes.filter { names.contains($0.name) && $0.isOn && $0.side == typed.node.side }
             guard
@@ -133,7 +132,9 @@ final class NodeAdministrator {
     /// The command names the other nodes, and the cluster that they should join.
     private func bringInNext(after run: RepairModel) -> Command? {
         guard let group = run.plan.choice.group,
-            let peer = run.facts.peers(apartFrom: group).first(where: { run.facts.needsJoin($0, to: group) }),
+            let peer = run.facts.peers(apartFrom: group).first(where: {
+                run.plan.wishes.needsJoin($0, to: group, run.facts)
+            }),
             let next = site.node(at: peer.member)
         else { return nil }
         return Command(node: next, options: .init(join: group.urls.first))

@@ -9,13 +9,6 @@ final class RepairModel {
         case room, trial, secondLook, comparison, confirmation, approval, storedChoice
     }
 
-    struct Options {
-        var gone: [String] = []
-        var join: String?
-        var keeps = false
-        var replaces = false
-    }
-
     enum Outcome { case running, done, refused, failed }
 
     let node: NodeSite.Node
@@ -33,8 +26,9 @@ final class RepairModel {
     private var waits = 0
     private var life: Life { site.life }
 
-    init(on node: NodeSite.Node, _ options: Options, hasFailedToStart: Bool, in site: NodeSite, without missing: Guard?)
-    {
+    init(
+        on node: NodeSite.Node, _ wishes: NodeWishes, hasFailedToStart: Bool, in site: NodeSite, without missing: Guard?
+    ) {
         (self.node, self.site, self.missing) = (node, site, missing)
         let abandoned = missing == .storedChoice ? [] : site.abandoned
         let state = site.newestState(knowing: abandoned)
@@ -42,8 +36,7 @@ final class RepairModel {
             own: site.entry(of: node), stored: state.map { .init(cluster: $0.cluster, revision: $0.revision) })
         if node.data == nil { facts.own.id = 0 }
         (facts.sightings, facts.disk, facts.abandoned) = (site.sightings(from: node), site.disk(of: node), abandoned)
-        (facts.gone, facts.keeps, facts.replaces) = (options.gone, options.keeps, options.replaces)
-        facts.chosen = options.join.map { url in
+        facts.joinTarget = wishes.join.map { url in
             facts.sightings.first { $0.member.clientURLs == [url] }?.member ?? EtcdMember(clientURLs: [url])
         }
         facts.remembered = state?.members ?? []
@@ -56,7 +49,7 @@ final class RepairModel {
         var lines: [HistoryLine: NodeData] = [:]
         (lines[.disk], lines[.storage]) = (node.data, state)
         for group in facts.groups { lines[HistoryLine(group)] = site.node(at: group.sightings[0].member)?.data }
-        while let pair = NodeChoice.missingComparison(in: facts) {
+        while let pair = NodeChoice.missingComparison(in: facts, wishes) {
             guard let own = lines[pair.line], let other = lines[pair.other],
                 !node.isDamaged || ![pair.line, pair.other].contains(.disk)
             else {
@@ -66,7 +59,7 @@ final class RepairModel {
             let guessed = UnsharedWrites(count: Int(min(9, max(0, own.revision - other.revision))))
             facts.comparisons[pair] = .compared(missing == .comparison ? guessed : own.compared(with: other))
         }
-        (self.facts, self.lines, plan) = (facts, lines, NodeRepairPlan(facts))
+        (self.facts, self.lines, plan) = (facts, lines, NodeRepairPlan(facts, wishes))
         if case .refuse = plan.choice { outcome = .refused }
         if !plan.unchosenLoss.isEmpty, missing != .approval { outcome = .refused }
         if outcome == .running, plan.steps.isEmpty { outcome = .done }
@@ -95,7 +88,7 @@ final class RepairModel {
             site.notes.append((cluster, node.name, nil))
         }
         // The record follows a choice.
-        if facts.hasChoice || !plan.abandoning.isEmpty || built != nil { site.followed = cluster }
+        if plan.wishes.hasChoice || !plan.abandoning.isEmpty || built != nil { site.followed = cluster }
         if plan.replacesStoredHistory(facts) { site.beginsHistory = true }
     }
 

@@ -24,7 +24,7 @@ final class RepairPromises {
         guard case .found(let fromDisk) = run.plan.choice else { return }
         // The backups of an abandoned cluster are read only if a person names their incarnation.
         let isNamed = run.facts.abandoned.contains(kept.cluster)
-        let isDefault = !run.facts.keeps && !fromDisk && !isNamed
+        let isDefault = !run.plan.wishes.keeps && !fromDisk && !isNamed
         life.require(
             !isDefault || rejected.isDisjoint(with: kept.writes), .personChooses,
             "\(run.node.name) founds a cluster with writes that a person has given up")
@@ -42,7 +42,7 @@ final class RepairPromises {
             run.outcome != .failed || !hasChanged, .provenFirst, "the repair of \(run.node.name) has failed half-way")
         let lost = voters.filter { !$0.serves }
         life.require(lost.isEmpty, .quorumKept, "\(lost.map(\.name)) served before the repair of \(run.node.name)")
-        if case .refuse(.twoHistories(let one, let other)) = run.plan.choice, !run.facts.hasChoice {
+        if case .refuse(.twoHistories(let one, let other)) = run.plan.choice, !run.plan.wishes.hasChoice {
             let decided = [one, other].count { site.abandoned.contains(run.lines[$0]?.cluster ?? 0) }
             life.require(decided != 1, .personChooses, "\(run.node.name) asks for a choice that a person has made")
         }

@@ -239,7 +239,7 @@ struct MembershipCauses {
                         \(giveUp), which starts the cluster again from this disk.
                         """), .repair)
         }
-        let named: [EtcdMember] = added.filter(facts.isGone)
+        let named: [EtcdMember] = added.filter(node.wishes.isGone)
         return NodeCause(
             Finding(
                 .memberNeverStarted, .warning, members: ids, message,

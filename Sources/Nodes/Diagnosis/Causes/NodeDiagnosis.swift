@@ -39,8 +39,8 @@ package struct NodeDiagnosis: Sendable {
         .quorumAtRisk, .notObserved, .notCompared, .membershipUncertain, .accessRefused, .memberNeverStarted,
     ]
 
-    package init(_ facts: NodeFacts, _ machine: MachineFacts, _ commands: Commands) {
-        let node: NodeSituation = NodeSituation(facts, machine, commands)
+    package init(_ facts: NodeFacts, _ machine: MachineFacts, _ commands: Commands, wishes: NodeWishes = NodeWishes()) {
+        let node: NodeSituation = NodeSituation(facts, machine, commands, wishes: wishes)
         let disk: DiskCauses = DiskCauses(node: node)
         let ofMachine: [NodeCause] =
             disk.all + NetworkCauses(node: node).all + CertificateCauses(node: node).all

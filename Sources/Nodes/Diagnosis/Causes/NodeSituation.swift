@@ -7,6 +7,7 @@ import Transport
 /// The facts of a node with the conclusions and the steps that several causes share.
 struct NodeSituation {
     let facts: NodeFacts
+    let wishes: NodeWishes
     let machine: MachineFacts
     let urls: MemberURLs
     private let commands: NodeDiagnosis.Commands
@@ -14,8 +15,9 @@ struct NodeSituation {
     /// An etcd that ends at each start does so within this time.
     private static let startTime: Duration = .seconds(15)
 
-    init(_ facts: NodeFacts, _ machine: MachineFacts, _ commands: NodeDiagnosis.Commands) {
+    init(_ facts: NodeFacts, _ machine: MachineFacts, _ commands: NodeDiagnosis.Commands, wishes: NodeWishes) {
         self.facts = facts
+        self.wishes = wishes
         self.machine = machine
         self.commands = commands
         urls = MemberURLs(flags: machine.flags)

@@ -67,12 +67,12 @@ struct ProcessCauses {
 
     /// A panic mostly comes from the data; any other failure would probably meet a new member too.
     private func unexplained(isPanic: Bool) -> NodeCause {
-        let isReplaced: Bool = isPanic || facts.replaces
+        let isReplaced: Bool = isPanic || node.wishes.replaces
         return node.cause(
             .memberEnds, .critical, "Lodestone does not know why etcd ends\(node.lastWords)",
             remedy: """
                 \(node.readLog) Remove the cause, and \(node.start). If the cause is in the data of this member, run \
-                \(node.recover(facts.replaces ? [] : ["--replace"])).
+                \(node.recover(node.wishes.replaces ? [] : ["--replace"])).
                 """, facts.hasFailedToStart && !isReplaced ? .obstacle : .repair)
     }
 
@@ -153,14 +153,14 @@ struct ProcessCauses {
         }
         guard !isExplained else { return nil }
         if let group = node.group {
-            let isGivenUp: Bool = facts.replaces || facts.outvoted.contains(facts.own.name)
+            let isGivenUp: Bool = node.wishes.replaces || facts.outvoted.contains(facts.own.name)
             let isBlocked: Bool = !isGivenUp && facts.disk.isWhole && node.entry != nil
             return node.cause(
                 .memberWithoutQuorum, .critical,
                 "etcd runs, but does not serve, although \(group.names.listed) \(group.names.count == 1 ? "does" : "do")\(node.warnings)",
                 remedy: """
                     Allow the other members to reach \(facts.own.peerURLs.listed) in the firewalls. \(node.readLog) If the \
-                    cause is in the data of this member, run \(node.recover(facts.replaces ? [] : ["--replace"])).
+                    cause is in the data of this member, run \(node.recover(node.wishes.replaces ? [] : ["--replace"])).
                     """, isBlocked ? .obstacle : .repair)
         }
         let voters: [EtcdMember] = node.listed.filter { !$0.isLearner }

@@ -71,7 +71,7 @@ struct SettingsCauses {
 
     private var changedDirectory: NodeCause? {
         guard let database = machine.process?.otherDatabase, !machine.isPlanned else { return nil }
-        let treatment: NodeCause.Treatment = node.facts.replaces ? .repair : .obstacle
+        let treatment: NodeCause.Treatment = node.wishes.replaces ? .repair : .obstacle
         let used: String = database.split(separator: "/").dropLast(3).map { "/\($0)" }.joined()
         // The paths of a Pod are those inside it.
         guard used != machine.dataDirectory, !node.isStaticPod || used != machine.flags["data-dir"] else {

@@ -1,7 +1,7 @@
 package import Etcd
 package import Model
 
-/// What a recovery has found at the peers, on the disk and in the storage, and what its user has said.
+/// What a recovery has found at the peers, on the disk and in the storage.
 package struct NodeFacts: Sendable {
     /// The data of this node's member.
     package struct Disk: Sendable, Equatable {
@@ -119,18 +119,10 @@ package struct NodeFacts: Sendable {
     package var outvoted: [String] = []
     /// Whether members differ, and no majority shows which are right.
     package var isDisputed: Bool = false
+    /// The member at the URL of `--join`, as it describes itself.
+    package var joinTarget: EtcdMember?
     /// Whether a plain start of the member has failed.
     package var hasFailedToStart: Bool = false
-
-    package var gone: [String] = []
-    /// Whether the files of the node get a new address.
-    package var isMoving: Bool = false
-    /// Whether the user gives up the data of this member.
-    package var replaces: Bool = false
-    /// Whether the user chooses the data of this member over any other history.
-    package var keeps: Bool = false
-    /// The member of the cluster that the user has chosen.
-    package var chosen: EtcdMember?
 
     package init(own: EtcdMember, stored: Stored? = nil, storageProblem: String? = nil) {
         self.own = own
@@ -145,11 +137,6 @@ package struct NodeFacts: Sendable {
     package var lines: KnownLines { KnownLines(self) }
     /// The cluster that the record or the backups are for.
     var followed: ClusterID? { recorded ?? stored?.cluster }
-    /// Whether the user has chosen a history, which the other nodes then have to join by name.
-    package var hasChoice: Bool { chooses(against: .storage) }
-
-    /// Whether that choice is against a line; keeping the data is no choice against the disk.
-    func chooses(against line: HistoryLine) -> Bool { chosen != nil || keeps && line != .disk }
     package var isOutvoted: Bool { outvoted.contains(own.name) }
     /// Whether the member of this node is a serving cluster of its own.
     var servesAlone: Bool { groups.contains { $0.members.allSatisfy(own.matches) } }
@@ -163,21 +150,6 @@ package struct NodeFacts: Sendable {
     /// The members that answer, but are not in a serving cluster.
     package func peers(apartFrom group: ServingGroup) -> [PeerSighting] {
         peers.filter { $0.cluster != group.cluster || $0.serves && !group.isServed(by: $0.member) }
-    }
-
-    /// Whether the repair of such a member finds the cluster only by `--join`.
-    package func needsJoin(_ peer: PeerSighting, to group: ServingGroup) -> Bool {
-        hasChoice || !areRelated(peer.cluster, group.cluster)
-    }
-
-    /// Whether the user has named a member as lost, by its name or its ID.
-    func isGone(_ member: EtcdMember) -> Bool {
-        gone.contains(member.label) || member.id != 0 && gone.contains(member.id.text)
-    }
-
-    /// Whether the user has named all serving members of a cluster as lost.
-    func isGivenUp(_ group: ServingGroup) -> Bool {
-        group.sightings.allSatisfy { $0.member.matches(own) ? replaces : isGone($0.member) }
     }
 
     /// The known clusters from whose data one was restored step by step, oldest first, and then that cluster.

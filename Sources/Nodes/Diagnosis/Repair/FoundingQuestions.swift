@@ -5,6 +5,7 @@ import Model
 struct FoundingQuestions {
     private let inquiry: Inquiry
     private var facts: NodeFacts { inquiry.facts }
+    private var wishes: NodeWishes { inquiry.wishes }
     private var disk: NodeFacts.Disk { facts.disk }
     private var id: ClusterID? { disk.identity?.cluster }
 
@@ -29,9 +30,9 @@ struct FoundingQuestions {
 
     // MARK: The data of this node
 
-    private var isUsable: Bool { disk.revision != nil && !facts.replaces && !facts.isOutvoted }
+    private var isUsable: Bool { disk.revision != nil && !wishes.replaces && !facts.isOutvoted }
 
-    private var isAbandoned: Bool { !facts.keeps && id.map(facts.abandoned.contains) == true }
+    private var isAbandoned: Bool { !wishes.keeps && id.map(facts.abandoned.contains) == true }
 
     /// Whether a live member has a cluster that was restored from this disk's.
     private var hasLiveSuccessor: Bool {
@@ -62,7 +63,7 @@ struct FoundingQuestions {
     private func doesTheDiskCount() throws(Inquiry.Halt) -> Bool {
         guard isUsable else { return false }
         guard let stored = facts.stored else { return true }
-        if facts.keeps || isAbandoned { return facts.keeps }
+        if wishes.keeps || isAbandoned { return wishes.keeps }
         guard id == nil || disk.isBlank || facts.areRelated(id, stored.cluster) else { throw .refusal(.otherStorage) }
         let ofStorage: MeasuredWrites = try inquiry.writes(of: .storage, notIn: .disk)
         let ofDisk: MeasuredWrites = try inquiry.writes(of: .disk, notIn: .storage)
@@ -87,7 +88,7 @@ struct FoundingQuestions {
             // This question is asked only if the user has given up each cluster that serves.
             let serves: Bool = facts.groups.contains { facts.lineage(of: $0.cluster).contains(noted.cluster) }
             let isGivenUp: Bool =
-                serves || facts.gone.contains(noted.cluster.text) || facts.abandoned.contains(noted.cluster)
+                serves || wishes.gone.contains(noted.cluster.text) || facts.abandoned.contains(noted.cluster)
             return !noted.isOwn && !isGivenUp && facts.descends(noted.cluster, from: source)
         }
         if let successor { throw .refusal(.silentSuccessor(successor)) }
@@ -108,7 +109,7 @@ struct FoundingQuestions {
         let own: Int64 = isUsable && !isAbandoned ? disk.revision ?? 0 : 0
         let newer: [PeerSighting] = survivors.filter { peer in
             let revision: Int64 = peer.revision ?? .max
-            let isGivenUp: Bool = facts.isGone(peer.member) && (facts.keeps || revision < facts.stored?.revision ?? 0)
+            let isGivenUp: Bool = wishes.isGone(peer.member) && (wishes.keeps || revision < facts.stored?.revision ?? 0)
             return revision > own && !isGivenUp && !facts.outvoted.contains(peer.member.name)
         }
         if let peer = newer.max(by: { $0.revision ?? 0 < $1.revision ?? 0 }) { throw .refusal(.newerPeer(peer)) }
@@ -118,7 +119,7 @@ struct FoundingQuestions {
     private func areAllOthersAccountedFor(_ survivors: [PeerSighting], fromDisk: Bool) throws(Inquiry.Halt) {
         let expected: [EtcdMember] = disk.members + (fromDisk ? [] : facts.remembered) + survivors.flatMap(\.members)
         let present: [EtcdMember] = facts.peers.map(\.member) + [facts.own]
-        let silent: [EtcdMember] = expected.filter { !facts.isGone($0) && !present.contains(where: $0.matches) }
+        let silent: [EtcdMember] = expected.filter { !wishes.isGone($0) && !present.contains(where: $0.matches) }
         guard silent.isEmpty else { throw .refusal(.silent(Set(silent.map(\.label)).sorted())) }
     }
 }

@@ -9,10 +9,12 @@ struct Inquiry {
     }
 
     let facts: NodeFacts
+    let wishes: NodeWishes
     private let needsComparisons: Bool
 
-    init(_ facts: NodeFacts, needsComparisons: Bool) {
+    init(_ facts: NodeFacts, _ wishes: NodeWishes, needsComparisons: Bool) {
         self.facts = facts
+        self.wishes = wishes
         self.needsComparisons = needsComparisons
     }
 

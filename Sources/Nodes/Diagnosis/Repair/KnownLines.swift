@@ -38,24 +38,24 @@ package struct KnownLines {
     }
 
     /// Whether what only the write-ahead log of this disk has may be acknowledged writes that the other line loses.
-    package func isTailAcknowledged(in pair: LinePair) -> Bool {
-        if pair.other == .storage { return disk.revision != nil || !mayContinueBackupWithLog }
+    package func isTailAcknowledged(in pair: LinePair, _ wishes: NodeWishes) -> Bool {
+        if pair.other == .storage { return disk.revision != nil || !mayContinueBackupWithLog(wishes) }
         return group(of: pair.other).map(isContinued) != true
     }
 
     /// The log outlives a damaged database, and may continue the backup further than the change log does.
-    package var mayContinueBackupWithLog: Bool {
+    package func mayContinueBackupWithLog(_ wishes: NodeWishes) -> Bool {
         let isOfStoredCluster: Bool = disk.identity != nil && disk.identity?.cluster == facts.stored?.cluster
-        return !facts.replaces && !facts.isOutvoted && !disk.isWhole && isOfStoredCluster
+        return !wishes.replaces && !facts.isOutvoted && !disk.isWhole && isOfStoredCluster
     }
 
     /// Whether the storage has to be compared with a serving cluster.
     ///
     /// It does not if it has only recorded that cluster, or if an earlier repair or a person has already decided.
-    func storageMayBeAhead(of group: ServingGroup) -> Bool {
+    func storageMayBeAhead(of group: ServingGroup, _ wishes: NodeWishes) -> Bool {
         guard let stored = facts.stored, !facts.abandoned.contains(stored.cluster) else { return false }
         // A cluster that was forced apart keeps its ID, so the storage may have recorded the other side.
-        if stored.cluster == group.cluster { return facts.hasChoice || stored.revision > group.revision ?? .max }
+        if stored.cluster == group.cluster { return wishes.hasChoice || stored.revision > group.revision ?? .max }
         let isStartedFromIt: Bool =
             RestoredCluster.isRestored(group.cluster, from: stored.cluster)
             && sourceRevision(of: group.cluster) ?? 0 >= stored.revision

@@ -7,6 +7,7 @@ struct MemberQuestions {
     private let group: ServingGroup
     private let peers: [PeerSighting]
     private var facts: NodeFacts { inquiry.facts }
+    private var wishes: NodeWishes { inquiry.wishes }
     private var own: EtcdMember { facts.own }
     private var serves: Bool { group.isServed(by: own) }
 
@@ -37,7 +38,7 @@ struct MemberQuestions {
     /// The step for a member that runs and keeps its data; nil for any other.
     private func doesItRunWithGoodData() throws(Inquiry.Halt) -> NodeChoice? {
         if serves, facts.disk.isDeleted, group.sightings.count == 1 { throw .refusal(.onlyInMemory) }
-        guard !facts.replaces, !facts.isOutvoted, !facts.disk.isDeleted else { return nil }
+        guard !wishes.replaces, !facts.isOutvoted, !facts.disk.isDeleted else { return nil }
         if facts.isDisputed { throw .refusal(.disputed) }
         guard serves else {
             let learner: EtcdMember? = group.members.first { $0.isLearner && $0.id == facts.disk.identity?.member }
@@ -45,7 +46,7 @@ struct MemberQuestions {
         }
         guard facts.outvoted.isEmpty else { throw .refusal(.wrongMembers(facts.outvoted)) }
         if let alarm = group.sightings.flatMap(\.alarms).first { throw .refusal(.alarm(alarm)) }
-        guard facts.isMoving, !facts.hasFailedToStart else { return .nothing(group) }
+        guard wishes.isMoving, !facts.hasFailedToStart else { return .nothing(group) }
         guard group.toleratesRestart else { throw .refusal(.needed) }
         return .start(beside: group)
     }
@@ -74,21 +75,21 @@ struct MemberQuestions {
         let knowsCluster: Bool =
             disk.identity?.cluster == group.cluster && (!disk.isBlank || group.revision == 1)
             && group.sightings.contains { seen in disk.members.contains { $0.id == seen.member.id } }
-        let isGivenUp: Bool = facts.replaces || facts.hasFailedToStart || facts.isOutvoted
+        let isGivenUp: Bool = wishes.replaces || facts.hasFailedToStart || facts.isOutvoted
         guard facts.ownSighting == nil, disk.isWhole, isVoter, knowsCluster, !isGivenUp else { return false }
         return try !inquiry.writes(of: .disk, notIn: HistoryLine(group)).hasOwn
     }
 
     /// Writes that only this disk has make it a second history, unless it is known to be the wrong one.
     private func mayItsDataBeSetAside() throws(Inquiry.Halt) {
-        guard facts.disk.hasData, !facts.replaces, !facts.isOutvoted, facts.chosen == nil else { return }
+        guard facts.disk.hasData, !wishes.replaces, !facts.isOutvoted, wishes.join == nil else { return }
         let cluster: ClusterID? = facts.lines.cluster(of: .disk)
-        if !facts.keeps, cluster.map(facts.abandoned.contains) == true { return }
+        if !wishes.keeps, cluster.map(facts.abandoned.contains) == true { return }
         let line: HistoryLine = HistoryLine(group)
         let measured: MeasuredWrites = try inquiry.writes(of: .disk, notIn: line)
         let hasStartedEmpty: Bool =
             facts.disk.members.count == 1 && group.members.count > 1 && group.lists(own) && cluster == group.cluster
-            && measured.writes?.sharedRevision == 0 && !facts.keeps
+            && measured.writes?.sharedRevision == 0 && !wishes.keeps
         if measured.hasOwn, !hasStartedEmpty, !serves { throw try inquiry.choice(between: line, and: .disk) }
         let seemsAhead: Bool =
             !facts.descends(group.cluster, from: cluster) && facts.disk.revision ?? 0 > group.revision ?? .max
@@ -135,7 +136,7 @@ struct MemberQuestions {
     private var gone: [EtcdMember] {
         let former: [EtcdMember] = former
         return group.members.filter { member in
-            let hasLeft: Bool = facts.isGone(member) || peers.contains { $0.member.hasAddress(of: member) }
+            let hasLeft: Bool = wishes.isGone(member) || peers.contains { $0.member.hasAddress(of: member) }
             return !former.contains(member) && !alive.contains(where: member.matches) && hasLeft
         }
     }

@@ -17,8 +17,8 @@ package enum NodeChoice: Sendable, Equatable {
     case refuse(NodeRefusal)
 
     /// The choice; lines that were not compared count as unknown.
-    package init(_ facts: NodeFacts) {
-        switch Self.answer(Inquiry(facts, needsComparisons: false)) {
+    package init(_ facts: NodeFacts, _ wishes: NodeWishes) {
+        switch Self.answer(Inquiry(facts, wishes, needsComparisons: false)) {
         case .success(let choice): self = choice
         case .failure(.refusal(let refusal)): self = .refuse(refusal)
         case .failure(.comparison): self = .refuse(.noData)
@@ -26,9 +26,9 @@ package enum NodeChoice: Sendable, Equatable {
     }
 
     /// The next comparison that the choice or its loss depends on; nil if the facts have all of them.
-    package static func missingComparison(in facts: NodeFacts) -> LinePair? {
-        if case .failure(.comparison(let pair)) = answer(Inquiry(facts, needsComparisons: true)) { return pair }
-        return GivenUpLine.pairs(of: NodeChoice(facts), facts).first { facts.comparisons[$0] == nil }
+    package static func missingComparison(in facts: NodeFacts, _ wishes: NodeWishes) -> LinePair? {
+        if case .failure(.comparison(let pair)) = answer(Inquiry(facts, wishes, needsComparisons: true)) { return pair }
+        return GivenUpLine.pairs(of: NodeChoice(facts, wishes), facts, wishes).first { facts.comparisons[$0] == nil }
     }
 
     private static func answer(_ inquiry: Inquiry) -> Result<NodeChoice, Inquiry.Halt> {

@@ -32,13 +32,15 @@ package enum RepairStep: Sendable, Equatable {
 ///
 /// All that can be tried comes before the first step that cannot be taken back.
 package struct NodeRepairPlan: Sendable, Equatable {
+    package let wishes: NodeWishes
     package let choice: NodeChoice
     package let givenUp: [GivenUpLine]
     package private(set) var steps: [RepairStep] = []
 
-    package init(_ facts: NodeFacts) {
-        choice = NodeChoice(facts)
-        givenUp = GivenUpLine.pairs(of: choice, facts).map { GivenUpLine($0, facts) }
+    package init(_ facts: NodeFacts, _ wishes: NodeWishes) {
+        self.wishes = wishes
+        choice = NodeChoice(facts, wishes)
+        givenUp = GivenUpLine.pairs(of: choice, facts, wishes).map { GivenUpLine($0, facts, wishes) }
         let abandoned: Set<ClusterID> = abandoned(facts)
         let isTakenBack: Bool = choice.group.map { facts.abandoned.contains($0.cluster) } ?? false
         let storing: [RepairStep] = abandoned.isEmpty && !isTakenBack ? [] : [.storeChoice(abandoning: abandoned)]
@@ -121,11 +123,11 @@ package struct NodeRepairPlan: Sendable, Equatable {
             // A cluster of only this member ends here; without writes of its own, it needs no person's choice.
             let isEmptied: Bool = line.pair.line == .disk && facts.servesAlone && line.measured.isNone
             // To replace one member is no choice against its cluster.
-            let isOnlyMember: Bool = line.pair.line == .disk && facts.chosen == nil && !facts.servesAlone
+            let isOnlyMember: Bool = line.pair.line == .disk && wishes.join == nil && !facts.servesAlone
             guard line.isChosen && !isOnlyMember || isEmptied else { return nil }
             return !isSource || line.measured.hasOwn && line.pair.line != .disk ? cluster : nil
         }
-        let named: [ClusterID] = facts.successors.map(\.cluster).filter { facts.gone.contains($0.text) }
+        let named: [ClusterID] = facts.successors.map(\.cluster).filter { wishes.gone.contains($0.text) }
         return Set(decided + named).subtracting(facts.abandoned).subtracting([choice.group?.cluster].compactMap(\.self))
     }
 

@@ -7,29 +7,32 @@ import Model
 struct ServingQuestions {
     private let inquiry: Inquiry
     private var facts: NodeFacts { inquiry.facts }
+    private var wishes: NodeWishes { inquiry.wishes }
 
     init(_ inquiry: Inquiry) { self.inquiry = inquiry }
 
     /// Nil if none serves, or if the user has given up all that do.
     func whichClusterCounts() throws(Inquiry.Halt) -> ServingGroup? {
-        if let own = facts.sightings.first(where: { $0.member.matches(facts.own) }), !facts.replaces {
+        if let own = facts.sightings.first(where: { $0.member.matches(facts.own) }), !wishes.replaces {
             try canBeAsked(own)
         }
         if let chosen = try whichDidTheUserChoose() { return chosen }
         var kept: [ServingGroup] = []
         for group in facts.groups where mayBeOurs(group) {
             if try isForeign(group) { continue }
-            if facts.isGivenUp(group), try lacksWritesThatAreKept(group) { continue }
+            if wishes.givesUp(group, facts), try lacksWritesThatAreKept(group) { continue }
             kept.append(group)
         }
         if let group = try whichHasAllWrites(among: kept) {
             try hasWritesOfStorage(group)
             return group
         }
-        for seen in facts.sightings where !seen.member.matches(facts.own) && !facts.isGone(seen.member) {
+        for seen in facts.sightings where !seen.member.matches(facts.own) && !wishes.isGone(seen.member) {
             try canBeAsked(seen)
         }
-        if let other = facts.groups.first(where: { !facts.isGivenUp($0) }) { throw .refusal(.otherCluster(other)) }
+        if let other = facts.groups.first(where: { !wishes.givesUp($0, facts) }) {
+            throw .refusal(.otherCluster(other))
+        }
         return nil
     }
 
@@ -38,9 +41,10 @@ struct ServingQuestions {
     }
 
     private func whichDidTheUserChoose() throws(Inquiry.Halt) -> ServingGroup? {
-        guard let chosen = facts.chosen else {
-            return facts.keeps ? facts.groups.first { $0.isServed(by: facts.own) } : nil
+        guard let url = wishes.join else {
+            return wishes.keeps ? facts.groups.first { $0.isServed(by: facts.own) } : nil
         }
+        let chosen: EtcdMember = facts.joinTarget ?? EtcdMember(clientURLs: [url])
         guard let group = facts.groups.first(where: { $0.isServed(by: chosen) }) else {
             throw .refusal(.untrusted(member: chosen.label, problem: "--join names it, but it does not serve"))
         }
@@ -56,7 +60,7 @@ struct ServingQuestions {
 
     /// Such a cluster has nothing from which to replace the member.
     private func hasOnlyReplacedMember(_ group: ServingGroup) -> Bool {
-        facts.replaces && group.members.allSatisfy(facts.own.matches)
+        wishes.replaces && group.members.allSatisfy(facts.own.matches)
     }
 
     /// Without backups, only a shared write shows that two restored clusters have the same source.
@@ -96,10 +100,10 @@ struct ServingQuestions {
     /// `--gone` sets a serving cluster aside only for data that it lacks.
     private func lacksWritesThatAreKept(_ group: ServingGroup) throws(Inquiry.Halt) -> Bool {
         if try isBehindStorage(group) { return true }
-        guard !facts.replaces, facts.disk.hasData, !group.isServed(by: facts.own) else { return false }
+        guard !wishes.replaces, facts.disk.hasData, !group.isServed(by: facts.own) else { return false }
         let line: HistoryLine = HistoryLine(group)
         guard try inquiry.writes(of: .disk, notIn: line).hasOwn else { return false }
-        return facts.keeps ? true : try inquiry.writes(of: line, notIn: .disk).isNone
+        return wishes.keeps ? true : try inquiry.writes(of: line, notIn: .disk).isNone
     }
 
     // MARK: The clusters beside each other, and beside the storage
@@ -137,7 +141,7 @@ struct ServingQuestions {
     }
 
     private func isBehindStorage(_ group: ServingGroup) throws(Inquiry.Halt) -> Bool {
-        guard let stored = facts.stored, facts.lines.storageMayBeAhead(of: group) else { return false }
+        guard let stored = facts.stored, facts.lines.storageMayBeAhead(of: group, wishes) else { return false }
         let own: MeasuredWrites = try inquiry.writes(of: .storage, notIn: HistoryLine(group))
         if own.hasOwn || own.isNone { return own.hasOwn }
         return !facts.descends(group.cluster, from: stored.cluster) && group.revision ?? .max < stored.revision

@@ -26,6 +26,7 @@ package final class LineComparer {
 
     private let survey: NodeSurvey
     private let storage: (any StoredLine)?
+    private let wishes: NodeWishes
     private let scratch: String
     /// The lines in the order in which they were read.
     private var contents: [(line: HistoryLine, content: Content)] = []
@@ -33,9 +34,10 @@ package final class LineComparer {
     /// The number of entries of a log that are looked for if its database is lost.
     private static let lastEntries: Int = 1000
 
-    package init(survey: NodeSurvey, storage: (any StoredLine)?, scratch: String) {
+    package init(survey: NodeSurvey, storage: (any StoredLine)?, wishes: NodeWishes, scratch: String) {
         self.survey = survey
         self.storage = storage
+        self.wishes = wishes
         self.scratch = scratch
     }
 
@@ -47,7 +49,7 @@ package final class LineComparer {
             guard case .database(let other, let otherTail) = try await content(of: pair.other, facts) else {
                 return .failed("the database of this disk cannot be read")
             }
-            return try await Self.compare(own, with: other, otherTail, facts.lines.isTailAcknowledged(in: pair))
+            return try await Self.compare(own, with: other, otherTail, facts.lines.isTailAcknowledged(in: pair, wishes))
         } catch {
             try Task.checkCancellation()
             return .failed("\(error)")
@@ -64,7 +66,7 @@ package final class LineComparer {
         else { return nil }
         return try? await Self.compare(
             try await content(of: .disk, facts), with: DatabaseOutline(file), [],
-            facts.lines.isTailAcknowledged(in: pair))
+            facts.lines.isTailAcknowledged(in: pair, wishes))
     }
 
     private static func compare(

@@ -20,6 +20,7 @@ struct ClusterFounding {
     }
 
     let facts: NodeFacts
+    let wishes: NodeWishes
     let trial: EtcdTrial
     let storage: (any RepairStorage)?
     let revisionBump: Int?
@@ -78,7 +79,7 @@ struct ClusterFounding {
 
     private func readStorage() async throws -> (DatabaseSummary, String) {
         guard let storage else { throw NodeFailure("no data is left; name the backups with --from") }
-        if facts.lines.mayContinueBackupWithLog {
+        if facts.lines.mayContinueBackupWithLog(wishes) {
             try await storage.fetchBackup(to: database)
             let summary: DatabaseSummary = try await addLog()
             if summary.revision >= storage.plan.revision {

@@ -99,7 +99,8 @@ package struct RepairRun {
         case .addLearner: progress.learner = try await rejoin().addLearner()
         case .build(let fromDisk):
             founded = try await ClusterFounding(
-                facts: facts, trial: trial(), storage: storage, revisionBump: revisionBump, node: starter.node
+                facts: facts, wishes: plan.wishes, trial: trial(), storage: storage, revisionBump: revisionBump,
+                node: starter.node
             )
             .build(fromDisk: fromDisk)
             for warning in founded?.warnings ?? [] { try starter.note(warning) }
