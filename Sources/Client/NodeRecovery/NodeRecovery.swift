@@ -13,7 +13,7 @@ import Transport
 struct NodeRecovery {
     private let command: RecoverCommand
     private let evidence: NodeEvidence
-    private let starter: MemberStarter
+    private var starter: MemberStarter
     private let session: Session
     /// The cures that this run has performed.
     private var cured: [NodeCure] = []
@@ -35,7 +35,9 @@ struct NodeRecovery {
         defer { withExtendedLifetime(lock) {} }
         let recovery: NodeRecovery = NodeRecovery(
             command, evidence, on: machine, until: .now + command.timeout, at: session.now(), in: session)
-        return try await recovery.run(hasFailedToStart: false)
+        let code: ExitCode = try await recovery.run(hasFailedToStart: false)
+        try recovery.starter.service?.requireDependants()
+        return code
     }
 
     private init(
@@ -57,6 +59,7 @@ struct NodeRecovery {
             command, try evidence.rereading(starter.machine), on: starter.machine, until: starter.deadline,
             at: starter.time, in: session)
         (next.cured, next.hasActed) = (cured, hasActed)
+        next.starter.service = starter.service
         return next
     }
 
@@ -89,11 +92,16 @@ struct NodeRecovery {
         if founds(facts), facts.groups.isEmpty { try await requireSilenceAtController() }
 
         let plan: NodeRepairPlan = NodeRepairPlan(facts, evidence.wishes)
-        try show(text(facts).rows(for: plan) + text(facts).rows(with: diagnosis, beside: plan))
+        let services: [String] = try await serviceSteps(stopsEtcd: plan.steps.contains(.stop))
+        try show(text(facts).rows(for: plan, services: services) + text(facts).rows(with: diagnosis, beside: plan))
         if case .refuse(let cause) = plan.choice {
             throw refusal(RefusalText(recovery: text(facts)).text(of: cause, after: cured))
         }
         if case .nothing(let group) = plan.choice, plan.steps.isEmpty {
+            if !command.isDryRun {
+                if !services.isEmpty { try await requireApproval(facts) }
+                try await starter.resumingDependants {}
+            }
             let isSound: Bool = !diagnosis.findings.contains {
                 $0.severity > .info && $0.members.contains(facts.own.label)
             }
@@ -140,7 +148,7 @@ struct NodeRecovery {
         if command.isApproved, let line = plan.unchosenLoss.first { throw refusal(refusals.text(ofUnchosen: line)) }
         try await requireApproval(facts)
         do {
-            try await run.perform()
+            try await starter.resumingDependants { try await run.perform() }
         } catch let failure as NodeFailure where plan.isPlainStart && failure.kind != .timedOut {
             try session.warnOnce("a plain start has failed (\(failure.description.prefix { $0 != ";" }))")
             var next: NodeRecovery = self
@@ -171,6 +179,11 @@ struct NodeRecovery {
         return try await ending(plan, facts).conclude(in: group)
     }
 
+    /// What a plan does to the services that depend on etcd.
+    private func serviceSteps(stopsEtcd: Bool) async throws -> [String] {
+        try await starter.service?.dependants().steps(stopsEtcd: stopsEtcd) ?? []
+    }
+
     private func text(_ facts: NodeFacts) -> NodeRecoveryText {
         NodeRecoveryText(command: command, evidence: evidence, facts: facts, time: starter.time)
     }
@@ -193,7 +206,8 @@ struct NodeRecovery {
 
     /// Removes the causes that need no new data, and begins again.
     private func cure(_ diagnosis: NodeDiagnosis, _ facts: NodeFacts) async throws -> ExitCode {
-        try show(text(facts).rows(for: diagnosis.cures) + text(facts).rows(with: diagnosis))
+        let services: [String] = try await serviceSteps(stopsEtcd: diagnosis.cures.contains(where: \.restarts))
+        try show(text(facts).rows(for: diagnosis.cures, services: services) + text(facts).rows(with: diagnosis))
         if let repeated = diagnosis.cures.first(where: cured.contains) {
             throw CommandFailure("this step has had no effect: \(repeated.step)")
         }
@@ -203,7 +217,9 @@ struct NodeRecovery {
         guard !command.isDryRun else { return .success }
         try await requireApproval(facts)
         for cure in diagnosis.cures {
-            try await MemberCure(facts: facts, starter: starter, survey: evidence.nodeSurvey).perform(cure)
+            try await starter.resumingDependants {
+                try await MemberCure(facts: facts, starter: starter, survey: evidence.nodeSurvey).perform(cure)
+            }
             try session.console.note("done: \(cure.step)")
             guard case .raiseQuota = cure, facts.ownGroup?.members.count ?? 0 > 1 else { continue }
             try session.console.note("All members need this quota. Run \(text(facts).elsewhere) where they lack it.")

@@ -91,22 +91,23 @@ struct NodeRecoveryText {
     }
 
     /// The rows of a plan, with its loss first; for a choice between two histories, these side by side.
-    func rows(for plan: NodeRepairPlan) -> [Row] {
+    func rows(for plan: NodeRepairPlan, services: [String]) -> [Row] {
         var histories: [String] = []
         if case .refuse(.twoHistories(let one, let other)) = plan.choice { histories = loss.table(one, other) }
+        let services: [String] = if case .refuse = plan.choice { [] } else { services }
         let stored: Set<ClusterID> = evidence.canStoreChoice(of: plan, facts) ? plan.abandoning : []
         let choice: [String] = stored.map(\.text).sorted().map { "Store that cluster \($0) no longer counts." }
         let steps: [String] = steps(of: plan.choice)
         let files: [String] = steps.isEmpty ? [] : evidence.preparation.notes
-        return [("Loss", loss.lines(of: plan)), ("Plan", node.server != nil ? [] : files + steps + choice)]
+        return [("Loss", loss.lines(of: plan)), ("Plan", node.server != nil ? [] : files + steps + choice + services)]
             + (histories.isEmpty ? [] : [("Choice", histories)])
     }
 
     /// The rows of a plan that keeps the data; an empty one if there are no cures.
-    func rows(for cures: [NodeCure]) -> [Row] {
+    func rows(for cures: [NodeCure], services: [String] = []) -> [Row] {
         [
             ("Loss", cures.isEmpty ? [] : [LossText.nothingSetAside]),
-            ("Plan", cures.isEmpty ? [] : cures.map(\.step) + ["Check the node again."]),
+            ("Plan", cures.isEmpty ? [] : cures.map(\.step) + services + ["Check the node again."]),
         ]
     }
 

@@ -192,7 +192,20 @@ struct RestoreMemberCommand: Command {
         }
         target = session.path(named)
         files?.target = target
-        try await restore(state.data, state.record, session)
+        guard !isDryRun, distribution.root == nil, let machine = session.machine, let unit else {
+            return try await restore(state.data, state.record, session)
+        }
+        let service: MemberService = MemberService(unit, on: machine, environment: session.environment) {
+            try session.console.note($0)
+        }
+        try await service.whileBlocked { [self] in try await restore(state.data, state.record, session) }
+    }
+
+    /// The service that would start an etcd on the data directory.
+    private var unit: String? {
+        let node: NodeDescription? = node(at: target)
+        guard case .service(let unit, _, _) = node?.starter else { return node?.server.map { "\($0.service).service" } }
+        return unit
     }
 
     /// The server of k3s or RKE2 that runs the member, with the token that it has now.

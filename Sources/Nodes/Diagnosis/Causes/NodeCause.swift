@@ -37,7 +37,7 @@ package enum NodeCure: Sendable, Equatable {
     /// Removes members that have no data.
     case remove([EtcdMember])
 
-    var restarts: Bool {
+    package var restarts: Bool {
         switch self {
         case .setFlags(_, let restarts): restarts
         case .raiseQuota: true

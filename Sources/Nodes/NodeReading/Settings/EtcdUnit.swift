@@ -20,6 +20,9 @@ package struct EtcdUnit {
         "\($0)/systemd/system"
     }
 
+    /// The drop-in that blocks starts during a repair; it is no setting of the member.
+    package static let blockDropIn: String = "zz-lodestone-repair.conf"
+
     /// The name before `@` or `.service`.
     private var prefix: String { String(stem.prefix { $0 != "@" }) }
     private var stem: String { String(name.dropLast(".service".count)) }
@@ -81,7 +84,9 @@ package struct EtcdUnit {
         return [unit] + dropIns.sorted { $0.key < $1.key }.map(\.value)
     }
 
-    private static func isDropIn(_ name: String) -> Bool { name.hasSuffix(".conf") && !name.hasPrefix(".") }
+    private static func isDropIn(_ name: String) -> Bool {
+        name.hasSuffix(".conf") && !name.hasPrefix(".") && name != blockDropIn
+    }
 
     private func existing(_ paths: [String]) throws(NodeFailure) -> [SettingsFile] {
         var found: [SettingsFile] = []

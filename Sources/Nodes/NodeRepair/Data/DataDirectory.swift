@@ -106,6 +106,15 @@ package final class DataDirectory: Sendable {
         return kept
     }
 
+    /// Runs `work` with the lock of the database, so that it moves no data beneath an etcd.
+    ///
+    /// - Throws: `NodeFailure` if an etcd uses the directory.
+    func whileUnused(_ work: () throws -> Void) throws {
+        let held: FileLock? = try lockDatabase()
+        defer { withExtendedLifetime(held) {} }
+        try work()
+    }
+
     /// Takes the lock that etcd holds on its database while it runs, also in a container; nil if there is no database.
     private func lockDatabase() throws -> FileLock? { try Self.lockDatabase(in: path, server: server) }
 

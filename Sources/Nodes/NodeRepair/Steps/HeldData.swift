@@ -38,7 +38,9 @@ package struct HeldData: Sendable {
     }
 
     /// Moves the former data to its fixed name, and frees the place that etcd uses.
-    func hold() throws {
+    func hold() throws { try directory.whileUnused(moveAway) }
+
+    private func moveAway() throws {
         if !disk.isHeld { _ = try release() }
         let isCopy: Bool = File.exists("\(member)/\(MemberDisk.copyMark)")
         for part in parts {
@@ -70,7 +72,9 @@ package struct HeldData: Sendable {
     }
 
     /// Deletes a copy that was installed, and gives the former data its place again.
-    func putBack() throws {
+    func putBack() throws { try directory.whileUnused(moveBack) }
+
+    private func moveBack() throws {
         for part in parts.reversed() where File.isDirectory(part + MemberDisk.heldMark) {
             // Without its raft snapshot, a half-deleted copy is still not taken for the member's data.
             try Files<FileError>.removeTree("\(part)/snap")

@@ -4,7 +4,6 @@ import Crypto
 import Etcd
 package import Model
 package import NodeReading
-import Programs
 import System
 
 /// Stops and starts the member of this node through the kubelet or systemd.
@@ -18,6 +17,8 @@ package struct MemberStarter {
     package let time: Timestamp
     /// Shows a step to the user.
     package let note: @Sendable (String) throws -> Void
+    /// Nil unless systemd starts etcd.
+    package var service: MemberService?
 
     package init(
         node: NodeDescription, machine: NodeFiles, environment: [String: String], deadline: ContinuousClock.Instant,
@@ -29,9 +30,13 @@ package struct MemberStarter {
         self.deadline = deadline
         self.time = time
         self.note = note
+        if case .service(let unit, _, _) = node.starter {
+            service = MemberService(unit, on: machine, environment: environment, note: note)
+        }
     }
 
     package var data: String { node.dataDirectory ?? "" }
+    private var systemctl: Systemctl { Systemctl(environment: environment) }
     private var manifest: String { machine.path(NodeLayout.etcdManifest) }
     private var parked: String { machine.path(NodeLayout.parkedManifest) }
 
@@ -41,13 +46,16 @@ package struct MemberStarter {
         return FileOwner(argument: user)
     }
 
-    /// Returns when no etcd uses the data, and none is started again.
+    /// Runs work that may stop etcd; afterwards the services that have stopped with etcd run again, if etcd does.
+    package func resumingDependants(after work: () async throws -> Void) async throws {
+        guard let service else { return try await work() }
+        try await service.resuming(after: work)
+    }
+
+    /// Returns when no etcd uses the data; until `start`, neither systemd nor the kubelet starts one.
     package func stop() async throws {
-        if case .service(let unit, _, _) = node.starter {
-            if try !EtcdUnit(files: machine, name: unit).paths().isEmpty {
-                try await systemctl("daemon-reload")
-                try await systemctl("stop", unit)
-            }
+        if let service {
+            try await service.stop()
         } else if File.isTaken(manifest) {
             _ = try FormerFile.setAside(parked, at: time)
             try Files<FileError>.rename(manifest, to: parked)
@@ -73,7 +81,7 @@ package struct MemberStarter {
     /// Sets flags for the next start of a service; a static Pod restarts with them.
     package func set(_ flags: [String: String]) async throws {
         try editor().write(flags, at: time)
-        if case .service = node.starter { try await systemctl("daemon-reload") }
+        if service != nil { try await systemctl.run("daemon-reload") }
     }
 
     /// Makes the stopped member belong to these members.
@@ -84,7 +92,7 @@ package struct MemberStarter {
 
     /// Starts the stopped member, and does not wait for it.
     package func start() async throws {
-        guard case .service(let unit, _, _) = node.starter else {
+        guard let service else {
             // The kubelet delays a Pod that has crashed by up to five minutes, unless it has changed. A member of an existing
             // cluster ignores this flag.
             try editor().write(
@@ -94,18 +102,13 @@ package struct MemberStarter {
             // Without an API server, the kubelet waits for the end of the former Pod. Its restart stops no container.
             return await kubelet("restart")
         }
-        try await systemctl("daemon-reload")
-        // A unit may have no failure, and no section [Install].
-        try? await systemctl("reset-failed", unit)
-        try? await systemctl("enable", unit)
-        // Without a quorum, etcd never reports that it has started.
-        try await systemctl("start", "--no-block", unit)
+        try await service.start()
         if node.distribution != NodeLayout.systemd { await kubelet("start") }
     }
 
     /// A failure is ignored, because the kubelet may run in another way.
     private func kubelet(_ action: String) async {
-        for verb in ["enable", "reset-failed", action] { try? await systemctl(verb, "kubelet") }
+        for verb in ["enable", "reset-failed", action] { _ = try? await systemctl.run(verb, "kubelet") }
     }
 
     /// Waits for a condition; it gives up when no etcd has run for `patience`, which includes the download of an image.
@@ -133,20 +136,5 @@ package struct MemberStarter {
 
     private func editor() throws -> FlagEditor {
         FlagEditor(node: try NodeReader(files: machine).read(node.distribution ?? ""), files: machine)
-    }
-
-    private func systemctl(_ arguments: String...) async throws {
-        let line: ShellCommand = ShellCommand(arguments: ["systemctl"] + arguments)
-        let program: Subprocess = Subprocess(
-            "/bin/sh", ["-c", "exec \(line.line) 2>&1"], environment: environment, directory: "/")
-        let ending: Subprocess.Ending
-        do {
-            ending = try await program.output(input: .nothing, limit: .seconds(180))
-        } catch {
-            throw NodeFailure("\(line) \(error)")
-        }
-        guard ending.code == 0 else {
-            throw NodeFailure("\(line) failed (\(String(decoding: ending.output, as: UTF8.self).trimmed.inert))")
-        }
     }
 }

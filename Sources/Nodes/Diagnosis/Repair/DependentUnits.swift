@@ -1,0 +1,148 @@
+/// What systemd reports about one unit.
+package struct UnitState: Sendable, Equatable {
+    package enum Activity: Sendable {
+        case running
+        /// It starts, waits for its restart, or has a job that waits for another unit.
+        case starting
+        case stopped
+        case failed
+
+        package var isWanted: Bool { self == .running || self == .starting }
+    }
+
+    /// Its main name, which differs from the name of an alias.
+    package let name: String
+    package var activity: Activity
+    /// A value that changes with each start; 0 if systemd remembers no start, as after a reboot.
+    package var lastStart: UInt64
+    /// The units to which systemd passes its stop on.
+    package var dependants: [String]
+    /// The sockets, paths and timers that start it.
+    package var triggers: [String]
+
+    package init(
+        _ name: String, _ activity: Activity, lastStart: UInt64 = 0, dependants: [String] = [], triggers: [String] = []
+    ) {
+        self.name = name
+        self.activity = activity
+        self.lastStart = lastStart
+        self.dependants = dependants
+        self.triggers = triggers
+    }
+
+    /// The reverse of `Requires=`, `Requisite=`, `BindsTo=`, `PartOf=` and `StopPropagatedFrom=`.
+    private static let stopRelations: [String] = [
+        "RequiredBy", "RequisiteOf", "BoundBy", "ConsistsOf", "PropagatesStopTo",
+    ]
+    /// What `systemctl show` is asked; it leaves out a property that its version lacks.
+    package static let properties: [String] =
+        ["Id", "ActiveState", "Job", "InactiveExitTimestampMonotonic", "TriggeredBy"] + stopRelations
+
+    package init(_ unit: String, properties: [String: String]) {
+        // systemd puts a name with a backslash in quotes, and doubles the backslash.
+        func names(_ key: String) -> [String] {
+            (properties[key] ?? "").split(separator: " ").map { word in
+                word.split(separator: "\\").joined(separator: "\\").filter { $0 != "\"" }
+            }
+        }
+        let hasJob: Bool = !["", "0"].contains(properties["Job"] ?? "")
+        let activity: Activity =
+            switch properties["ActiveState"] ?? "" {
+            case "inactive": hasJob ? .starting : .stopped
+            case "failed": hasJob ? .starting : .failed
+            case "activating": .starting
+            // Without a job, its program has ended by itself, and may be restarted.
+            case "deactivating": hasJob ? .stopped : .starting
+            default: .running
+            }
+        self.init(
+            properties["Id"] ?? unit, activity,
+            lastStart: UInt64(properties["InactiveExitTimestampMonotonic"] ?? "") ?? 0,
+            dependants: Self.stopRelations.flatMap(names), triggers: names("TriggeredBy"))
+    }
+}
+
+/// A unit that ran before a repair stopped etcd.
+package struct InterruptedUnit: Sendable, Equatable {
+    package let name: String
+    /// Its `lastStart` after the stop; nil until the stop has ended.
+    package let lastStart: UInt64?
+
+    package init(_ name: String, lastStart: UInt64?) {
+        self.name = name
+        self.lastStart = lastStart
+    }
+}
+
+/// Decides which units stop with etcd, and which a repair starts again.
+///
+/// systemd passes a stop on to the dependants of a unit, also through stopped ones. It does not pass a start on.
+package struct DependentUnits: Sendable, Equatable {
+    /// The units that were read, by the names under which they were asked.
+    package var states: [String: UnitState] = [:]
+    private let unit: String
+    private let interrupted: [InterruptedUnit]
+
+    /// Describes the dependants of `unit`; `interrupted` are those that this or an earlier repair has noted.
+    package init(of unit: String, interrupted: [InterruptedUnit] = []) {
+        self.unit = unit
+        self.interrupted = interrupted
+    }
+
+    /// The units that must be added to `states` before the other answers are complete.
+    package var unread: [String] {
+        Set([unit] + dependants + triggers + interrupted.map(\.name)).filter { states[$0] == nil }.sorted()
+    }
+
+    package var etcd: UnitState.Activity { states[unit]?.activity ?? .stopped }
+
+    /// The units that run, and that a stop of etcd ends.
+    package var stopping: [String] { dependants.filter(isWanted) }
+
+    /// The units that a repair has stopped, and that have not run since.
+    package var owed: [String] {
+        interrupted.filter { noted in
+            guard let state = states[noted.name], !state.activity.isWanted else { return false }
+            return noted.lastStart == nil || state.lastStart == 0 || state.lastStart == noted.lastStart
+        }
+        .map(\.name)
+    }
+
+    /// The units to start now; while etcd is stopped, their start would start it too.
+    package var due: [String] { etcd.isWanted ? owed : [] }
+
+    /// The units to note before a stop of etcd.
+    ///
+    /// A socket or a path does not stop with etcd, but fails when systemd refuses its starts too often.
+    package var toNote: [String] { Set(stopping + triggers.filter(isWanted) + owed).sorted() }
+
+    /// The sentences of a plan.
+    package func steps(stopsEtcd: Bool) -> [String] {
+        let stopping: [String] = stopsEtcd ? stopping : []
+        return stopping.map { "Stop \($0), which depends on etcd, and start it again at the end." }
+            + owed.map { "Start \($0) at the end; an earlier repair has stopped it." }
+    }
+
+    /// The units among `due` that have not started, or have failed, in a later reading.
+    package func failures(in later: DependentUnits) -> [String] {
+        due.filter { name in
+            guard let state = later.states[name] else { return true }
+            // A service of the type oneshot has started and ended.
+            return state.activity == .failed || state.activity == .stopped && state.lastStart == states[name]?.lastStart
+        }
+    }
+
+    private func isWanted(_ name: String) -> Bool { states[name]?.activity.isWanted == true }
+
+    private var dependants: [String] {
+        var found: Set<String> = []
+        var next: [String] = states[unit]?.dependants ?? []
+        while let name = next.popLast() {
+            guard name != states[unit]?.name, found.insert(name).inserted else { continue }
+            next += states[name]?.dependants ?? []
+        }
+        return found.sorted()
+    }
+
+    private var triggers: [String] { ([unit] + dependants).flatMap { states[$0]?.triggers ?? [] } }
+}
