@@ -135,6 +135,22 @@ struct NodeChoiceTests {
         #expect(choice(Self.seen("abc")) { $0.own = EtcdMember(name: "a", peerURLs: ["http://x:2380"]) } == "nameInUse")
     }
 
+    @Test(
+        "Beside a silent voter, only a newer etcd adds a member, and only with a majority of the larger cluster",
+        arguments: [
+            ("3.4.45", false), ("3.5.29", false), ("3.5.30", true), ("3.6.10", false), ("3.6.11", true),
+            ("3.7.0", true), ("", false),
+        ])
+    func besideSilentVoter(version: String, adds: Bool) {
+        func replace(_ run: inout Run) {
+            run.wishes.replaces = true
+            for index in run.sightings.indices { run.sightings[index].version = EtcdVersion(version) }
+        }
+        #expect(choice(Self.seen("bcd", of: "abcde"), change: replace) == (adds ? "join bcd -a" : "silentBeside"))
+        #expect(choice(Self.seen("abc", of: "abcd"), change: replace) == "silentBeside")
+        #expect(choice(Self.seen("bc", of: "bcd"), change: replace) == "silentBeside")
+    }
+
     @Test("A member is the one with the ID of its data, whatever its address and its name are")
     func identity() {
         #expect(choice(Self.seen("abc")) { $0.own.peerURLs = ["http://x:2380"] } == "nothing")

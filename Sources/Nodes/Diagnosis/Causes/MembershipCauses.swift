@@ -77,7 +77,10 @@ struct MembershipCauses {
             node.runs
             && facts.sightings.contains { $0.member.matches(facts.own) && ($0.cluster != nil || $0.distrust != nil) }
         let isDamaged: Bool = !mayWrite && !disk.isWhole || !node.runs && Self.damage.contains(node.exitReason)
-        let isEmptied: Bool = disk.isBlank && node.entry?.isLearner != true && (node.group?.revision ?? 0) > 1
+        // Beside a cluster whose revision is unknown, a blank disk may be right.
+        let isEmptied: Bool =
+            disk.isBlank && node.entry?.isLearner != true
+            && RevisionOrder(of: disk.reach, to: node.group?.revision) == .behind
         guard isDamaged || isEmptied || disk.identity == nil else { return nil }
         if disk.identity == nil,
             let added = node.listed.first(where: { $0.name.isEmpty && $0.hasAddress(of: facts.own) })
@@ -121,7 +124,10 @@ struct MembershipCauses {
             ? "\(node.name) and \(names.listed) have the cluster ID \(cluster), but are separate clusters"
             : "\(node.name) is in cluster \(cluster), but \(names.listed) in cluster \(other)"
         let isOutnumbered: Bool = apart.count(where: \.serves) >= (node.group?.sightings.count ?? 0)
-        let isBehind: Bool = apart.contains { $0.revision ?? 0 > facts.ownSighting?.revision ?? 0 }
+        // With an unknown revision, the repair begins on the other nodes; it compares both sides there too.
+        let isBehind: Bool = apart.contains {
+            RevisionOrder(of: $0.revision, to: facts.ownSighting?.revision) == .ahead
+        }
         let isAlone: Bool = node.group?.sightings.count ?? 0 <= 1
         guard !node.serves || isOutnumbered || isAlone && isBehind else {
             return NodeCause(

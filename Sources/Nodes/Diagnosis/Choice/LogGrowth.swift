@@ -24,7 +24,8 @@ package enum LogGrowth: Equatable {
         }
         let onDisk: Int64? = facts.disk.identity?.cluster == facts.stored?.cluster ? facts.disk.reach : nil
         // New changes may follow those that this node has, so only a quiet window ends the wait.
-        let mayBeLate: Bool = grew.count == 1 || last <= onDisk ?? 0
+        // A disk whose revision is unknown explains no change.
+        let mayBeLate: Bool = grew.count == 1 || RevisionOrder(of: onDisk, to: last).hasReached
         self = !hasGrown ? .ended : mayBeLate ? .undecided : .continues
     }
 }

@@ -14,6 +14,8 @@ package struct PeerSighting: Sendable, Equatable {
     /// The URL at which it has confirmed a read with a majority; nil if it has not.
     package var servingURL: String?
     package var isLeader: Bool = false
+    /// The version of a member that serves and shows its status.
+    package var version: EtcdVersion?
     /// The size of its database's file; 0 if it is unknown.
     package var databaseSize: Int64 = 0
     package var alarms: [String] = []

@@ -3,6 +3,12 @@ import Model
 
 /// What gives the cluster a majority again: a start of this member, or a new cluster with the right data.
 struct FoundingQuestions {
+    private enum CountingData {
+        case disk
+        case storage
+        case undecided(NodeRefusal)
+    }
+
     private let inquiry: Inquiry
     private var facts: NodeFacts { inquiry.facts }
     private var wishes: NodeWishes { inquiry.wishes }
@@ -11,32 +17,46 @@ struct FoundingQuestions {
 
     init(_ inquiry: Inquiry) { self.inquiry = inquiry }
 
-    func whatGivesAMajority() throws(Inquiry.Halt) -> NodeChoice {
-        if try isAStartEnough() { return .start(beside: nil) }
-        let fromDisk: Bool = try doesTheDiskCount()
+    func whatGivesAMajority() -> NodeChoice {
+        let mayStart: Bool = doesAStartGiveAMajority
+        switch mayStart && isStorageBehindMajority ? .disk : whichDataCounts() {
+        case .undecided(let refusal): return .refuse(refusal)
+        case .disk where mayStart: return silentSuccessor(of: id).map(NodeChoice.refuse) ?? .start(beside: nil)
+        case .disk: return founding(fromDisk: true)
+        case .storage: return founding(fromDisk: false)
+        }
+    }
+
+    /// A new cluster, or the first reason against it.
+    private func founding(fromDisk: Bool) -> NodeChoice {
         let source: ClusterID? = fromDisk ? id ?? facts.stored?.cluster : facts.stored?.cluster ?? id
         let survivors: [PeerSighting] = facts.peers.filter { peer in
             !peer.serves && !facts.descends(source, from: peer.cluster)
-                && (peer.cluster == source || !facts.abandoned.contains(peer.cluster ?? 0))
+                && (peer.cluster == source || !isAbandoned(peer))
         }
-        try hasNobodyStarted(from: source)
-        try doTheSurvivorsLackAMajority(survivors)
-        try hasNoSurvivorNewerData(survivors)
-        try isThereData(fromDisk: fromDisk)
-        try areAllOthersAccountedFor(survivors, fromDisk: fromDisk)
-        try inquiry.requireRoom(for: fromDisk ? disk.byteCount : facts.stored?.byteCount ?? 0)
-        return .found(fromDisk: fromDisk)
+        if let refusal = silentSuccessor(of: source) { return .refuse(refusal) }
+        if areEnoughForAMajority(survivors) { return .refuse(.noLeader) }
+        if let peer = newerSurvivor(among: survivors) { return .refuse(.newerPeer(peer)) }
+        if let problem = facts.storageProblem { return .refuse(.unreadStorage(problem)) }
+        // A blank disk knows only the members of its flags, so the cluster may serve with others.
+        guard let size = fromDisk ? disk.byteCount : facts.stored?.byteCount, !disk.isBlank || facts.stored != nil
+        else {
+            return .refuse(.noData)
+        }
+        let silent: [String] = silentMembers(beside: survivors, fromDisk: fromDisk)
+        guard silent.isEmpty else { return .refuse(.silent(silent)) }
+        return inquiry.lackOfRoom(for: size).map(NodeChoice.refuse) ?? .found(fromDisk: fromDisk)
     }
 
     // MARK: The data of this node
 
     private var isUsable: Bool { disk.revision != nil && !wishes.replaces && !facts.isOutvoted }
 
-    private var isAbandoned: Bool { !wishes.keeps && id.map(facts.abandoned.contains) == true }
+    private var isDiskAbandoned: Bool { !wishes.keeps && id.map(facts.abandoned.contains) == true }
 
     /// Whether a live member has a cluster that was restored from this disk's.
     private var hasLiveSuccessor: Bool {
-        facts.peers.contains { facts.descends($0.cluster, from: id) && !facts.abandoned.contains($0.cluster ?? 0) }
+        facts.peers.contains { facts.descends($0.cluster, from: id) && !isAbandoned($0) }
     }
 
     /// The voters of this disk's cluster that run, if they are a majority with this member.
@@ -46,44 +66,47 @@ struct FoundingQuestions {
             !$0.serves && $0.cluster == id && voters.contains(where: $0.member.matches)
         }
         let isVoter: Bool = isUsable && disk.isWhole && voters.contains(where: facts.own.matches)
-        return isVoter && (running.count + 1) * 2 > voters.count && !isAbandoned && !hasLiveSuccessor ? running : nil
+        return isVoter && (running.count + 1) * 2 > voters.count && !isDiskAbandoned && !hasLiveSuccessor
+            ? running : nil
     }
 
-    private func isAStartEnough() throws(Inquiry.Halt) -> Bool {
+    private var doesAStartGiveAMajority: Bool {
+        guard let helpers, !facts.hasFailedToStart else { return false }
         // The only member needs no other one, so a restart is tried if it hangs.
-        guard let helpers, facts.ownSighting == nil || helpers.isEmpty, !facts.hasFailedToStart else { return false }
-        let newest: Int64 = helpers.map { $0.revision ?? .max }.reduce(disk.revision ?? 0, max)
-        let isStorageBehind: Bool = facts.stored.map { $0.cluster == id && $0.revision <= newest } ?? true
-        if !isStorageBehind, try !doesTheDiskCount() { return false }
-        try hasNobodyStarted(from: id)
-        return true
+        return facts.ownSighting == nil || helpers.isEmpty
     }
 
-    /// Whether the disk has all writes of the storage, or was chosen.
-    private func doesTheDiskCount() throws(Inquiry.Halt) -> Bool {
-        guard isUsable else { return false }
+    /// A majority has each acknowledged write, so a member whose revision is unknown is no reason against a start.
+    private var isStorageBehindMajority: Bool {
         guard let stored = facts.stored else { return true }
-        if wishes.keeps || isAbandoned { return wishes.keeps }
-        guard id == nil || disk.isBlank || facts.areRelated(id, stored.cluster) else { throw .refusal(.otherStorage) }
-        let ofStorage: MeasuredWrites = try inquiry.writes(of: .storage, notIn: .disk)
-        let ofDisk: MeasuredWrites = try inquiry.writes(of: .disk, notIn: .storage)
-        if ofDisk.hasOwn, ofStorage.hasOwn { throw .refusal(.twoHistories(.disk, .storage)) }
-        if ofDisk.hasOwn || ofStorage.hasOwn { return ofDisk.hasOwn }
-        // Only now do descent and revisions decide, and the plan says what could not be compared.
-        guard !facts.descends(stored.cluster, from: id) else { return false }
-        return facts.descends(id, from: stored.cluster) || disk.reach ?? 0 >= stored.revision
+        let revisions: [Int64?] = [disk.revision] + (helpers ?? []).map(\.revision)
+        return stored.cluster == id && revisions.contains { RevisionOrder(of: $0, to: stored.revision) != .behind }
     }
 
-    private func isThereData(fromDisk: Bool) throws(Inquiry.Halt) {
-        if let problem = facts.storageProblem { throw .refusal(.unreadStorage(problem)) }
-        // A blank disk knows only the members of its flags, so the cluster may serve with others.
-        guard fromDisk && !disk.isBlank || facts.stored != nil else { throw .refusal(.noData) }
+    /// The disk counts if it has all writes of the storage, or was chosen.
+    private func whichDataCounts() -> CountingData {
+        guard isUsable else { return .storage }
+        guard let stored = facts.stored, !wishes.keeps else { return .disk }
+        if isDiskAbandoned { return .storage }
+        guard id == nil || disk.isBlank || facts.areRelated(id, stored.cluster) else {
+            return .undecided(.otherStorage)
+        }
+        let ofStorage: MeasuredWrites = inquiry.writes(of: .storage, notIn: .disk)
+        let ofDisk: MeasuredWrites = inquiry.writes(of: .disk, notIn: .storage)
+        if ofDisk.hasOwn, ofStorage.hasOwn { return .undecided(.twoHistories(.disk, .storage)) }
+        if ofDisk.hasOwn || ofStorage.hasOwn { return ofDisk.hasOwn ? .disk : .storage }
+        // Only now do descent and revisions decide, and the plan says what could not be compared.
+        if facts.descends(stored.cluster, from: id) { return .storage }
+        if facts.descends(id, from: stored.cluster) { return .disk }
+        return RevisionOrder(of: disk.reach, to: stored.revision).hasReached ? .disk : .storage
     }
 
     // MARK: The other nodes
 
+    private func isAbandoned(_ peer: PeerSighting) -> Bool { peer.cluster.map(facts.abandoned.contains) == true }
+
     /// Another node may have started a cluster that serves behind a broken network.
-    private func hasNobodyStarted(from source: ClusterID?) throws(Inquiry.Halt) {
+    private func silentSuccessor(of source: ClusterID?) -> NodeRefusal? {
         let successor: NodeFacts.Successor? = facts.successors.last { noted in
             // This question is asked only if the user has given up each cluster that serves.
             let serves: Bool = facts.groups.contains { facts.lineage(of: $0.cluster).contains(noted.cluster) }
@@ -91,35 +114,39 @@ struct FoundingQuestions {
                 serves || wishes.gone.contains(noted.cluster.text) || facts.abandoned.contains(noted.cluster)
             return !noted.isOwn && !isGivenUp && facts.descends(noted.cluster, from: source)
         }
-        if let successor { throw .refusal(.silentSuccessor(successor)) }
+        return successor.map(NodeRefusal.silentSuccessor)
     }
 
     /// Members that are enough for a majority have another problem, which a new cluster does not remove.
-    private func doTheSurvivorsLackAMajority(_ survivors: [PeerSighting]) throws(Inquiry.Halt) {
+    private func areEnoughForAMajority(_ survivors: [PeerSighting]) -> Bool {
         let withThisMember: Bool = facts.ownSighting != nil && helpers?.isEmpty == false
         let withoutIt: Bool = survivors.contains { one in
             survivors.count { $0.cluster == one.cluster && !$0.member.isLearner } * 2
                 > max(2, one.members.count { !$0.isLearner })
         }
-        if withThisMember || withoutIt { throw .refusal(.noLeader) }
+        return withThisMember || withoutIt
     }
 
-    /// Only the peer's own node can read its write-ahead log.
-    private func hasNoSurvivorNewerData(_ survivors: [PeerSighting]) throws(Inquiry.Halt) {
-        let own: Int64 = isUsable && !isAbandoned ? disk.revision ?? 0 : 0
+    /// The survivor on whose node the repair has to begin, because only that node can read its write-ahead log.
+    ///
+    /// A survivor whose revision is unknown may be newer than this disk and than the storage.
+    private func newerSurvivor(among survivors: [PeerSighting]) -> PeerSighting? {
+        let own: Int64? = isUsable && !isDiskAbandoned ? disk.revision : nil
         let newer: [PeerSighting] = survivors.filter { peer in
-            let revision: Int64 = peer.revision ?? .max
-            let isGivenUp: Bool = wishes.isGone(peer.member) && (wishes.keeps || revision < facts.stored?.revision ?? 0)
-            return revision > own && !isGivenUp && !facts.outvoted.contains(peer.member.name)
+            let isBehindStorage: Bool = RevisionOrder(of: peer.revision, to: facts.stored?.revision) == .behind
+            let isGivenUp: Bool = wishes.isGone(peer.member) && (wishes.keeps || isBehindStorage)
+            return RevisionOrder(of: peer.revision, to: own).mayBeAhead && !isGivenUp
+                && !facts.outvoted.contains(peer.member.name)
         }
-        if let peer = newer.max(by: { $0.revision ?? 0 < $1.revision ?? 0 }) { throw .refusal(.newerPeer(peer)) }
+        let highest: Int64? = newer.compactMap(\.revision).max()
+        return newer.first { $0.revision == highest }
     }
 
-    /// Silence is not death: each member answers, or the user has named it as lost.
-    private func areAllOthersAccountedFor(_ survivors: [PeerSighting], fromDisk: Bool) throws(Inquiry.Halt) {
+    /// Silence is not death: each member has to answer, unless the user has named it as lost.
+    private func silentMembers(beside survivors: [PeerSighting], fromDisk: Bool) -> [String] {
         let expected: [EtcdMember] = disk.members + (fromDisk ? [] : facts.remembered) + survivors.flatMap(\.members)
         let present: [EtcdMember] = facts.peers.map(\.member) + [facts.own]
         let silent: [EtcdMember] = expected.filter { !wishes.isGone($0) && !present.contains(where: $0.matches) }
-        guard silent.isEmpty else { throw .refusal(.silent(Set(silent.map(\.label)).sorted())) }
+        return Set(silent.map(\.label)).sorted()
     }
 }

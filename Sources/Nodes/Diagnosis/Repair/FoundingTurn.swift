@@ -14,12 +14,14 @@ package enum FoundingTurn: Sendable, Equatable {
     case changed(PeerSighting)
 
     package init(planned: NodeFacts, now: NodeFacts) {
-        let newest: Int64 = max(planned.disk.reach ?? 1, planned.stored?.revision ?? 1)
+        let newest: Int64? = [planned.disk.reach, planned.stored?.revision].compactMap(\.self).max()
         let changed: PeerSighting? = now.peers.first { peer in
             let before: PeerSighting? = planned.peers.first {
                 $0.member.matches(peer.member) && $0.cluster == peer.cluster
             }
-            return peer.serves ? before?.serves != true : before == nil && peer.revision ?? .max > newest
+            guard !peer.serves else { return before?.serves != true }
+            // A member that has returned with an unknown revision may have newer data.
+            return before == nil && RevisionOrder(of: peer.revision, to: newest).mayBeAhead
         }
         let silent: [EtcdMember] = planned.peers.map(\.member).filter { member in
             !now.peers.contains { $0.member.matches(member) }

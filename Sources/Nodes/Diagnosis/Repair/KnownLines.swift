@@ -55,10 +55,14 @@ package struct KnownLines {
     func storageMayBeAhead(of group: ServingGroup, _ wishes: NodeWishes) -> Bool {
         guard let stored = facts.stored, !facts.abandoned.contains(stored.cluster) else { return false }
         // A cluster that was forced apart keeps its ID, so the storage may have recorded the other side.
-        if stored.cluster == group.cluster { return wishes.hasChoice || stored.revision > group.revision ?? .max }
+        // No member joins a cluster whose revision is unknown, so that needs no comparison.
+        if stored.cluster == group.cluster {
+            return wishes.hasChoice || RevisionOrder(of: stored.revision, to: group.revision) == .ahead
+        }
+        // If no note says where the cluster began, the storage may have gone on since.
         let isStartedFromIt: Bool =
             RestoredCluster.isRestored(group.cluster, from: stored.cluster)
-            && sourceRevision(of: group.cluster) ?? 0 >= stored.revision
+            && RevisionOrder(of: sourceRevision(of: group.cluster), to: stored.revision).hasReached
         return facts.recorded != group.cluster && !isStartedFromIt
     }
 

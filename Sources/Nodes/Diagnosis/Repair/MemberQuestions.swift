@@ -17,56 +17,46 @@ struct MemberQuestions {
         peers = inquiry.facts.peers
     }
 
-    func whatDoesTheMemberNeed() throws(Inquiry.Halt) -> NodeChoice {
-        try showsItsStatus()
-        if let step = try doesItRunWithGoodData() { return step }
-        try isTheLeaderRight()
-        try isTheNameFree()
-        if try isAStartEnough() { return .start(beside: group) }
-        try mayItsDataBeSetAside()
-        try canTheClusterTakeANewMember()
-        try inquiry.requireRoom(for: group.databaseSize)
-        return .join(group, removing: gone + former)
+    func whatDoesTheMemberNeed() -> NodeChoice {
+        guard group.revision != nil else {
+            let problem: String = "it shows its status only to a user; add --user and --password-file"
+            return .refuse(.untrusted(member: group.names[0], problem: problem))
+        }
+        if let choice = choiceForRunningMember { return choice }
+        if isTheLeaderOutvoted { return .refuse(.wrongMembers(facts.outvoted.filter { $0 != own.name })) }
+        if let twin = alive.first(where: { $0.name == own.name && group.lists($0) }) {
+            return .refuse(.nameInUse(twin))
+        }
+        if isAStartEnough { return .start(beside: group) }
+        let refusal: NodeRefusal? =
+            reasonToKeepItsData ?? obstacleToANewMember ?? inquiry.lackOfRoom(for: group.databaseSize)
+        return refusal.map(NodeChoice.refuse) ?? .join(group, removing: gone + former)
     }
 
-    private func showsItsStatus() throws(Inquiry.Halt) {
-        guard group.revision == nil else { return }
-        let problem: String = "it shows its status only to a user; add --user and --password-file"
-        throw .refusal(.untrusted(member: group.names[0], problem: problem))
-    }
-
-    /// The step for a member that runs and keeps its data; nil for any other.
-    private func doesItRunWithGoodData() throws(Inquiry.Halt) -> NodeChoice? {
-        if serves, facts.disk.isDeleted, group.sightings.count == 1 { throw .refusal(.onlyInMemory) }
+    /// The choice for a member that runs and keeps its data; nil for any other.
+    private var choiceForRunningMember: NodeChoice? {
+        if serves, facts.disk.isDeleted, group.sightings.count == 1 { return .refuse(.onlyInMemory) }
         guard !wishes.replaces, !facts.isOutvoted, !facts.disk.isDeleted else { return nil }
-        if facts.isDisputed { throw .refusal(.disputed) }
+        if facts.isDisputed { return .refuse(.disputed) }
         guard serves else {
             let learner: EtcdMember? = group.members.first { $0.isLearner && $0.id == facts.disk.identity?.member }
             return facts.ownSighting?.cluster == group.cluster ? learner.map { .promote(group, $0.id) } : nil
         }
-        guard facts.outvoted.isEmpty else { throw .refusal(.wrongMembers(facts.outvoted)) }
-        if let alarm = group.sightings.flatMap(\.alarms).first { throw .refusal(.alarm(alarm)) }
+        guard facts.outvoted.isEmpty else { return .refuse(.wrongMembers(facts.outvoted)) }
+        if let alarm = group.sightings.flatMap(\.alarms).first { return .refuse(.alarm(alarm)) }
         guard wishes.isMoving, !facts.hasFailedToStart else { return .nothing(group) }
-        guard group.toleratesRestart else { throw .refusal(.needed) }
-        return .start(beside: group)
+        return group.toleratesRestart ? .start(beside: group) : .refuse(.needed)
     }
 
-    /// A new member gets the data of the leader.
-    private func isTheLeaderRight() throws(Inquiry.Halt) {
-        let others: [String] = facts.outvoted.filter { $0 != own.name }
-        if group.sightings.contains(where: { $0.isLeader && others.contains($0.member.name) }) {
-            throw .refusal(.wrongMembers(others))
-        }
-    }
-
-    private func isTheNameFree() throws(Inquiry.Halt) {
-        if let twin = alive.first(where: { $0.name == own.name && group.lists($0) }) {
-            throw .refusal(.nameInUse(twin))
+    /// A new member gets the data of the leader; a leader on this node hands over first.
+    private var isTheLeaderOutvoted: Bool {
+        group.sightings.contains {
+            $0.isLeader && $0.member.name != own.name && facts.outvoted.contains($0.member.name)
         }
     }
 
     /// Whether the member is a stopped voter of the cluster, whose data is whole and a beginning of the cluster's.
-    private func isAStartEnough() throws(Inquiry.Halt) -> Bool {
+    private var isAStartEnough: Bool {
         let disk: NodeFacts.Disk = facts.disk
         let isVoter: Bool = group.members.contains {
             $0.id == disk.identity?.member && $0.matches(own) && !$0.isLearner
@@ -77,37 +67,49 @@ struct MemberQuestions {
             && group.sightings.contains { seen in disk.members.contains { $0.id == seen.member.id } }
         let isGivenUp: Bool = wishes.replaces || facts.hasFailedToStart || facts.isOutvoted
         guard facts.ownSighting == nil, disk.isWhole, isVoter, knowsCluster, !isGivenUp else { return false }
-        return try !inquiry.writes(of: .disk, notIn: HistoryLine(group)).hasOwn
+        return !inquiry.writes(of: .disk, notIn: HistoryLine(group)).hasOwn
     }
 
     /// Writes that only this disk has make it a second history, unless it is known to be the wrong one.
-    private func mayItsDataBeSetAside() throws(Inquiry.Halt) {
-        guard facts.disk.hasData, !wishes.replaces, !facts.isOutvoted, wishes.join == nil else { return }
+    private var reasonToKeepItsData: NodeRefusal? {
+        guard facts.disk.hasData, !wishes.replaces, !facts.isOutvoted, wishes.join == nil else { return nil }
         let cluster: ClusterID? = facts.lines.cluster(of: .disk)
-        if !wishes.keeps, cluster.map(facts.abandoned.contains) == true { return }
+        if !wishes.keeps, cluster.map(facts.abandoned.contains) == true { return nil }
         let line: HistoryLine = HistoryLine(group)
-        let measured: MeasuredWrites = try inquiry.writes(of: .disk, notIn: line)
+        let measured: MeasuredWrites = inquiry.writes(of: .disk, notIn: line)
         let hasStartedEmpty: Bool =
             facts.disk.members.count == 1 && group.members.count > 1 && group.lists(own) && cluster == group.cluster
             && measured.writes?.sharedRevision == 0 && !wishes.keeps
-        if measured.hasOwn, !hasStartedEmpty, !serves { throw try inquiry.choice(between: line, and: .disk) }
+        if measured.hasOwn, !hasStartedEmpty, !serves { return inquiry.twoHistories(line, .disk) }
+        // A disk whose revision is unknown cannot start a cluster either, and its files stay.
         let seemsAhead: Bool =
-            !facts.descends(group.cluster, from: cluster) && facts.disk.revision ?? 0 > group.revision ?? .max
-        if measured.writes == nil, seemsAhead { throw .refusal(.otherCluster(group)) }
+            !facts.descends(group.cluster, from: cluster)
+            && RevisionOrder(of: facts.disk.revision, to: group.revision) == .ahead
+        return measured.writes == nil && seemsAhead ? .otherCluster(group) : nil
     }
 
-    private func canTheClusterTakeANewMember() throws(Inquiry.Halt) {
+    private var obstacleToANewMember: NodeRefusal? {
         let leaving: [EtcdMember] = gone + former
         let staying: [EtcdMember] = group.members.filter { !leaving.contains($0) }
-        if serves, (group.sightings.count - 1) * 2 <= staying.count(where: { !$0.isLearner }) {
-            throw .refusal(.needed)
-        }
-        // etcd adds no member while another one is out of reach.
-        let silent: [EtcdMember] = staying.filter { !$0.isLearner && !alive.contains(where: $0.matches) }
-        guard silent.isEmpty else { throw .refusal(.silentBeside(silent.map(\.label))) }
+        let voters: [EtcdMember] = staying.filter { !$0.isLearner }
+        if serves, (group.sightings.count - 1) * 2 <= voters.count { return .needed }
+        let silent: [EtcdMember] = voters.filter { !alive.contains(where: $0.matches) }
+        guard silent.isEmpty || addsMemberBesideSilentOnes(voters) else { return .silentBeside(silent.map(\.label)) }
         let learners: [EtcdMember] = staying.filter(\.isLearner)
-        guard learners.count < facts.mostLearners else { throw .refusal(.otherLearners(learners.map(\.label))) }
-        if own.peerURLs == [EtcdMember.defaultPeerURL], !group.lists(own) { throw .refusal(.noPeerURL) }
+        guard learners.count < facts.mostLearners else { return .otherLearners(learners.map(\.label)) }
+        return own.peerURLs == [EtcdMember.defaultPeerURL] && !group.lists(own) ? .noPeerURL : nil
+    }
+
+    /// Whether etcd adds a member although some of these voters are silent (`mayAddMember` in etcd's server).
+    ///
+    /// Older releases, and those of an unknown version, need all voters. Newer ones need a majority of the larger cluster.
+    private func addsMemberBesideSilentOnes(_ voters: [EtcdMember]) -> Bool {
+        let serving: [PeerSighting] = group.sightings.filter { seen in voters.contains { $0.id == seen.member.id } }
+        let areNew: Bool = serving.allSatisfy { seen in
+            guard let version = seen.version else { return false }
+            return version >= EtcdVersion(3, 6, 11) || (EtcdVersion(3, 5, 30)..<EtcdVersion(3, 6, 0)).contains(version)
+        }
+        return areNew && serving.count * 2 > voters.count + 1
     }
 
     /// The other members of the cluster that answer.

@@ -17,27 +17,22 @@ package enum NodeChoice: Sendable, Equatable {
     case refuse(NodeRefusal)
 
     /// The choice; lines that were not compared count as unknown.
-    package init(_ facts: NodeFacts, _ wishes: NodeWishes) {
-        switch Self.answer(Inquiry(facts, wishes, needsComparisons: false)) {
-        case .success(let choice): self = choice
-        case .failure(.refusal(let refusal)): self = .refuse(refusal)
-        case .failure(.comparison): self = .refuse(.noData)
+    package init(_ facts: NodeFacts, _ wishes: NodeWishes) { self.init(Inquiry(facts, wishes)) }
+
+    private init(_ inquiry: Inquiry) {
+        switch ServingQuestions(inquiry).whichClusterCounts() {
+        case .serving(let group): self = MemberQuestions(inquiry, beside: group).whatDoesTheMemberNeed()
+        case .noCluster: self = FoundingQuestions(inquiry).whatGivesAMajority()
+        case .undecided(let refusal): self = .refuse(refusal)
         }
     }
 
     /// The next comparison that the choice or its loss depends on; nil if the facts have all of them.
     package static func missingComparison(in facts: NodeFacts, _ wishes: NodeWishes) -> LinePair? {
-        if case .failure(.comparison(let pair)) = answer(Inquiry(facts, wishes, needsComparisons: true)) { return pair }
-        return GivenUpLine.pairs(of: NodeChoice(facts, wishes), facts, wishes).first { facts.comparisons[$0] == nil }
-    }
-
-    private static func answer(_ inquiry: Inquiry) -> Result<NodeChoice, Inquiry.Halt> {
-        Result { () throws(Inquiry.Halt) in
-            guard let group = try ServingQuestions(inquiry).whichClusterCounts() else {
-                return try FoundingQuestions(inquiry).whatGivesAMajority()
-            }
-            return try MemberQuestions(inquiry, beside: group).whatDoesTheMemberNeed()
-        }
+        let inquiry: Inquiry = Inquiry(facts, wishes)
+        let choice: NodeChoice = NodeChoice(inquiry)
+        return inquiry.missingComparison
+            ?? GivenUpLine.pairs(of: choice, facts, wishes).first { facts.comparisons[$0] == nil }
     }
 
     /// The serving cluster that the member is in, or gets into.

@@ -5,50 +5,51 @@ import Model
 ///
 /// Neither its ID, its revision nor its descent decides that, but its writes do.
 struct ServingQuestions {
+    enum CountingCluster {
+        case serving(ServingGroup)
+        /// None serves, or the user has given up all that do.
+        case noCluster
+        case undecided(NodeRefusal)
+    }
+
     private let inquiry: Inquiry
     private var facts: NodeFacts { inquiry.facts }
     private var wishes: NodeWishes { inquiry.wishes }
 
     init(_ inquiry: Inquiry) { self.inquiry = inquiry }
 
-    /// Nil if none serves, or if the user has given up all that do.
-    func whichClusterCounts() throws(Inquiry.Halt) -> ServingGroup? {
-        if let own = facts.sightings.first(where: { $0.member.matches(facts.own) }), !wishes.replaces {
-            try canBeAsked(own)
+    func whichClusterCounts() -> CountingCluster {
+        if let own = facts.sightings.first(where: { $0.member.matches(facts.own) }), !wishes.replaces,
+            let refusal = distrust(of: own)
+        {
+            return .undecided(refusal)
         }
-        if let chosen = try whichDidTheUserChoose() { return chosen }
-        var kept: [ServingGroup] = []
-        for group in facts.groups where mayBeOurs(group) {
-            if try isForeign(group) { continue }
-            if wishes.givesUp(group, facts), try lacksWritesThatAreKept(group) { continue }
-            kept.append(group)
+        if let chosen = whichDidTheUserChoose() { return chosen }
+        let kept: [ServingGroup] = facts.groups.filter { group in
+            mayBeOurs(group) && !isForeign(group) && !(wishes.givesUp(group, facts) && lacksWritesThatAreKept(group))
         }
-        if let group = try whichHasAllWrites(among: kept) {
-            try hasWritesOfStorage(group)
-            return group
-        }
+        if let best = whichHasAllWrites(among: kept) { return best }
         for seen in facts.sightings where !seen.member.matches(facts.own) && !wishes.isGone(seen.member) {
-            try canBeAsked(seen)
+            if let refusal = distrust(of: seen) { return .undecided(refusal) }
         }
-        if let other = facts.groups.first(where: { !wishes.givesUp($0, facts) }) {
-            throw .refusal(.otherCluster(other))
-        }
-        return nil
+        guard let other = facts.groups.first(where: { !wishes.givesUp($0, facts) }) else { return .noCluster }
+        return .undecided(.otherCluster(other))
     }
 
-    private func canBeAsked(_ seen: PeerSighting) throws(Inquiry.Halt) {
-        if let problem = seen.distrust { throw .refusal(.untrusted(member: seen.member.label, problem: problem)) }
+    private func distrust(of seen: PeerSighting) -> NodeRefusal? {
+        seen.distrust.map { .untrusted(member: seen.member.label, problem: $0) }
     }
 
-    private func whichDidTheUserChoose() throws(Inquiry.Halt) -> ServingGroup? {
+    /// Nil if the options choose no cluster.
+    private func whichDidTheUserChoose() -> CountingCluster? {
         guard let url = wishes.join else {
-            return wishes.keeps ? facts.groups.first { $0.isServed(by: facts.own) } : nil
+            return wishes.keeps ? facts.groups.first { $0.isServed(by: facts.own) }.map(CountingCluster.serving) : nil
         }
         let chosen: EtcdMember = facts.joinTarget ?? EtcdMember(clientURLs: [url])
         guard let group = facts.groups.first(where: { $0.isServed(by: chosen) }) else {
-            throw .refusal(.untrusted(member: chosen.label, problem: "--join names it, but it does not serve"))
+            return .undecided(.untrusted(member: chosen.label, problem: "--join names it, but it does not serve"))
         }
-        return hasOnlyReplacedMember(group) ? nil : group
+        return hasOnlyReplacedMember(group) ? nil : .serving(group)
     }
 
     // MARK: Each cluster alone
@@ -64,14 +65,17 @@ struct ServingQuestions {
     }
 
     /// Without backups, only a shared write shows that two restored clusters have the same source.
-    private func isForeign(_ group: ServingGroup) throws(Inquiry.Halt) -> Bool {
+    private func isForeign(_ group: ServingGroup) -> Bool {
         let own: Set<ClusterID> = facts.disk.identity.map { [$0.cluster] } ?? []
         // The disk of a single member may be that of a start without data.
         let known: Set<ClusterID> = facts.disk.members.count > 1 && !own.isEmpty ? own : facts.history.union(own)
         let isKnown: Bool = known.isEmpty || known.contains { facts.areRelated(group.cluster, $0) }
         guard !group.lists(facts.own), !isKnown else { return false }
         guard let serving = facts.groups.first(where: { $0.isServed(by: facts.own) }) else { return true }
-        return try inquiry.writes(of: HistoryLine(group), notIn: HistoryLine(serving)).writes?.sharedRevision ?? 0 == 0
+        guard let writes = inquiry.writes(of: HistoryLine(group), notIn: HistoryLine(serving)).writes else {
+            return true
+        }
+        return writes.sharedRevision == 0
     }
 
     /// Whether a member outside this cluster has data that goes before it.
@@ -85,8 +89,9 @@ struct ServingQuestions {
                 return false
             }
             if facts.descends(cluster, from: group.cluster) { return facts.followed != group.cluster }
+            // Only known revisions set a serving cluster aside.
             return listsAll && !facts.descends(group.cluster, from: cluster)
-                && group.revision ?? .max < seen.revision ?? 0
+                && RevisionOrder(of: group.revision, to: seen.revision) == .behind
         }
     }
 
@@ -98,52 +103,63 @@ struct ServingQuestions {
     }
 
     /// `--gone` sets a serving cluster aside only for data that it lacks.
-    private func lacksWritesThatAreKept(_ group: ServingGroup) throws(Inquiry.Halt) -> Bool {
-        if try isBehindStorage(group) { return true }
+    private func lacksWritesThatAreKept(_ group: ServingGroup) -> Bool {
+        if isBehindStorage(group) { return true }
         guard !wishes.replaces, facts.disk.hasData, !group.isServed(by: facts.own) else { return false }
         let line: HistoryLine = HistoryLine(group)
-        guard try inquiry.writes(of: .disk, notIn: line).hasOwn else { return false }
-        return wishes.keeps ? true : try inquiry.writes(of: line, notIn: .disk).isNone
+        guard inquiry.writes(of: .disk, notIn: line).hasOwn else { return false }
+        return wishes.keeps ? true : inquiry.writes(of: line, notIn: .disk).isNone
     }
 
     // MARK: The clusters beside each other, and beside the storage
 
-    private func whichHasAllWrites(among groups: [ServingGroup]) throws(Inquiry.Halt) -> ServingGroup? {
-        // Every node prefers the same one of clusters with equal writes.
-        func rank(_ group: ServingGroup) -> (Int, Int, Int64, ClusterID) {
-            (group.cluster == facts.followed ? 1 : 0, group.sightings.count, group.revision ?? 0, group.cluster)
-        }
-        let ordered: [ServingGroup] = groups.sorted { rank($0) > rank($1) }
+    /// Nil without a cluster.
+    private func whichHasAllWrites(among groups: [ServingGroup]) -> CountingCluster? {
+        let ordered: [ServingGroup] = groups.sorted(by: isPreferred)
         guard var best = ordered.first else { return nil }
-        for next in ordered.dropFirst() {
-            if try isContained(next, in: best) { continue }
-            guard try isContained(best, in: next) else {
-                throw try inquiry.choice(between: HistoryLine(best), and: HistoryLine(next))
+        for next in ordered.dropFirst() where !isContained(next, in: best) {
+            guard isContained(best, in: next) else {
+                return .undecided(inquiry.twoHistories(HistoryLine(best), HistoryLine(next)))
             }
             best = next
         }
-        return best
+        return conflictWithStorage(of: best).map(CountingCluster.undecided) ?? .serving(best)
+    }
+
+    /// Every node prefers the same one of clusters with equal writes; one whose revision is unknown comes later.
+    private func isPreferred(_ one: ServingGroup, to other: ServingGroup) -> Bool {
+        func rank(_ group: ServingGroup) -> (Int, Int, Int) {
+            (group.cluster == facts.followed ? 1 : 0, group.sightings.count, group.revision != nil ? 1 : 0)
+        }
+        guard rank(one) == rank(other) else { return rank(one) > rank(other) }
+        switch RevisionOrder(of: one.revision, to: other.revision) {
+        case .ahead: return true
+        case .behind: return false
+        case .level, .unknown: return one.cluster > other.cluster
+        }
     }
 
     /// A compaction can hide the last writes of a cluster from which the present one was restored.
-    private func isContained(_ group: ServingGroup, in other: ServingGroup) throws(Inquiry.Halt) -> Bool {
-        let own: MeasuredWrites = try inquiry.writes(of: HistoryLine(group), notIn: HistoryLine(other))
+    private func isContained(_ group: ServingGroup, in other: ServingGroup) -> Bool {
+        let own: MeasuredWrites = inquiry.writes(of: HistoryLine(group), notIn: HistoryLine(other))
         let isReplaced: Bool = other.cluster == facts.followed && facts.descends(other.cluster, from: group.cluster)
         return own.isNone || own.writes?.count == 0 && isReplaced
     }
 
-    private func hasWritesOfStorage(_ group: ServingGroup) throws(Inquiry.Halt) {
-        guard try isBehindStorage(group) else { return }
+    private func conflictWithStorage(of group: ServingGroup) -> NodeRefusal? {
+        guard isBehindStorage(group) else { return nil }
         guard let stored = facts.stored, facts.areRelated(stored.cluster, group.cluster) || group.lists(facts.own),
-            try inquiry.writes(of: .storage, notIn: HistoryLine(group)).hasOwn
-        else { throw .refusal(.otherCluster(group)) }
-        throw try inquiry.choice(between: HistoryLine(group), and: .storage)
+            inquiry.writes(of: .storage, notIn: HistoryLine(group)).hasOwn
+        else { return .otherCluster(group) }
+        return inquiry.twoHistories(HistoryLine(group), .storage)
     }
 
-    private func isBehindStorage(_ group: ServingGroup) throws(Inquiry.Halt) -> Bool {
+    private func isBehindStorage(_ group: ServingGroup) -> Bool {
         guard let stored = facts.stored, facts.lines.storageMayBeAhead(of: group, wishes) else { return false }
-        let own: MeasuredWrites = try inquiry.writes(of: .storage, notIn: HistoryLine(group))
+        let own: MeasuredWrites = inquiry.writes(of: .storage, notIn: HistoryLine(group))
         if own.hasOwn || own.isNone { return own.hasOwn }
-        return !facts.descends(group.cluster, from: stored.cluster) && group.revision ?? .max < stored.revision
+        // No member joins a cluster whose revision is unknown, so such a cluster need not be set aside.
+        return !facts.descends(group.cluster, from: stored.cluster)
+            && RevisionOrder(of: group.revision, to: stored.revision) == .behind
     }
 }

@@ -245,6 +245,7 @@ package struct PeerSurvey: Sendable {
             return seen.distrust = "\(url) serves, but shows its members only to a user; add --user"
         }
         let status: EtcdStatus? = try? await client.status()
+        seen.version = status.flatMap { EtcdVersion($0.version) }
         seen.databaseSize = Int64(clamping: status?.databaseSize ?? 0)
         seen.alarms = ["NOSPACE", "CORRUPT"].filter { name in status?.errors.contains { $0.contains(name) } ?? false }
         (seen.servingURL, seen.revision, seen.isLeader) = (url, status?.header.revision, status?.isLeader ?? false)

@@ -74,7 +74,9 @@ package struct NodeSurvey: Sendable {
         facts.mostLearners =
             (node.flags["max-learners"] ?? node.flags["experimental-max-learners"]).flatMap { Int($0) } ?? 1
         // A member that catches up has passed the answers from before the disk was read.
-        if facts.peers.contains(where: { $0.serves && $0.revision ?? .max < facts.disk.revision ?? 0 }) {
+        if facts.peers.contains(where: {
+            $0.serves && RevisionOrder(of: $0.revision, to: facts.disk.revision) == .behind
+        }) {
             await sight(known, unproven: unproven, as: id, &facts)
         }
     }
