@@ -87,6 +87,14 @@ struct HistoryComparisonTests {
             #expect(forked.count == 3 && forked.sharedRevision == 4 && forked.keys == ["b", "d", "c"].map(bytes))
             #expect(try lines.counts(of: "fork", notIn: "ahead") == [5, 0])
 
+            // The prints of a database and of its changes are the same, and show the fork on another machine.
+            let prints = try WritePrint.last(in: try lines.file("ahead"), upTo: 7)
+            #expect(prints.map(\.revision) == [2, 3, 4, 5, 6, 7])
+            #expect(WritePrint.last(in: try lines.tail(of: "ahead", after: "base"), upTo: 7) == Array(prints.suffix(3)))
+            #expect(try HistoryComparison.writes(of: prints, missingIn: try lines.file("fork")).count == 3)
+            let shared = try WritePrint.last(in: try lines.file("ahead"), upTo: 4)
+            #expect(try HistoryComparison.writes(of: shared, missingIn: try lines.file("fork")).isNone)
+
             // The writes of b and c are removed, and no later one shows that they were there.
             try await lines.write("compacted", after: "ahead") { client in
                 try await put("e", at: client)

@@ -1,8 +1,6 @@
 package import Etcd
-import Crypto
 import Model
 import Synchronization
-import System
 import Threads
 
 /// The last changes that a storage has of a cluster; members that have them continue the stored history.
@@ -35,14 +33,9 @@ package struct StoredTail: Sendable {
     ///
     /// - Throws: `ArchiveError`, `DatabaseError`.
     init(of backup: BackupManifest, in archive: BackupArchive) async throws {
-        try FileTree.makeDirectories(archive.scratch)
-        // The next start removes a file with this name that a killed process has left.
-        let path: String = "\(archive.scratch)/\(StagingFile.prefix)tail-\(Hex.encode(RandomBytes.make(count: 8)))"
-        try await archive.fetch(backup.id, to: path)
-        defer { LinkGuard.unlink(path) }
-        self = try await BlockingTask.run {
+        self = try await archive.withFile(of: backup) { file in
             var tail: StoredTail = StoredTail()
-            try DatabaseFile(path: path).forEachRecord { (record) throws(DatabaseError) in
+            try file.forEachRecord { (record) throws(DatabaseError) in
                 guard record.revision.main > backup.content.revision - Self.searchedRevisions,
                     !record.content.key.isEmpty
                 else { return }

@@ -48,6 +48,17 @@ package struct HistoryComparison {
         return comparison.result
     }
 
+    /// The same for the last records of a history whose database is elsewhere; the result names no keys.
+    package static func writes(of prints: [WritePrint], missingIn other: DatabaseFile) throws(DatabaseError)
+        -> UnsharedWrites
+    {
+        var comparison: HistoryComparison = HistoryComparison(other: try HistoryCursor(of: other))
+        for print in prints {
+            try comparison.add(RecordRevision(main: print.revision, sub: print.sub), print.checksum, key: [])
+        }
+        return comparison.result
+    }
+
     /// The revision of the last write in a database, which is lower than its own after a raise.
     package static func lastWrite(in file: DatabaseFile) throws(DatabaseError) -> Int64 {
         try HistoryCursor(of: file).lastWrite
