@@ -4,6 +4,7 @@ import Etcd
 import Members
 import Model
 import Hosts
+import Inspectors
 import Observers
 import Plans
 import Replication
@@ -78,30 +79,8 @@ struct RestoreWork: Job {
         }
         try await liftFreezes(health, target)
         let id = try await judge(health, target)
-        if cluster.isDrill { try await tryWrite(health, target) }
         if restore.opensInPlace(cluster), restore.leases ?? 0 > 0 { try await renewLeases(health, target) }
         return RestoreResult(clusterID: id)
-    }
-
-    /// Proves that the member of a trial restore takes a write under the quota of its source.
-    ///
-    /// A trial restore has no user. etcd checks its quota before the user, so a request for one also proves that there is
-    /// room (`quotaKVServer.Put`).
-    private func tryWrite(_ health: HealthObservation, _ target: ClusterTarget) async throws {
-        for member in health.members {
-            let client: EtcdClient = try finder.client(for: member.endpoint, of: target)
-            do {
-                try await client.put("/lodestone/trial-restore", "written")
-            } catch {
-                if restore.authEnabled, [.unauthenticated, .permissionDenied].contains(error.code) { continue }
-                guard error.code == .noSpace else { throw error }
-                throw RestoreFailure(
-                    "QuotaExceeded",
-                    "the restored member rejects writes with the quota of \(cluster.restoredQuota.size); raise the quota "
-                        + "of the cluster, or delete keys",
-                    .over)
-            }
-        }
     }
 
     /// Transfers the leadership, because a new leader gives all leases their full time again.
@@ -204,71 +183,93 @@ struct RestoreWork: Job {
     /// Whether the members can be asked for their hashes: they need no user, or the record names one.
     private var membersAnswer: Bool { !restore.authEnabled || cluster.spec.auth != nil }
 
-    /// Checks that the members form one new cluster with the content and revision of the backup.
+    /// Proves that the members form one new cluster with the content and revision of the backup, and take a write.
     ///
     /// - Returns: The cluster ID; nil if the members answer a Status only to a user that the record does not name. Then
     ///   the files prove the content after the members have stopped.
     private func judge(_ health: HealthObservation, _ target: ClusterTarget) async throws -> ClusterID? {
         // All members, or a quorum in a failover.
-        let members = health.members.filter(serves)
-        let samples = members.compactMap { $0.status.answer?.answer }
-        if restore.authEnabled, members.allSatisfy({ $0.status.failure?.failureClass == .refused }) {
-            return nil
-        }
-        // The password in the Secret can be newer than the backup.
-        if restore.authEnabled, membersAnswer, cluster.spec.restore?.migrationRef == nil,
-            members.contains(where: { $0.linearizableRead.answer == nil })
-        {
-            return nil
-        }
-        let removal = cluster.metadata.command("delete ec \(cluster.metadata.name)")
-        guard let id = samples.first?.clusterID, Set(samples.map(\.clusterID)) == [id],
-            Set(samples.map(\.memberID)).count == members.count
-        else {
-            throw RestoreFailure(
-                "ProofFailed", "the restored members do not form one cluster; run \(removal)", .over)
-        }
-        let revision = restore.revision ?? 0
-        if let behind = samples.first(where: { $0.revision < revision }) {
-            throw RestoreFailure(
-                "ProofFailed",
-                "a restored member is at revision \(behind.revision), but the backup has revision \(revision); run "
-                    + "\(removal)",
-                .over)
-        }
-        // The file was verified, and source and destination are compared before clients are served.
-        guard cluster.spec.restore?.migrationRef == nil else { return id }
-        // If the record names no user for a cluster that requires one, the files are checked after the members have
-        // stopped.
-        guard membersAnswer else { return id }
+        let members: [MemberHealth] = health.members.filter(serves)
+        let expected: MemberProof.Figures = try expectedFigures(of: members)
         // The leader comes last, because hashing stops a member's writes.
-        let leader: MemberID? = samples.first?.leader
+        let leader: MemberID? = members.compactMap { $0.status.answer?.answer.leader }.first
         for isLeader in [false, true] {
             try await withThrowingTaskGroup(of: Void.self) { group in
-                for member in health.members where (member.id == leader) == isLeader {
-                    group.addTask { try await compare(member, of: target, removal: removal) }
+                for member in members where (member.id == leader) == isLeader {
+                    group.addTask { try require(try await proof(of: member, in: target, expected: expected)) }
                 }
                 try await group.waitForAll()
             }
         }
-        return id
+        return expected.cluster
     }
 
-    /// Checks that a member has the HashKV and the number of keys of the backup.
-    private func compare(_ member: MemberHealth, of target: ClusterTarget, removal: ShellCommand) async throws {
-        let revision: Int64 = restore.revision ?? 0
+    private var isMigration: Bool { cluster.spec.restore?.migrationRef != nil }
+    private var removal: ShellCommand { cluster.metadata.command("delete ec \(cluster.metadata.name)") }
+
+    /// The figures for which the running members can be asked.
+    private func expectedFigures(of members: [MemberHealth]) throws -> MemberProof.Figures {
+        let isStatusRefused: Bool = members.allSatisfy { $0.status.failure?.failureClass == .refused }
+        // The password in the Secret can be newer than the backup.
+        let isUserRefused: Bool =
+            membersAnswer && !isMigration && members.contains { $0.linearizableRead.answer == nil }
+        if restore.authEnabled, isStatusRefused || isUserRefused { return MemberProof.Figures() }
+        let samples: [StatusSample] = members.compactMap { $0.status.answer?.answer }
+        guard let id = samples.first?.clusterID, Set(samples.map(\.memberID)).count == members.count else {
+            throw RestoreFailure("ProofFailed", "the restored members do not form one cluster; run \(removal)", .over)
+        }
+        var expected: MemberProof.Figures = MemberProof.Figures(cluster: id, revision: restore.revision ?? 0)
+        // A migration compares source and destination before clients are served.
+        guard !isMigration, membersAnswer else { return expected }
+        guard let keys = restore.keys, let hash = restore.hashKV else {
+            throw RestoreFailure("ProofFailed", "the figures of the backup are unknown; run \(removal)", .over)
+        }
+        expected.keys = keys
+        expected.hash = MemberProof.Hash(hash, compactRevision: restore.compactRevision ?? -1)
+        return expected
+    }
+
+    private func proof(of member: MemberHealth, in target: ClusterTarget, expected: MemberProof.Figures) async throws
+        -> MemberProof
+    {
+        let sample: StatusSample? = member.status.answer?.answer
+        var proof: MemberProof = MemberProof(
+            of: member.name, expected: expected,
+            served: MemberProof.Figures(cluster: sample?.clusterID, revision: sample?.revision), write: .waived)
+        guard proof.flaw == nil || proof.flaw == .unread else { return proof }
+        // A migration writes all the time. A recovery has warned about its quota, and a write would only raise the alarm.
+        let isRecovery: Bool = cluster.recoveredChoice != nil
+        if !isMigration, !isRecovery || cluster.restoredQuota.takesWrite(at: restore.size?.bytes ?? 0) {
+            var anonymous: ClusterTarget = target
+            anonymous.credentials = nil
+            proof.write = await MemberProof.Write(
+                at: try finder.client(for: member.endpoint, of: anonymous), timeout: .seconds(30))
+        }
+        // The former members of a recovery have stopped, and these serve reads and deletions at least.
+        if isRecovery, proof.write == .noSpace {
+            sources.events.warning(
+                cluster, "RestoredDataLimited", "\(member.name) rejects writes; raise spec.storage.quota")
+            proof.write = .waived
+        }
+        guard expected.hash != nil, let revision = expected.revision, proof.write != .corrupt else { return proof }
         let client: EtcdClient = try finder.client(for: member.endpoint, of: target)
-        async let counted: Int64 = client.count(.all, revision: revision, isSerializable: true, timeout: .seconds(300))
+        async let keys: Int64 = client.count(.all, revision: revision, isSerializable: true, timeout: .seconds(300))
         let hash: HashKV = try await client.hashKV(revision: revision, timeout: .seconds(300))
-        let keys: Int64 = try await counted
-        guard Int64(hash.hash) == restore.hashKV, hash.compactRevision == restore.compactRevision ?? -1,
-            keys == restore.keys
-        else {
+        proof.served.hash = MemberProof.Hash(KeyspaceHash(hash, at: revision))
+        proof.served.keys = try await keys
+        return proof
+    }
+
+    private func require(_ proof: MemberProof) throws {
+        guard let flaw = proof.flaw, let problem = proof.problem else { return }
+        switch flaw {
+        case .noSpace:
             throw RestoreFailure(
-                "ProofFailed",
-                "\(member.name) has \(keys.counted("key")) and HashKV \(hash.hash) at revision \(revision), but the backup "
-                    + "has \(restore.keys ?? 0) and \(restore.hashKV ?? 0); run \(removal) and restore another backup",
-                .over)
+                "QuotaExceeded",
+                "\(problem) of \(cluster.restoredQuota.size); raise the quota of the cluster, or delete keys", .over)
+        case .writeFailed, .unread, .uncompared: throw RestoreFailure("MembersDoNotServe", problem, .again)
+        case .otherCluster, .behind, .otherContent, .differs, .corrupt:
+            throw RestoreFailure("ProofFailed", "\(problem); run \(removal) and restore another backup", .over)
         }
     }
 

@@ -15,6 +15,11 @@ package struct FlagSet: Sendable {
         return values
     }
 
+    /// The names of the flags that variables set.
+    package var ofVariables: Set<String> {
+        Set(settings.filter { if case .variable = $0.value.form { true } else { false } }.keys)
+    }
+
     /// The file from which etcd takes all settings instead; nil if there is none.
     package var configurationFile: String? { values["config-file"] }
 }

@@ -20,8 +20,13 @@ final class IsolatedEtcd {
     }
 
     private let pid: Int32
-    private let version: String
+    /// The program, as messages name it.
+    private let title: String
     private let room: RehearsalRoom
+    /// The directory with the sockets.
+    private let sockets: String
+    /// Whether the user and the flags are those of a member, so that an end because of them says something about it.
+    private let hasOwnSettings: Bool
     private let timeout: Duration
     private let start: ContinuousClock.Instant = .now
     private var ending: ChildProgram.Ending?
@@ -31,7 +36,11 @@ final class IsolatedEtcd {
         _ binary: EtcdBinary, on files: MemberFiles, flags: [String], in room: RehearsalRoom,
         timeout: Duration
     ) throws {
-        (version, self.room, self.timeout) = (binary.version, room, timeout)
+        title = "etcd \(binary.version)"
+        self.room = room
+        self.timeout = timeout
+        sockets = room.path
+        hasOwnSettings = false
         for name in Socket.allCases.map(\.rawValue) + ["log"] { try LocalFiles.removeTree("\(room.path)/\(name)") }
         let own: [String] = [
             "--name=rehearsal", "--data-dir=\(files.directory)", "--advertise-client-urls=http://127.0.0.1:2379",
@@ -43,6 +52,21 @@ final class IsolatedEtcd {
         pid = try Spawn.start(
             OwnProgram.current.lastingPath, Isolation.arguments(for: binary.path) + own + flags, directory: room.path,
             variables: ["GOMAXPROCS=2"], log: "\(room.path)/log")
+    }
+
+    /// Starts etcd as a member would; it is killed when the calling thread ends.
+    init(
+        _ program: String, _ settings: TrialSettings, as account: Isolation.Account?, in room: RehearsalRoom,
+        sockets: String, timeout: Duration
+    ) throws {
+        title = program
+        self.room = room
+        self.timeout = timeout
+        self.sockets = sockets
+        hasOwnSettings = true
+        pid = try Spawn.start(
+            OwnProgram.current.lastingPath, Isolation.arguments(for: program, as: account) + settings.arguments,
+            directory: sockets, variables: ["GOMAXPROCS=2"] + settings.variables, log: "\(room.path)/log")
     }
 
     func stop() {
@@ -72,6 +96,20 @@ final class IsolatedEtcd {
     ///
     /// - Throws: the errors of ``wait(until:)``; `RehearsalError` if etcd refuses the request.
     func page(_ path: String, at socket: Socket, sending body: String = "") throws -> String {
+        try answer(to: path, at: socket, sending: body).content
+    }
+
+    /// The ID of the cluster, from a header of the page with the members.
+    func cluster() throws -> ClusterID? {
+        let name: String = "x-etcd-cluster-id: "
+        let lines: [Substring] = try answer(to: "/members", at: .peer, sending: "").head.lowercased()
+            .split(whereSeparator: \.isNewline)
+        return lines.first { $0.hasPrefix(name) }.flatMap { ClusterID(text: String($0.dropFirst(name.count))) }
+    }
+
+    private func answer(to path: String, at socket: Socket, sending body: String) throws -> (
+        head: String, content: String
+    ) {
         // The socket adds a line break to the body.
         let request: String = "GET \(path) HTTP/1.0\r\nContent-Length: \(body.utf8.count + 1)\r\n\r\n\(body)"
         var answer: [UInt8] = []
@@ -83,16 +121,16 @@ final class IsolatedEtcd {
         let start: Int = answer.firstRange(of: "\r\n\r\n".utf8)?.upperBound ?? 0
         let content: String = String(decoding: answer[start...], as: UTF8.self)
         guard answer.dropFirst(9).starts(with: "200".utf8) else {
-            throw RehearsalError("etcd \(version) does not serve \(path) (\(content.prefix { $0 != "\n" }))")
+            throw RehearsalError("\(title) does not serve \(path) (\(content.prefix { $0 != "\n" }))")
         }
-        return content
+        return (String(decoding: answer[..<start], as: UTF8.self), content)
     }
 
     /// The whole answer to a request; empty if etcd does not listen yet, or has closed the connection.
     private func exchange(_ request: [UInt8], at socket: Socket) throws -> [UInt8] {
         do {
             let connection: UnixSocket = try .connected(
-                to: "\(room.path)/\(socket.rawValue)", timeout: .milliseconds(100))
+                to: "\(sockets)/\(socket.rawValue)", timeout: .milliseconds(100))
             try connection.write(request)
             var answer: [UInt8] = []
             while let piece = try connection.readPiece() {
@@ -110,7 +148,7 @@ final class IsolatedEtcd {
         ending = ending ?? ChildProgram.reap(pid, WNOHANG)
         guard let ending else {
             guard .now - start > timeout else { return }
-            throw RehearsalError("etcd \(version) did not serve the copy within \(timeout.goText)")
+            throw RehearsalError("\(title) did not serve the copy within \(timeout.goText)")
         }
         let log: String = try log()
         guard ending != .code(Isolation.refusal) else { throw RehearsalError(String(log.prefix { $0 != "\n" })) }
@@ -119,9 +157,10 @@ final class IsolatedEtcd {
         let evidence: String = lines.last?.inert ?? "it logged no cause"
         switch reason {
         case .killed, .terminated:
-            throw RehearsalError("etcd \(version) was killed on the copy, perhaps for lack of memory")
+            throw RehearsalError("\(title) was killed on the copy, perhaps for lack of memory")
+        case .permissionDenied where hasOwnSettings, .invalidFlag where hasOwnSettings: throw Ended(evidence: evidence)
         case .diskFull, .diskFailure, .fileTooLarge, .outOfMemory, .tooManyOpenFiles, .permissionDenied, .invalidFlag:
-            throw RehearsalError("etcd \(version) cannot run here (\(evidence))")
+            throw RehearsalError("\(title) cannot run here (\(evidence))")
         default: throw Ended(evidence: evidence)
         }
     }

@@ -1,5 +1,7 @@
 import Glibc
 import Model
+// Some builds find the members of `stat` only here.
+import SwiftOverlayShims
 import System
 
 /// The private directory of a rehearsal, and the disk space and memory that it leaves to the members of the machine.
@@ -32,7 +34,7 @@ struct RehearsalRoom {
         for name in try LocalFiles.entries(of: path) { try LocalFiles.removeTree("\(path)/\(name)") }
     }
 
-    private static func path(in place: String) -> String { "\(place)/.lodestone-rehearsal-\(geteuid())" }
+    static func path(in place: String) -> String { "\(place)/.lodestone-rehearsal-\(geteuid())" }
 
     /// Removes what a killed rehearsal has left in a place.
     static func sweep(_ place: String) {
