@@ -24,7 +24,7 @@ struct DataDirectoryRestoreTests {
         let home = try MemberDirectory(directory.file("copy-0"))
         return DataDirectoryRestore(
             spec: PlacedMember(spec, binary: binary.path, directory: home), snapshot: snapshot,
-            tool: try RestoreTool(beside: binary), timeout: .seconds(60))
+            etcdVersion: binary.version)
     }
 
     static func withSnapshot(_ body: (TemporaryDirectory, String) async throws -> Void) async throws {
@@ -42,14 +42,6 @@ struct DataDirectoryRestoreTests {
         }
     }
 
-    @Test(
-        "etcdctl restores snapshots up to etcd 3.5, etcdutl from 3.5 on",
-        arguments: [
-            ("3.4.23", ["etcdctl"]), ("3.5.30", ["etcdutl", "etcdctl"]), ("3.6.10", ["etcdutl"]),
-            ("3.7.0-rc.0", ["etcdutl"]), ("4.0.0", ["etcdutl"]),
-        ])
-    func tools(version: String, names: [String]) { #expect(RestoreTool.names(for: version) == names) }
-
     @Test("A data directory is complete and created once; a failed verification leaves no files")
     func whole() async throws {
         try await Self.withSnapshot { directory, snapshot in
@@ -60,7 +52,6 @@ struct DataDirectoryRestoreTests {
             #expect(directoryEntries(home.path).allSatisfy { !$0.hasPrefix("restoring-") })
             try await restore.run { path, _ in #expect(LocalFiles.size(path) ?? 0 > 0) }
             #expect(home.holdsData && home.hasHeldData)
-            // The tool of etcd 3.4 alone would leave the member of the snapshot in the database.
             let stored = try DatabaseFile(path: home.databasePath).storedMembers()
             #expect(stored.members.map(\.name) == ["copy-0"] && stored.leftovers.isEmpty)
             let before = LocalFiles.size(home.databasePath)
@@ -71,7 +62,7 @@ struct DataDirectoryRestoreTests {
         }
     }
 
-    @Test("Only a snapshot that has not changed since its verification skips the tool, and only a backup is moved")
+    @Test("Only a snapshot that has not changed since its verification skips the next one, and only a backup is moved")
     func shortcut() async throws {
         try await Self.withSnapshot { directory, snapshot in
             let verified = VerifiedSnapshots()
@@ -105,7 +96,7 @@ struct DataDirectoryRestoreTests {
         }
     }
 
-    @Test("A damaged snapshot is rejected because of its checksum; the error contains the output of the tool")
+    @Test("A damaged snapshot is rejected because of its checksum")
     func damaged() async throws {
         try await Self.withSnapshot { directory, snapshot in
             let descriptor = open(snapshot, O_RDWR | O_CLOEXEC)
@@ -114,16 +105,28 @@ struct DataDirectoryRestoreTests {
             close(descriptor)
             let restore = try await Self.restore(in: directory, of: snapshot)
             let error = await #expect(throws: NodeError.self) { try await restore.run { _, _ in } }
-            guard case .restoreFailed(_, _, _, let words) = error else {
+            guard case .restoreFailed(_, let words) = error else {
                 Issue.record("\(String(describing: error))")
                 return
             }
-            #expect(words.contains("sha256"), "\(words)")
+            #expect(words.contains("SHA-256"), "\(words)")
             #expect(!LocalFiles.isDirectory(restore.spec.directory.dataPath))
         }
     }
 
-    @Test("A restore tool left by a killed controller is killed, and its temporary directory is removed")
+    @Test("A snapshot that is gone or torn must be fetched again", arguments: [false, true])
+    func lost(isTorn: Bool) async throws {
+        let directory = try TemporaryDirectory("restore")
+        if isTorn { try writeFile([UInt8](repeating: 0, count: 9000), to: directory.file("snapshot.db")) }
+        let restore = try await Self.restore(in: directory, of: directory.file("snapshot.db"))
+        let error = await #expect(throws: NodeError.self) { try await restore.run { _, _ in } }
+        guard case .restoreFailed = error else {
+            Issue.record("\(String(describing: error))")
+            return
+        }
+    }
+
+    @Test("The temporary directory that a killed controller has left is removed")
     func outlived() async throws {
         try await Self.withSnapshot { directory, snapshot in
             let restore = try await Self.restore(in: directory, of: snapshot)
@@ -131,14 +134,7 @@ struct DataDirectoryRestoreTests {
             try home.claim(for: restore.spec.identity)
             let draft = "\(home.path)/restoring-old"
             try LocalFiles.makeDirectory(draft)
-            // The script hangs, as a tool on a failed disk does. It is found by its command line.
-            let script = directory.file("hang")
-            try writeTextFile(script, "while :; do sleep 1; done")
-            let tool = try await ChildProcess.start(
-                "/bin/sh", [script, "--data-dir=\(draft)"], output: directory.file("out"))
             try await restore.run { _, _ in }
-            try await eventually("the tool has ended") { !tool.isRunning }
-            try await tool.end()
             #expect(home.holdsData && directoryEntries(home.path).allSatisfy { !$0.hasPrefix("restoring-") })
         }
     }

@@ -48,6 +48,15 @@ struct ReleaseArchiveTests {
         #expect(try readFile(directory.file("out/etcd")) == SampleRelease.program)
     }
 
+    @Test("A release needs no program besides etcd")
+    func serverAlone() throws {
+        let directory = try TemporaryDirectory("release")
+        var release = SampleRelease()
+        release.entries.removeLast(2)
+        _ = try Self.unpack(release.bytes, in: directory)
+        #expect(directoryEntries(directory.file("out")) == ["etcd"])
+    }
+
     @Test("Paths and links that leave the folder are refused")
     func outside() throws {
         let long = Array("\(Self.folder)/../../x\0".utf8)
@@ -78,8 +87,7 @@ struct ReleaseArchiveTests {
     func unsound() throws {
         let sound = SampleRelease()
         #expect(try Self.refusal(sound.bytes, sha256: String(repeating: "0", count: 64)).contains(sound.sha256))
-        var (toolless, serverless) = (sound, sound)
-        toolless.entries.removeLast(2)
+        var serverless = sound
         serverless.entries.remove(at: 2)
         let large = Entry("\(Self.folder)/x", content: [UInt8](repeating: 0, count: 2 << 20))
         let own = "etcd-v3.5.30-linux-\(ReleaseArchive.ownArchitecture)"
@@ -92,7 +100,6 @@ struct ReleaseArchiveTests {
             (SampleRelease(folder: "etcd-3.5.30").bytes, "begins with \"etcd-3.5.30\""),
             (SampleRelease(folder: "etcd-v3.5.30-darwin-amd64").bytes, "a release for Linux"),
             (SampleRelease(folder: "etcd-v3.5.30-linux-arm64").bytes, "no program for Linux on arm64"),
-            (toolless.bytes, "no program etcdutl or etcdctl"),
             (serverless.bytes, "no program etcd"),
             (SampleRelease(folder: own, program: try readFile("/bin/true")).bytes, "`etcd --version` prints"),
         ]

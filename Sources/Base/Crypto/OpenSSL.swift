@@ -62,6 +62,18 @@ enum OpenSSLMD5 {
     }
 }
 
+/// SHA-1 digests.
+enum OpenSSLSHA1 {
+    static func digest(of bytes: UnsafeRawBufferPointer) -> [UInt8] {
+        [UInt8](unsafeUninitializedCapacity: 20) { buffer, count in
+            guard EVP_Digest(bytes.baseAddress, bytes.count, buffer.baseAddress, nil, EVP_sha1(), nil) == 1 else {
+                preconditionFailure("libcrypto does not support SHA-1")
+            }
+            count = 20
+        }
+    }
+}
+
 /// AES-256-GCM with one key; threads must not share an object.
 final class OpenSSLGCM {
     private let sealing: OpaquePointer

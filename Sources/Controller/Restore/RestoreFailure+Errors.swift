@@ -58,7 +58,7 @@ extension RestoreFailure {
     private init(_ error: NodeError) {
         switch error {
         case .insufficientSpace: self.init("NoSpace", error.description, .again)
-        case .binaryMissing, .restoreToolMissing: self.init("VersionMissing", error.description, .again)
+        case .binaryMissing: self.init("VersionMissing", error.description, .again)
         // The checksum may be wrong, for example after a power loss. If the disk is full, the next attempt reports it.
         case .restoreFailed: self.init("RestoreDelayed", error.description, .fetchAgain)
         case .foreignData, .unmarkedData: self.init("ForeignData", error.description, .over)

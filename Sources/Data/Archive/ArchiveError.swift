@@ -183,7 +183,7 @@ public struct ArchiveError: RetryAdvice, Sendable, Equatable, CustomStringConver
 
 extension DatabaseError {
     /// The error for a caller of the archive: a `CancellationError`, or an `ArchiveError` about a subject.
-    func converted(for subject: String) -> any Error {
+    package func converted(for subject: String) -> any Error {
         code == .cancelled ? CancellationError() : ArchiveError(self, subject)
     }
 }

@@ -29,10 +29,8 @@ public enum NodeError: Error, Sendable, Equatable {
     /// The file system has too little free space for the first start of a member, or for a copy of its data.
     case insufficientSpace(directory: String, available: Int, needed: Int)
     case portsExhausted(range: ClosedRange<Int>, reserved: Int)
-    /// The directory of the etcd binary does not contain the tool that restores snapshots.
-    case restoreToolMissing(version: String, searched: [String])
-    /// The restore tool could not create a data directory from the snapshot.
-    case restoreFailed(member: String, tool: String, status: ProcessExitStatus, words: String)
+    /// The staged snapshot cannot be read, or the data of the member cannot be written.
+    case restoreFailed(member: String, problem: String)
     /// etcd could not apply the write-ahead log to a copy of the member's data.
     case replayFailed(member: String, reason: ExitReason, evidence: [String])
     /// The process did not end in time after SIGTERM.
@@ -85,12 +83,9 @@ extension NodeError: CustomStringConvertible {
         case .portsExhausted(let range, let reserved):
             "No port is free in \(range.lowerBound)-\(range.upperBound) (\(reserved) of \(range.count) are reserved). "
                 + "Configure a larger port range."
-        case .restoreToolMissing(let version, let searched):
-            "The tool of etcd \(version) that restores snapshots is not installed: "
-                + "\(searched.joined(separator: " or ")). Install it (Debian package etcd-client)."
-        case .restoreFailed(let member, let tool, let status, let words):
-            "The snapshot could not be restored for \(member): \(tool) ended with \(status). If the disk is full, free "
-                + "disk space; otherwise restore another backup. (Output of the tool: \(words))"
+        case .restoreFailed(let member, let problem):
+            "The snapshot could not be restored for \(member): \(problem). If the disk is full, free disk space; "
+                + "otherwise restore another backup."
         case .replayFailed(let member, let reason, let evidence):
             "etcd cannot start with a copy of the data of \(member): \(reason.explanation). "
                 + "(Last messages: \(evidence.joined(separator: "; ")))"

@@ -133,9 +133,6 @@ final class TestMachine: MemberHost {
     ) async throws -> SnapshotFigures {
         try await answering().replay(changes, for: cluster, progress: progress)
     }
-    func requireRestoreTool(for version: String) async throws {
-        try await answering().requireRestoreTool(for: version)
-    }
     func createData(
         of members: [MemberSpec], matching figures: DataFigures,
         progress: @escaping @Sendable (Int) -> Void

@@ -148,7 +148,10 @@ struct RemoteHostTests {
             (new, try new.connect(version: "1.3.0"), "the controller"),
         ] {
             try await machine.serving {
-                let error = await #expect(throws: (any Error).self) { try await host.requireRestoreTool(for: "3.4") }
+                let identity = MemberIdentity(cluster: "team/orders", clusterUID: "u", incarnation: "i", member: "m")
+                let error = await #expect(throws: (any Error).self) {
+                    _ = try await host.extract(identity, in: nil, version: "3.4")
+                }
                 let text = error.map { "\($0)" } ?? ""
                 #expect(text.contains("\(program) has version 1.3.0, which is too old; upgrade it"))
                 #expect(try await host.facts().members == 0)

@@ -6,7 +6,7 @@ public import Transport
 
 /// The contract of `MemberHost` as checks that every implementation has to pass, with real etcd processes.
 ///
-/// The host must be empty and needs `version` with its restore tool.
+/// The host must be empty and needs `version`.
 public struct MemberHostConformance: Sendable {
     private let host: any MemberHost
     private let engine: HTTPEngine

@@ -82,9 +82,6 @@ extension LocalHost {
         return figures
     }
 
-    /// Whether data for members of this etcd version can be created from a snapshot.
-    public func requireRestoreTool(for version: String) async throws { _ = try await restoreTool(for: version) }
-
     /// Creates the data of new members from the staged snapshot, and verifies it.
     ///
     /// The first member gets the snapshot. The others get a copy of its verified database.
@@ -116,7 +113,7 @@ extension LocalHost {
     ) async throws {
         let restore: DataDirectoryRestore = DataDirectoryRestore(
             spec: try await place(member), snapshot: snapshot(of: member.identity.clusterUID),
-            tool: try await restoreTool(for: member.version), twin: twin, shortcut: use,
+            etcdVersion: try await installedVersion(for: member.version), twin: twin, shortcut: use,
             raisedRevision: figures.raisedRevision)
         let known: DatabaseSummary? = verified.summary(of: restore.snapshot)
         try await restore.run { path, isMoved in
@@ -145,13 +142,13 @@ extension LocalHost {
     public func removeStaged(for cluster: String) async throws {
         let (directory, objects) = (staging(of: cluster), objects(for: cluster))
         verified.forget(snapshot(of: cluster))
-        try await LogReplay.remove(directory)
+        try await SurvivorCopy.remove(directory)
         try await BlockingTask.run { try LocalFiles.removeTree(objects) }
         rmdir(LocalFiles.parent(directory))  // Fails while other restores use it, as intended.
     }
 
     private func makeEmpty(_ directory: String) async throws {
-        try await LogReplay.remove(directory)
+        try await SurvivorCopy.remove(directory)
         try await BlockingTask.run { try LocalFiles.makeDirectory(directory) }
     }
 

@@ -1,7 +1,6 @@
 public import Archive
 internal import Etcd
 public import Model
-internal import Transport
 
 /// What is left of a cluster without quorum is read from copies, which are kept like a staged snapshot.
 extension LocalHost {
@@ -20,11 +19,12 @@ extension LocalHost {
     public func changedKeys(
         of member: MemberIdentity, after revisions: [Int64], through last: Int64
     ) async throws -> [Int64] {
-        var database = SurvivingDatabase(
-            of: member.member, at: LogReplay.database(in: copy(of: member)), logFiles: [], etcdVersion: "")
-        database.revision = last
+        let database: SurvivingDatabase = SurvivingDatabase(
+            of: member.member, at: copy(of: member).database, etcdVersion: "")
         var counts: [Int64] = []
-        for revision in revisions { counts.append(Int64(try await database.keysChanged(after: revision))) }
+        for revision in revisions {
+            counts.append(Int64(try await database.keysChanged(after: revision, through: last)))
+        }
         return counts
     }
 
@@ -32,58 +32,58 @@ extension LocalHost {
     public func extract(_ member: MemberIdentity, in entry: String?, version: String) async throws -> SnapshotFigures {
         let (database, _) = try await replay(member, in: entry, version: version)
         let figures = try await database.makeSnapshot(at: snapshot(of: member.clusterUID))
-        try await WorkDirectory(copy(of: member)).remove()
+        verified.note(snapshot(of: member.clusterUID), isBackup: false)
+        try await SurvivorCopy.remove(copy(of: member).path)
         return figures
     }
 
-    private func copy(of member: MemberIdentity) -> String {
-        "\(staging(of: member.clusterUID))/replay-\(member.member)"
+    /// The copy that a survey leaves until `removeStaged`.
+    func copy(of member: MemberIdentity) -> SurvivorCopy {
+        SurvivorCopy(identity: member, path: "\(staging(of: member.clusterUID))/replay-\(member.member)")
     }
 
-    /// Applies the log to a copy of the data; if the log cannot be used, it is nil and the copy has only the database.
+    /// Applies the log to a copy of the data.
+    ///
+    /// - Returns: The database, and the tail that it has got; nil if the log is damaged, so that it has got a part at most.
     private func replay(
         _ member: MemberIdentity, in entry: String?, version: String
-    ) async throws -> (database: SurvivingDatabase, log: WriteAheadLog?) {
+    ) async throws -> (database: SurvivingDatabase, log: LogTail?) {
         let source = try data(of: member, in: entry)
         guard source.lastWrite != nil else { throw NodeError.dataLost(directory: source.path, member: member) }
         let binary = try await binaries.find(version)
         try WorkDirectory(staging(of: member.clusterUID)).make()
-        let ports = try allocatePorts(2)
-        defer { releasePorts(ports) }
-        // The copy has neither TLS nor a quorum, so no other machine may reach it.
-        let place = address.hasPrefix("127.") ? address : "127.0.0.1"
-        let urls = ports.map { "http://\(place):\($0)" }
-        let replay = LogReplay(
-            identity: member, source: source, copy: copy(of: member), binary: binary,
-            addresses: MemberAddresses(client: urls[0], peer: urls[1]))
+        let copy: SurvivorCopy = self.copy(of: member)
+        let database: SurvivingDatabase = SurvivingDatabase(
+            of: member.member, at: copy.database, etcdVersion: binary.version)
         do {
-            try await replay.makeCopy()
-            var database = SurvivingDatabase(
-                of: member.member, at: replay.database, logFiles: replay.logFiles, etcdVersion: binary.version)
+            try await copy.make(of: source)
+            // Survivors with a damaged log are ranked by their revision, which must therefore count only committed writes.
+            let tail: LogTail = try await copy.tail(of: source.logFiles).reliable
             do {
-                let cluster = String(member.cluster.split(separator: "/").last ?? "")
-                let log = try await database.commitLog(isLearner: ClusterLearners.isName(member.member, of: cluster))
-                let endpoint = try Endpoint(url: urls[0])
-                database.revision = try await replay.run { await self.revision(at: endpoint) }
-                return (database, log)
-            } catch  where Self.mayBeCausedByLog(error) {
+                if tail.changes > 0 { try await apply(tail, to: copy, with: binary) }
+                return (database, tail.isDamaged ? nil : tail)
+            } catch NodeError.replayFailed(_, let reason, _) where Self.causesInLog.contains(reason) {
                 // etcd may have changed the copy. The caller verifies the database.
-                try await replay.makeCopy()
+                try await copy.make(of: source)
                 return (database, nil)
             }
         } catch {
-            try? await LogReplay.remove(replay.copy)  // `removeStaged` removes it at the latest.
+            try? await SurvivorCopy.remove(copy.path)  // `removeStaged` removes it at the latest.
             throw error
         }
     }
 
-    private static func mayBeCausedByLog(_ error: any Error) -> Bool {
-        guard case NodeError.replayFailed(_, let reason, _) = error else {
-            return (error as? ArchiveError)?.code == .damaged
-        }
-        // etcd also reports a damaged database if the raft snapshot beside it is missing.
-        return [.logCorrupt, .databaseCorrupt, .panicked, .unexplained, .removedFromCluster].contains(reason)
+    private func apply(_ tail: LogTail, to copy: SurvivorCopy, with binary: EtcdBinary) async throws {
+        let ports = try allocatePorts(2)
+        defer { releasePorts(ports) }
+        // The copy has no TLS, so no other machine may reach it.
+        let place = address.hasPrefix("127.") ? address : "127.0.0.1"
+        let urls = ports.map { "http://\(place):\($0)" }
+        try await copy.apply(tail, with: binary, at: MemberAddresses(client: urls[0], peer: urls[1]))
     }
+
+    /// The ends of etcd that a request of the log may have caused.
+    private static let causesInLog: [ExitReason] = [.logCorrupt, .databaseCorrupt, .panicked, .unexplained]
 
     /// The home of a member, or the one that was moved to quarantine under the name `entry`.
     private func data(of member: MemberIdentity, in entry: String?) throws -> MemberDirectory {
@@ -92,16 +92,5 @@ extension LocalHost {
             throw NodeError.notInQuarantine(entry: entry, quarantine: quarantine.path)
         }
         return try MemberDirectory(found.path)
-    }
-
-    /// The revision of an etcd that answers a linearizable read, because it has applied its log; nil before.
-    private func revision(at endpoint: Endpoint) async -> Int64? {
-        let client = EtcdClient(engine: engine, endpoint: endpoint, timeout: .seconds(5))
-        do throws(EtcdError) {
-            return try await client.range(RangeRequest(.key([0]), content: .countOnly)).header.revision
-        } catch {
-            // etcd confirms a read before it checks permissions. The revision is then the last one in the database.
-            return [.permissionDenied, .unauthenticated, .authPrecondition].contains(error.code) ? 0 : nil
-        }
     }
 }

@@ -243,9 +243,4 @@ public final class LocalHost: MemberHost {
         PlacedMember(
             member, binary: try await binaries.find(member.version).path, directory: try home(of: member.identity))
     }
-
-    /// The tool that creates data for an etcd version.
-    func restoreTool(for version: String) async throws -> RestoreTool {
-        try RestoreTool(beside: try await binaries.find(version))
-    }
 }

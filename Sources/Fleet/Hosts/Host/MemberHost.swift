@@ -190,11 +190,6 @@ public protocol MemberHost: Sendable {
         _ changes: SnapshotChanges, for cluster: String, progress: @escaping @Sendable (Double) -> Void
     ) async throws -> SnapshotFigures
 
-    /// Whether data for members of this etcd version can be created from a snapshot.
-    ///
-    /// - Throws: `NodeError` (`binaryMissing`, `restoreToolMissing`) if not.
-    func requireRestoreTool(for version: String) async throws
-
     /// Creates the data of new members from the staged snapshot, and verifies it.
     ///
     /// - Parameters:

@@ -41,13 +41,9 @@ struct ReleaseLayout {
         return names[1]
     }
 
-    /// Checks that the archive had the programs which members need, for the architecture in the name of its folder.
+    /// Checks that the archive had etcd, and that its programs are for the architecture in the name of its folder.
     func finish() throws(ReleaseProblem) {
         guard heads["etcd"] != nil else { throw ReleaseProblem("it has no program etcd") }
-        let tools = RestoreTool.names(for: version)
-        guard tools.contains(where: heads.keys.contains) else {
-            throw ReleaseProblem("it has no program \(tools.joined(separator: " or ")), which restores need")
-        }
         for (name, head) in heads.sorted(by: { $0.key < $1.key }) {
             guard EtcdReleaseSpec.architecture(ofProgram: head) == architecture else {
                 throw ReleaseProblem("\(folder)/\(name) is no program for Linux on \(architecture)")

@@ -85,12 +85,12 @@ extension HostAgent {
         }
 
         private func call(_ name: String, _ message: Value) async -> HTTPServerResponse {
+            let outdated: OutdatedProgram? = OutdatedProgram("the controller", version: message["version"]?.string)
             guard let route = HostCalls.routes[name] else {
-                return failed(.failed, "its agent does not know the call \"\(name)\"", status: 404)
+                let cause: String = outdated.map { ": \($0)" } ?? ""
+                return failed(.failed, "its agent does not know the call \"\(name)\"\(cause)", status: 404)
             }
-            if HostCalls.needingSupportedVersion.contains(name),
-                let outdated = OutdatedProgram("the controller", version: message["version"]?.string)
-            {
+            if HostCalls.needingSupportedVersion.contains(name), let outdated {
                 return failed(.failed, outdated.description, status: 400)
             }
             let (arguments, staging) = (message["arguments"]?.array ?? [], message["staging"]?.string)

@@ -148,10 +148,6 @@ enum HostCalls {
         (host: Host, report, changes: SnapshotChanges, cluster: String) in
         try await host.replay(changes, for: cluster, progress: report)
     }
-    static let requireRestoreTool = HostCall("require-restore-tool") { (host: Host, version: String) in
-        try await host.requireRestoreTool(for: version)
-        return WireNothing()
-    }
     static let createData = HostCall(long: "create-data", reporting: Int.self) {
         (host: Host, report, members: [MemberSpec], figures: DataFigures) in
         try await host.createData(of: members, matching: figures, progress: report)
@@ -197,7 +193,7 @@ enum HostCalls {
     /// the rights of a restore. The other calls are the same in 1.3.0, so members and gateways stay supervised
     /// during an upgrade, in whichever order the programs are replaced.
     static let needingSupportedVersion: Set<String> = Set(
-        [requireRestoreTool.route, stage.route, replay.route, extract.route, createData.route].map(\.name))
+        [stage.route, replay.route, extract.route, createData.route].map(\.name))
 
     static let routes: [String: HostRoute] = {
         let all = [
@@ -206,7 +202,7 @@ enum HostCalls {
             ensureRunning.route, leaveAlone.route, observe.route, isRunning.route, stop.route, writeStacks.route,
             log.route, homes.route, examine.route, isUntouched.route, handOver.route, quarantine.route, destroy.route,
             quarantined.route, takeBack.route, purgeQuarantine.route, receivedBytes.route, receive.route, stage.route,
-            replay.route, requireRestoreTool.route, createData.route, verifyData.route, staged.route,
+            replay.route, createData.route, verifyData.route, staged.route,
             removeStaged.route, survey.route, changedKeys.route, extract.route, connections.route,
             runGateway.route, askGateway.route, gateways.route, removeGateway.route, gatewayLog.route,
             receiveRelease.route, installRelease.route, removeRelease.route, rehearse.route,

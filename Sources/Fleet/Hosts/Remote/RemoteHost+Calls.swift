@@ -187,11 +187,6 @@ extension RemoteHost: MemberHost {
         return try await perform(HostCalls.replay, changes, cluster, staging: cluster, progress: progress)
     }
 
-    /// Whether data for members of this etcd version can be created from a snapshot.
-    public func requireRestoreTool(for version: String) async throws {
-        _ = try await perform(HostCalls.requireRestoreTool, version)
-    }
-
     /// Creates the data of new members from the staged snapshot, and verifies it.
     public func createData(
         of members: [MemberSpec], matching figures: DataFigures,

@@ -5,7 +5,7 @@ internal import Threads
 
 /// The staged snapshots whose SHA-256 this process has verified, and which have not changed since.
 ///
-/// Nothing is stored: staged files are not flushed, so after a restart the restore tool must verify them again.
+/// Nothing is stored: staged files are not flushed, so after a restart they must be verified again.
 final class VerifiedSnapshots: Sendable {
     /// How a verified snapshot becomes the database of a member.
     enum Use {

@@ -197,19 +197,17 @@ package struct SnapshotStaging: Sendable {
         }
     }
 
-    /// Checks that the members of a cluster can be created from a snapshot.
+    /// Checks that each host of a cluster answers and has its version of etcd.
     ///
-    /// - Throws: `AccessProblem` or `NodeError` if etcd or its tool is missing on a host.
+    /// - Throws: `AccessProblem` if etcd is missing on a host.
     package func requireRestoreTool(for cluster: EtcdCluster) async throws {
         let version = try await hosts.version(for: cluster)
-        for (host, _) in try hosts.placed(cluster) {
-            try await hosts.using(version, on: host) { try await host.requireRestoreTool(for: version) }
-        }
+        for (host, _) in try hosts.placed(cluster) { _ = try await hosts.version(version, on: host) }
     }
 
     /// Creates every member's data from the staged snapshot, and verifies it.
     ///
-    /// - Throws: `AccessProblem` or `NodeError` if etcd or its tool is missing; `ArchiveError` if the data differs.
+    /// - Throws: `AccessProblem` if etcd is missing; `NodeError`; `ArchiveError` if the data differs.
     package func createData(
         of cluster: EtcdCluster, matching figures: DataFigures,
         progress: @escaping @Sendable (Int) -> Void

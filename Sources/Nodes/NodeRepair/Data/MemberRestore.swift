@@ -35,6 +35,10 @@ package struct MemberRestore: Sendable {
         package let bump: Int64
         /// The size of the database in bytes.
         package let size: Int64
+        /// The number of live keys.
+        package let keys: Int
+        /// What HashKV answers for the revision at which the member starts.
+        package let hash: KeyspaceHash
         /// What the database lacks or guesses.
         package let warnings: [String]
     }
@@ -48,7 +52,6 @@ package struct MemberRestore: Sendable {
             let fitted: DatabaseFitting.Outcome = try DatabaseFitting(bump: planned, quota: quota)
                 .apply(to: path, summary, isSnapshot: false)
             let file = try DatabaseFile(path: path)
-            var content = try SystemContent(of: file)
             // After the raise, HashKV covers only the live keys, whichever backup they came from.
             let data = try RestoredCluster.digest(of: file, hashKV: fitted.summary.hash.hash)
             func cluster(_ bump: Int64) -> RestoredCluster {
@@ -58,14 +61,17 @@ package struct MemberRestore: Sendable {
                 MemberChoice.bump(joining: $0, as: name, from: summary.revision, upTo: planned) { cluster($0).id }
             }
             let bump: Int64 = shared ?? planned
+            let revision: Int64 = summary.revision + bump
+            let hash: KeyspaceHash = KeyspaceHash(
+                hash: fitted.summary.hash.hash, revision: revision,
+                compactRevision: planned > 0 ? revision : fitted.summary.hash.compactRevision)
             let outcome = Outcome(
-                cluster: cluster(bump), bump: bump, size: Int64(fitted.summary.byteCount), warnings: fitted.warnings)
-            if planned > 0 { content.raise(from: summary.revision, to: summary.revision + bump) }
+                cluster: cluster(bump), bump: bump, size: Int64(fitted.summary.byteCount),
+                keys: fitted.summary.liveKeys, hash: hash, warnings: fitted.warnings)
             let own = outcome.cluster.members.first { $0.name == name }?.id ?? 0
-            let state = FirstRaftState(of: own, in: outcome.cluster)
-            state.apply(to: &content)
-            try content.write(into: path)
-            try state.write(into: draft)
+            var writer: MemberDataWriter = MemberDataWriter(of: own, in: outcome.cluster)
+            if planned > 0 { writer.raise = (summary.revision, revision) }
+            try writer.write(into: draft)
             return outcome
         }
     }

@@ -34,11 +34,7 @@ extension NodeError: WireValue {
             let (first, last, reserved): (Int, Int, Int) = (try parts.next(), try parts.next(), try parts.next())
             guard first <= last else { throw WireError("\(first)-\(last) is no range") }
             return .portsExhausted(range: first...last, reserved: reserved)
-        case "restoreToolMissing":
-            return .restoreToolMissing(version: try parts.next(), searched: try parts.next())
-        case "restoreFailed":
-            return .restoreFailed(
-                member: try parts.next(), tool: try parts.next(), status: try parts.next(), words: try parts.next())
+        case "restoreFailed": return .restoreFailed(member: try parts.next(), problem: try parts.next())
         case "replayFailed":
             return .replayFailed(member: try parts.next(), reason: try parts.next(), evidence: try parts.next())
         case "stillRunning":
@@ -71,10 +67,7 @@ extension NodeError: WireValue {
             WireParts.write("insufficientSpace", directory, available, needed)
         case .portsExhausted(let range, let reserved):
             WireParts.write("portsExhausted", range.lowerBound, range.upperBound, reserved)
-        case .restoreToolMissing(let version, let searched):
-            WireParts.write("restoreToolMissing", version, searched)
-        case .restoreFailed(let member, let tool, let status, let words):
-            WireParts.write("restoreFailed", member, tool, status, words)
+        case .restoreFailed(let member, let problem): WireParts.write("restoreFailed", member, problem)
         case .replayFailed(let member, let reason, let evidence):
             WireParts.write("replayFailed", member, reason, evidence)
         case .stillRunning(let directory, let pid, let after): WireParts.write("stillRunning", directory, pid, after)

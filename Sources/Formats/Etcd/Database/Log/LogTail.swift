@@ -13,6 +13,8 @@ package struct LogTail: Sendable, Equatable {
     /// The request of each entry after the database's last one; empty for one that changes no data.
     private var entries: [[UInt8]] = []
     private var applied: UInt64
+    /// The last index that the member knew to be committed, as far as the log is whole.
+    private var committed: UInt64 = 0
     /// How many entries are kept; nil for all after the database's last one.
     private var window: Int?
 
@@ -22,10 +24,12 @@ package struct LogTail: Sendable, Equatable {
     /// Reads the entries after the raft index of a database; the files are given in order.
     package init(files: [String], after applied: UInt64) {
         self.applied = applied
-        guard applied < .max / 2, let first = WriteAheadLog.place(ofEntry: applied + 1, among: files) else {
+        guard applied < .max / 2, let next = WriteAheadLog.place(ofEntry: applied + 1, among: files) else {
             isDamaged = true
             return
         }
+        // A file that etcd has just begun has no entry, and so no term.
+        let first: Int = WriteAheadLog.place(ofEntry: applied, among: files) ?? next
         index = max(1, WriteAheadLog.firstIndex(of: files[first])) - 1
         read(files[first...])
     }
@@ -54,6 +58,14 @@ package struct LogTail: Sendable, Equatable {
     /// The number of requests that may change data; each adds at most one revision.
     package var changes: Int { requests.count { $0.withUnsafeBytes(Self.kind) != Self.alarm } }
 
+    /// The tail without the entries that a later leader may have replaced in a damaged part of the log.
+    package var reliable: LogTail {
+        guard isDamaged else { return self }
+        var part: LogTail = self
+        part.entries = Array(entries.prefix(Int(max(committed, applied) - applied)))
+        return part
+    }
+
     private mutating func take(_ file: UnsafeRawBufferPointer) {
         var (sum, isTorn): (CRC32C, Bool) = (CRC32C(), false)
         let end: Int = LogRecord.forEach(in: file) { record in
@@ -77,7 +89,17 @@ package struct LogTail: Sendable, Equatable {
 
     private mutating func take(_ record: LogRecord) {
         let numbers: [UInt64] = record.numbers(3)
-        if record.type == LogRecord.snapshot, numbers[0] > index { (index, term) = (numbers[0], numbers[1]) }
+        if record.type == LogRecord.state, !isDamaged, numbers[2] <= applied + UInt64(entries.count) {
+            committed = numbers[2]
+        }
+        // A snapshot that a later leader has sent replaces all entries, also those with a higher index.
+        if record.type == LogRecord.snapshot, numbers[0] > index || term > 0 && numbers[1] > term {
+            if window == nil {
+                if numbers[0] <= applied { entries.removeAll() } else { isDamaged = true }
+            }
+            index = numbers[0]
+            term = numbers[1]
+        }
         guard record.type == LogRecord.entry else { return }
         (term, index) = (numbers[1], numbers[2])
         if let window { slide(keeping: window) }

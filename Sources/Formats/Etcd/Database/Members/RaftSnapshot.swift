@@ -24,6 +24,18 @@ package struct RaftSnapshot: Sendable {
         return nil
     }
 
+    /// The path of the database from which etcd starts, among the raft snapshots of a directory.
+    ///
+    /// A member stores the database that its leader has sent as `INDEX.snap.db`, and renames it only after it has written
+    /// the raft snapshot with that index (`recoverSnapshotBackend`).
+    package static func database(in directory: String) -> String {
+        let names: [String] = (try? File.entries(of: directory)) ?? []
+        let received: String? = names.filter { $0.hasSuffix(".snap") }.max()?.split(separator: "-").last.map {
+            $0 + ".db"
+        }
+        return "\(directory)/\(names.first { $0 == received } ?? "db")"
+    }
+
     /// Reads a `snappb.Snapshot`; with a wrong checksum, it has no members.
     private init(file: UnsafeRawBufferPointer) throws(ProtobufError) {
         var checksum: UInt64 = 0

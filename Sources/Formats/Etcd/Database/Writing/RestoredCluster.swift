@@ -2,16 +2,29 @@ import Crypto
 package import Model
 
 /// The identity of a cluster whose members are restored one by one, on machines that do not know of each other.
-///
-/// The IDs are a digest of the members and of the data. Members with equal data therefore form one cluster, whenever
-/// they were restored, and etcd keeps a member with other data out. Half of the cluster ID shows from which cluster the
-/// data came.
 package struct RestoredCluster: Sendable, Equatable {
     package let id: ClusterID
     /// The members with their new IDs, in the order of the IDs.
     package let members: [EtcdMember]
 
-    /// Derives the IDs.
+    /// Derives the IDs that etcd gives to a new cluster with these members and this `--initial-cluster-token`.
+    ///
+    /// The rule is in etcd's `membership/member.go` and `membership/cluster.go`.
+    package init(members: [EtcdMember], token: String) {
+        func number(_ bytes: [UInt8]) -> UInt64 { SHA1.hash(bytes).prefix(8).reduce(0) { $0 << 8 | UInt64($1) } }
+        let named: [EtcdMember] = members.map { member in
+            let urls: [String] = member.peerURLs.sorted()
+            let id: MemberID = MemberID(number(Array((urls.joined() + token).utf8)))
+            return EtcdMember(id: id, name: member.name, peerURLs: urls, clientURLs: [])
+        }
+        self.members = named.sorted { $0.id < $1.id }
+        id = ClusterID(number(self.members.flatMap { withUnsafeBytes(of: $0.id.rawValue.bigEndian, Array.init) }))
+    }
+
+    /// Derives the IDs from the members and the data, for machines that share no token.
+    ///
+    /// Members with equal data form one cluster, whenever they were restored, and etcd keeps a member with other data
+    /// out. Half of the cluster ID shows from which cluster the data came.
     ///
     /// - Parameters:
     ///   - members: The names and peer URLs, in any order.

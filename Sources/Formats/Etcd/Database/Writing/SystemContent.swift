@@ -45,14 +45,14 @@ package struct SystemContent: Sendable, Equatable {
     }
 
     /// Ends the alarms NOSPACE, with which new members would reject all writes, however small their file is.
-    package mutating func endSpaceAlarms() {
+    mutating func endSpaceAlarms() {
         buckets["alarm"] = buckets["alarm"]?.filter { entry in
             entry.key.withUnsafeBytes { (try? EtcdAlarm(decoding: $0))?.kind != .noSpace }
         }
     }
 
     /// Makes these voters the only members that the database remembers.
-    package mutating func replaceMembers(with voters: [EtcdMember]) {
+    mutating func replaceMembers(with voters: [EtcdMember]) {
         buckets["members"] = Dictionary(voters.map { (Array($0.id.text.utf8), $0.voterJSON) }) { $1 }
         buckets["members_removed"] = [:]
         // etcd recognizes a database of 3.4 by the absence of both keys.
@@ -65,11 +65,6 @@ package struct SystemContent: Sendable, Equatable {
 
     /// Replaces the users, the roles and the switch of authentication.
     package mutating func replaceRights(with state: AuthState) { buckets.merge(state.buckets) { $1 } }
-
-    /// Takes the compact revisions of another database.
-    package mutating func takeCompaction(of other: SystemContent) {
-        for key in Self.compactionKeys { buckets["meta"]?[key] = other.buckets["meta"]?[key] }
-    }
 
     /// Replaces the buckets in the database at a path, which no process uses, and reads them back.
     ///

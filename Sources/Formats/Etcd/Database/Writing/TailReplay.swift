@@ -13,21 +13,14 @@ package enum TailReplay {
             EtcdMember(name: "replay-\($0)", peerURLs: ["http://127.0.0.\($0):0"])
         }
         let cluster: RestoredCluster = RestoredCluster(members: members, source: 0, revision: 0, data: [])
-        var state: FirstRaftState = FirstRaftState(of: cluster.members[0].id, in: cluster)
-        state.sequel = (tail.requests, last)
-        let path: String = "\(directory)/snap/db"
-        var content: SystemContent = try SystemContent(of: try DatabaseFile(path: path))
-        // A write that an alarm has refused must be refused again.
-        let alarms: [[UInt8]: [UInt8]] = content.buckets["alarm"] ?? [:]
-        state.apply(to: &content)
-        content.buckets["alarm"] = alarms
-        try content.write(into: path)
-        try state.write(into: directory)
+        var writer: MemberDataWriter = MemberDataWriter(of: cluster.members[0].id, in: cluster)
+        writer.sequel = (tail.requests, last)
+        try writer.write(into: directory)
     }
 
     /// Prepares a directory without keys, which shows only whether etcd starts.
     package static func prepareEmpty(_ directory: String) throws(DatabaseError) {
-        try SystemContent(buckets: ["meta": [:]]).writeWithoutKeys(to: "\(directory)/snap/db")
+        try SystemContent.empty.writeWithoutKeys(to: "\(directory)/snap/db")
         try prepare(directory, with: LogTail(files: [], last: 0))
     }
 
