@@ -102,9 +102,10 @@ struct KubectlReadTests {
             #expect(try await waiting.exitCode() == 0)
             #expect(waiting.output == "etcdcluster.lodestone.dev/demo condition met\n")
             try await kubectl("wait", "ec/demo", "--for=jsonpath={.status.phase}=Running", "--timeout=30s")
-            try await eventually("the watch shows the way") {
-                watcher.output.contains("ADDED") && watcher.output.contains("MODIFIED   demo   Running")
-            }
+            try await eventually("the watch shows the record") { watcher.output.contains("ADDED") }
+            // A kubectl that starts slowly lists the cluster when it runs already, and a quiet cluster does not change.
+            try await kubectl("label", "ec/demo", "seen=yes")
+            try await eventually("the watch shows a change") { watcher.output.contains("MODIFIED   demo   Running") }
             try await eventually("events are shown") { events.output.contains("MemberStarted") }
             let described = try await kubectl("describe", "ec", "demo")
             #expect(described.contains("Phase:") && described.contains("MemberStarted"), "\(described)")
