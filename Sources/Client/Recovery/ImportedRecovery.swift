@@ -29,7 +29,8 @@ struct ImportedRecovery {
             guard isChosen || !ImportedProgress.serves(record) else {
                 throw CommandFailure(
                     "etcdcluster/\(name) has a quorum, so nothing was changed; to set it back, name a state with "
-                        + "--at-time, --at-revision or --from")
+                        + "--at-time, --at-revision or --from; to repair one member, run \(record.nodeRecovery) on its node"
+                )
             }
             try await showSteps(for: record)
             guard command.waits else {

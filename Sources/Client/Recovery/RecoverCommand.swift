@@ -3,7 +3,7 @@ import Glibc
 import Model
 import NodeReading
 
-/// `lodestone recover`: repairs the member of this node, or creates a cluster again whose majority lost its data.
+/// `lodestone recover`: repairs the member of this node, or creates a cluster again from what is left or from its past.
 struct RecoverCommand: Command {
     /// The name of the record; nil on a node whose user has given none.
     var named: String?
@@ -55,6 +55,10 @@ struct RecoverCommand: Command {
         "lodestone host remove --force". If no other machine fits, the voting members are created on the learners' machines.
         A cluster that other machines reached never gets a loopback address; the command fails if no other one is left.
 
+        To set a Local cluster back, name a state with --at-time or --at-revision. The command shows the loss, asks, and
+        backs up the present state. The members serve until the earlier state was built once, and then start with it at
+        their endpoints, with a raised revision and today's users.
+
         To set an Imported cluster back, name a state with --at-time, --at-revision or --from. The command prints a
         "lodestone restore member" for each member's machine, and waits. When the restored cluster answers, the record
         accepts it, and the command waits for its members, its first backup and its change log. You can also run the
@@ -100,6 +104,7 @@ struct RecoverCommand: Command {
             "lodestone recover orders --dry-run", "Show what is left of a cluster and what each choice loses."),
         CommandExample(
             "lodestone recover orders --from orders-2 --yes", "Use the data of one member without a question."),
+        CommandExample("lodestone recover orders --at-time 20m", "Set a Local cluster back by 20 minutes."),
         CommandExample(
             "lodestone recover prod --at-time 2026-11-21T14:00:00Z",
             "Print the steps that set an Imported cluster back to a time, and confirm the result."),
@@ -139,22 +144,20 @@ struct RecoverCommand: Command {
         }
         let connection: Connection = found.connection
         if found.record.spec.provider == .imported {
-            // A script that names no option of a node, and cannot answer, waits for `restore member`.
+            // Without an option that only a repair takes, this is the last step of `restore member`.
             if own?.isReached(at: found.members.flatMap(\.clientURLs) + found.record.spec.endpoints) == true,
-                isApproved || isDryRun || session.console.errorsAreTerminal
+                isApproved || isDryRun
             {
                 return try await NodeRecovery.run(self, in: session)
             }
             return try await ImportedRecovery(command: self, connection: connection, session: session).run()
         }
-        guard past.point == nil, past.incarnation == nil else {
-            throw CommandFailure(
-                "etcdcluster/\(cluster) is Local and is recovered with the least loss; for an earlier state, see "
-                    + "\"lodestone restore --help\"")
+        if past.point != nil {
+            return try await LocalSetBack(command: self, record: found.record, connection: connection, session: session)
+                .run()
         }
-        let request = RecoveryRequest(
-            cluster: cluster, connection: connection, session: session, limit: timeout,
-            revisionBump: revisionBump.map { Int64($0) })
+        if let complaint = past.complaint { throw CommandFailure(complaint, code: .usage) }
+        let request = RecoveryRequest(self, connection: connection, session: session)
         let surveyed = try await request.make(
             .survey, progress: { _ in ("Survey", 0, "comparing the data that is left") })
         let choices = surveyed.status.recovery?.choices ?? []
@@ -184,28 +187,7 @@ struct RecoverCommand: Command {
             try session.console.note("nothing was changed")
             return .failure
         }
-        guard waits else {
-            _ = try await request.send(.recover, [choice.name])
-            try session.console.state("etcdcluster/\(cluster): recovery requested", besides: output)
-            return .success
-        }
-        let recovered = try await request.make(
-            .recover, [choice.name],
-            progress: { record in
-                // The status of an earlier restore stays until this one begins.
-                guard let restore = record.status.restore, ![.succeeded, .failed].contains(restore.phase) else {
-                    return ("Checking", 0, record.status.recovery?.message ?? "")
-                }
-                return (restore.phase.rawValue, restore.progress, restore.message)
-            }, until: { $0.status.phase == .running })
-        try session.console.state(
-            "etcdcluster/\(cluster): \(recovered.status.recovery?.message ?? "recovered")", besides: output)
-        try session.warn(ofState: recovered.status.restore?.warnings ?? [])
-        let endpoints = recovered.status.members.map(\.endpoint)
-        if endpoints != surveyed.status.members.map(\.endpoint) {
-            try session.console.note(
-                "members run on other machines now; clients need \(endpoints.joined(separator: ","))")
-        }
+        try await request.recover(from: choice.name, formerly: surveyed)
         return .success
     }
 

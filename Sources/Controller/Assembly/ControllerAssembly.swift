@@ -314,8 +314,10 @@ public struct ControllerAssembly: Sendable {
     var recovery: ClusterRecovery {
         ClusterRecovery(
             local: local, jobs: restores,
-            job: { [store, local, access, members, health, restoreSources] work, cluster in
-                RecoveryJob(work: work, cluster: cluster, store: store, local: local, sources: restoreSources) {
+            job: { [store, local, access, members, health, restoreSources, origins] work, cluster in
+                RecoveryJob(
+                    work: work, cluster: cluster, store: store, local: local, sources: restoreSources, origins: origins
+                ) {
                     cluster in
                     let target = try await access.target(for: cluster)
                     members.refresh(cluster.displayName)

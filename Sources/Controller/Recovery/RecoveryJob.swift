@@ -14,12 +14,14 @@ struct RecoveryJob: Job {
     let store: RecordStore
     let local: LocalProvider
     let sources: RestoreSources
+    let origins: BackupOrigins
     /// Asks the members for their health, with a new member list.
     let observe: @Sendable (EtcdCluster) async throws -> HealthObservation
 
     var name: String { work.rawValue }
 
     @concurrent func run(_ handle: JobHandle<RestoreProgress>) async throws -> RestoreResult {
+        if work == .check, cluster.recoveredChoice?.isPast == true { return try await prepareSetBack(handle) }
         let remains = try await requireLostQuorum(handle.clock)
         if work == .survey { return try await survey(remains, handle.clock) }
         // The restore checks the size of a backup.
@@ -28,6 +30,41 @@ struct RecoveryJob: Job {
             try await local.staging.requireRoom(for: cluster, backupSize: Int(size?.bytes ?? 0), isReplayed: true)
         }
         return RestoreResult()
+    }
+
+    /// Builds the earlier state once, so that no member stops for a state that the storage does not give.
+    private func prepareSetBack(_ handle: JobHandle<RestoreProgress>) async throws -> RestoreResult {
+        try await requireExpendableMembers(handle.clock)
+        let fetch: RestoreFetch = RestoreFetch(
+            cluster: RebuildStage.restored(cluster), restore: ClusterRestoreStatus(), local: local, sources: sources,
+            origins: origins, report: { handle.report(RestoreProgress(part: $0, message: $1)) })
+        do {
+            let built: RestoreResult = try await fetch.stage()
+            try await local.executor.perform(.removeStaging, for: cluster)
+            let size: Int64 = (built.replayed ?? built.backup?.figures)?.size ?? 0
+            try await local.staging.requireRoom(for: cluster, backupSize: Int(size), isReplayed: true)
+        } catch {
+            // Otherwise the next restore of the cluster removes it.
+            try? await local.executor.perform(.removeStaging, for: cluster)
+            throw error
+        }
+        // The build can take minutes.
+        try await requireExpendableMembers(handle.clock)
+        return RestoreResult()
+    }
+
+    /// Members may be given up if their state is backed up, or if they have lost their quorum.
+    private func requireExpendableMembers(_ clock: any JobClock) async throws {
+        guard let name = cluster.status.operation?.backup else {
+            _ = try await requireLostQuorum(clock)
+            return
+        }
+        let namespace: String = cluster.metadata.namespace
+        let facts: SetBack.Facts = SetBack.Facts(
+            present: try await store.find(EtcdBackup.self, named: name, in: namespace),
+            migrations: try await store.list(EtcdMigration.self, in: namespace),
+            silentHosts: local.hosts.silentHosts(for: cluster))
+        if let refusal = SetBack.refusal(of: cluster, facts) { throw refusal }
     }
 
     /// Rejects a recovery while a quorum serves or can serve again; it stops no process.

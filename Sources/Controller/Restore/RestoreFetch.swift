@@ -32,9 +32,11 @@ struct RestoreFetch {
             let remedy: String =
                 cluster.isDrill
                 ? "raise the quota of the cluster to \(quota), or delete keys"
-                : "restore into a new EtcdCluster with spec.storage.quota: \(quota)"
+                : cluster.recoveredChoice == nil
+                    ? "restore into a new EtcdCluster with spec.storage.quota: \(quota)"
+                    : "set spec.storage.quota to \(quota) first"
             // The former members of a recovery have stopped, and these serve reads and deletions at least.
-            guard cluster.recoveredChoice != nil else {
+            guard cluster.isRecoveryBegun else {
                 throw RestoreFailure("QuotaExceeded", "\(obstacle); \(remedy)", .over)
             }
             result.warnings.append("\(obstacle); set spec.storage.quota to \(quota)")

@@ -70,7 +70,7 @@ struct RestoreLook: Sendable {
         do {
             let named: BackupManifest? = try reader.catalog.backup(namedIn: wish.point)
             // A recovery has shown its user the revision up to which the log has no gap.
-            if let approved = order.approved, let named {
+            if let approved = order.approved, wish.continuesBackup, let named {
                 wish.point.revision = max(approved, reader.catalog.reach(behind: named))
             }
             if let known = source.sha256, let named, named.file.sha256 != known {

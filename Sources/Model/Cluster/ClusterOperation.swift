@@ -18,7 +18,7 @@ public struct ClusterOperation: Structure {
         case removeMember = "RemoveMember"
         /// Compare the data that is left of a cluster without quorum.
         case survey = "Survey"
-        /// Create the cluster again from a member's data.
+        /// Create the cluster again from a member's data, from a backup, or at a stored revision.
         case recover = "Recover"
     }
 
@@ -40,6 +40,7 @@ public struct ClusterOperation: Structure {
     public var all: Bool?
     /// By how much a recovery increases the revision; 0 keeps it.
     public var revisionBump: Int64?
+    public var backup: String?
     public var automatic: Bool?
     public var state = State.running
     public var message = ""
@@ -53,12 +54,17 @@ public struct ClusterOperation: Structure {
         Field("type", \.type, "The type of the operation."),
         Field("members", \.members, "The names of the members that remain to be done."),
         Field("done", \.done, "The names of the members that are done."),
-        Field("revision", \.revision, "The revision up to which old ones are removed."),
+        Field(
+            "revision", \.revision,
+            "The revision up to which old ones are removed; for a recovery, the one to which the cluster is set back."),
         Field("keep", \.keep, "How long old revisions are kept, instead of a revision."),
         Field("all", \.all, "Whether only the newest revision is kept, instead of a revision or a time."),
         Field(
             "revisionBump", \.revisionBump, "By how much a recovery increases the revision; 0 keeps it.",
             .range(0...1_000_000_000_000)),
+        Field(
+            "backup", \.backup,
+            "The EtcdBackup with the present state, without which a cluster that has a quorum is not set back."),
         Field("automatic", \.automatic, "True if the controller has made the request, after a loss of memory."),
         Field("state", \.state, "Running, Succeeded or Failed."),
         Field("message", \.message, "The progress or the result."),
@@ -73,7 +79,7 @@ public struct InvalidRequest: Error, Equatable, CustomStringConvertible {
 }
 
 extension ClusterOperation {
-    private static let requestFields = ["id", "type", "members", "revision", "keep", "all", "revisionBump"]
+    private static let requestFields = ["id", "type", "members", "revision", "keep", "all", "revisionBump", "backup"]
 
     /// Reads the annotation of a request.
     public init(request text: String) throws(InvalidRequest) {
@@ -115,7 +121,7 @@ extension ClusterOperation {
 
 extension EtcdCluster {
     /// The annotation that requests an operation: a JSON object with the fields `id`, `type`, `members`, `revision`,
-    /// `keep`, `all` and `revisionBump` of a `ClusterOperation`.
+    /// `keep`, `all`, `revisionBump` and `backup` of a `ClusterOperation`.
     ///
     /// The controller removes it when the operation begins.
     public static let operationKey = "lodestone.dev/operation"

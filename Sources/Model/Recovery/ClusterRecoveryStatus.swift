@@ -60,6 +60,7 @@ public struct RecoveryChoice: Structure {
     public var isBackup = false
     /// Whether the member is one of `spec.learners`; nil if it is not.
     public var isLearner: Bool?
+    public var isPast: Bool?
     public var revision: Int64?
     public var raftIndex: Int64?
     public var raftTerm: Int64?
@@ -72,6 +73,7 @@ public struct RecoveryChoice: Structure {
     /// How many revisions this choice loses, compared with the newest data that is known; nil if that is unknown.
     public var lostRevisions: Int64?
     public var lostKeys: Int64?
+    public var lacksWritesOf: [String] = []
     public var time: Timestamp?
     public var message = ""
 
@@ -92,6 +94,7 @@ public struct RecoveryChoice: Structure {
         Field("name", \.name, "The name of the member or of the backup."),
         Field("isBackup", \.isBackup, "Whether the data is a backup."),
         Field("isLearner", \.isLearner, "Whether the data is that of a member of spec.learners."),
+        Field("isPast", \.isPast, "True if a user has chosen this revision, although newer data may exist."),
         Field("revision", \.revision, "The newest revision in the data."),
         Field("raftIndex", \.raftIndex, "The last raft index in the member's log."),
         Field("raftTerm", \.raftTerm, "The raft term of that index."),
@@ -104,6 +107,7 @@ public struct RecoveryChoice: Structure {
             "lostRevisions", \.lostRevisions,
             "How many revisions this choice loses, compared with the newest data that is known."),
         Field("lostKeys", \.lostKeys, "How many keys this choice loses or sets back."),
+        Field("lacksWritesOf", \.lacksWritesOf, "The other choices that may have writes which this one lacks."),
         Field("time", \.time, "When the data was last written."),
         Field("message", \.message, "What is wrong with the data, or uncertain about it."),
     ]

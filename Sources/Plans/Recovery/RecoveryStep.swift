@@ -150,6 +150,19 @@ package enum RecoveryStep {
             recovery = ClusterRecoveryStatus()
             (recovery.startTime, recovery.damagedMembers) = (begun, damaged)
             recovery.message = "comparing the data that is left"
+        } else if let choice = SetBack.choice(in: request, of: cluster) {
+            if let problem = SetBack.problem(with: choice, of: cluster) {
+                end(.failed, problem, &step, now)
+                return step
+            }
+            let begun: Timestamp? = recovery.isBegun ? recovery.startTime : nil
+            recovery = ClusterRecoveryStatus()
+            recovery.startTime = begun
+            recovery.choices = [choice]
+            recovery.approved = choice.name
+            recovery.revisionBump = request.revisionBump
+            recovery.phase = .recovering
+            recovery.message = "building the earlier state from \(choice.name), before the members stop"
         } else {
             let usable = recovery.choices.filter { $0.revision != nil }.map(\.name)
             guard [.waiting, .failed].contains(recovery.phase), let name = request.members.first, usable.contains(name)
@@ -235,7 +248,8 @@ package enum RecoveryStep {
         _ recovery: ClusterRecoveryStatus, for error: any Error, _ step: inout Result, _ now: Timestamp
     ) {
         // A cluster that needs no recovery has none.
-        step.record.status.recovery = error is ChangeRefusal && !recovery.isBegun ? nil : recovery
+        let isNeedless: Bool = error is ChangeRefusal || recovery.choices.contains { $0.isPast == true }
+        step.record.status.recovery = isNeedless && !recovery.isBegun ? nil : recovery
         end(.failed, "\(error)", &step, now)
     }
 
@@ -322,7 +336,7 @@ package enum RecoveryStep {
         var (spec, restore) = (cluster.spec, ClusterRestore())
         if let choice = cluster.recoveredChoice, choice.isBackup {
             restore.backupRef = LocalReference(name: choice.name)
-            restore.latest = true
+            if choice.isPast == true { restore.revision = choice.revision } else { restore.latest = true }
         }
         restore.revisionBump = cluster.recoveredChoice?.revisionBump(wish: cluster.status.recovery?.revisionBump)
         spec.restore = restore

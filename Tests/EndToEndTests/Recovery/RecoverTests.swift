@@ -58,6 +58,42 @@ struct RecoverTests {
         }
     }
 
+    @Test("A serving cluster is set back at its endpoints, and the printed command returns to the former state")
+    func setBack() async throws {
+        try await ControllerFixture.run { fixture, _ in
+            try await fixture.apply(
+                ControllerFixture.manifest("orders", more: "  backup: {interval: 1h, log: {interval: 1s}}"))
+            let old = try await fixture.waitForCluster("orders")
+            let endpoint = old.status.members[0].endpoint
+            try await eventually("the log follows a backup", timeout: .seconds(60)) {
+                let backup = try await fixture.record(EtcdCluster.self, "orders")?.status.backup
+                return backup?.kept == 1 && backup?.log?.revision != nil
+            }
+            try await SteadyWriter.fill(endpoint, ["a", "b"])
+            try await SteadyWriter.fill(endpoint, ["c", "d", "e"])
+            try await eventually("the last write is logged", timeout: .seconds(30)) {
+                try await fixture.record(EtcdCluster.self, "orders")?.status.backup?.log?.revision ?? 0 >= 6
+            }
+            let unknown = try await fixture.lodestone("recover", "orders", "--at-revision", "99", "--yes")
+            #expect(unknown.status == 1, "\(unknown)")
+            let plan = try await fixture.succeed("recover", "orders", "--at-revision", "3", "--dry-run")
+            #expect(plan.contains("3 revisions so far") && plan.contains("3 created"), "\(plan)")
+            #expect(try await fixture.record(EtcdCluster.self, "orders")?.status.clusterID == old.status.clusterID)
+
+            let output = try await fixture.succeed("recover", "orders", "--at-revision", "3", "--yes")
+            let new = try await fixture.waitForCluster("orders")
+            #expect(new.status.members.map(\.endpoint) == old.status.members.map(\.endpoint))
+            #expect(new.status.restore?.revision == 3 + RevisionRaise.usual, "\(output)")
+            for member in new.status.members { #expect(try await Self.keys(member.endpoint) == ["a", "b"]) }
+
+            let undo = try #require(Remedy(stored: output).commands.last)
+            try await fixture.succeed(all: Array(undo.arguments.dropFirst()) + ["--yes"])
+            let last = try await fixture.waitForCluster("orders")
+            #expect(last.status.restore?.revision == 6 + 2 * RevisionRaise.usual)
+            #expect(try await Self.keys(endpoint) == ["a", "b", "c", "d", "e"])
+        }
+    }
+
     /// Takes the data of members away while they run, and then kills them at once.
     private static func destroy(_ names: [String], of cluster: EtcdCluster, _ fixture: ControllerFixture) throws {
         let homes = "\(fixture.data)/members/default/\(cluster.metadata.name)/\(cluster.status.incarnation)"
