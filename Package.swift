@@ -245,7 +245,7 @@ let package = Package(
             of: "Client",
             [
                 "Model", "Report", "Inspectors", "Manifests", "Transport", "Telemetry", "Crypto", "Store", "Etcd",
-                "Archive", "API", "Build", "Plans", "System", "TestSupport",
+                "Archive", "API", "Build", "Plans", "System", "TestSupport", "Admission",
                 "Kubernetes", "KeyRestore", "Pods", "Diagnosis", "NodeReading", "NodeRepair", "Terminal", "KeyText",
             ]),
         tests(of: "Diagnosis", ["Model", "Inspectors", "Hosts", "Etcd", "Archive"]),

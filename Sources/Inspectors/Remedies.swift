@@ -32,6 +32,14 @@ struct Remedies {
         cluster.map { $0.metadata.command("\(verb) \($0.metadata.name) \(names)") }
     }
 
+    /// Commands that request operations, in order; admission accepts none while the cluster is paused.
+    private func operations(_ commands: [ShellCommand]) -> Remedy {
+        let resume: ShellCommand? = cluster.flatMap {
+            $0.spec.paused ? $0.metadata.patchCommand(["spec": ["paused": false]]) : nil
+        }
+        return Remedy(inOrder: [resume].compactMap(\.self) + commands)
+    }
+
     /// The command that changes fields in the spec of a Local cluster; nil for other clusters.
     func patch(_ spec: Value) -> ShellCommand? { isLocal ? cluster?.metadata.patchCommand(["spec": spec]) : nil }
 
@@ -213,7 +221,7 @@ struct Remedies {
         if let firstContact { return firstContact }
         if isLocal, let restart = onMembers("restart", names) {
             return "While a quorum serves, the controller restarts \(names.listed) after a minute. To do it now, run "
-                + "\(restart). Without a quorum, follow the cluster's condition Progressing."
+                + "\(operations([restart])). Without a quorum, follow the cluster's condition Progressing."
         }
         let check: Remedy =
             "Check the log, the disk and the CPU load of \(names.listed), and that the process is not suspended."
@@ -269,25 +277,32 @@ struct Remedies {
                 "Remove old revisions: \(commands). If that does not free enough space, live keys fill the database: "
                 + "add --only keyspace to see them, and delete unneeded ones or raise --quota-backend-bytes."
         }
+        guard !cluster.status.isFollowing else {
+            return "A standby is compacted together with its source. Compact the source, or run \(edit) and raise "
+                + "spec.storage.quota."
+        }
         let steps = [compact, defragment] + (clearingAlarms ? [disarm] : [])
         let more: Remedy =
             cluster.spec.provider == .local
             ? "run \(edit) and raise spec.storage.quota"
             : "live keys fill the database: delete unneeded ones and repeat, or raise --quota-backend-bytes"
         return
-            "Remove all old revisions: run \(Remedy(inOrder: steps)). Clients that are behind then read all keys again. "
+            "Remove all old revisions: run \(operations(steps)). Clients that are behind then read all keys again. "
             + "If that does not free enough space, \(more)."
     }
 
     /// For database files with much free space.
     var defragment: Remedy {
-        onMembers("defrag").map { "Run \($0): it defragments one member after the other." }
+        onMembers("defrag").map { "Run \(operations([$0])): it defragments one member after the other." }
             ?? "Defragment one member after the other: \(etcdctl("defrag \(Self.patience)"))."
     }
 
     /// For members that should run another version; `additions` are the commands that install it, if it is missing.
     func upgrade(to version: EtcdVersion, after additions: [ShellCommand] = []) -> Remedy {
-        if isLocal, let upgrade = onMembers("upgrade", ["--to", "\(version)"]) {
+        let isMirrored: Bool = cluster?.metadata.isFromCustomResource == true
+        let change: ShellCommand? =
+            isMirrored ? patch(["version": .string("\(version)")]) : onMembers("upgrade", ["--to", "\(version)"])
+        if isLocal, let upgrade = change {
             guard !additions.isEmpty else { return "Run \(upgrade) to upgrade one member after the other." }
             return "Add etcd \(version) as an administrator: \(Remedy(inOrder: additions)). Then run \(upgrade) to "
                 + "upgrade one member after the other."
@@ -325,7 +340,7 @@ struct Remedies {
         guard !strays.isEmpty else { return nil }
         let commands = strays.compactMap { onMembers("remove-member", [$0]) }
         return
-            "The controller does not run \(strays.listed). To keep only its own members, run \(Remedy(inOrder: commands))."
+            "The controller does not run \(strays.listed). To keep only its own members, run \(operations(commands))."
     }
 
     /// For flags of members.
@@ -336,7 +351,7 @@ struct Remedies {
 
     /// Ends a freeze that no known migration has made.
     var endFreeze: Remedy {
-        onMembers("alarm disarm").map { "\($0)" }
+        onMembers("alarm disarm").map { operations([$0]) }
             ?? "\(etcdctl("alarm disarm")), which clears all alarms of the cluster"
     }
 
@@ -347,7 +362,7 @@ struct Remedies {
         guard let compare = onMembers("inspect", ["consistency"]), let disarm = onMembers("alarm disarm") else {
             return "When all members hold the same data again, run \(etcdctl("alarm disarm"))."
         }
-        let commands: Remedy = Remedy(inOrder: [compare, disarm])
+        let commands: Remedy = operations([compare, disarm])
         return isLocal && cluster?.spec.repair == .automatic
             ? "The controller replaces a member that differs from the majority, and then ends the alarm. If the alarm stays, run \(commands)."
             : "When all members hold the same data again, run \(commands)."

@@ -1,3 +1,4 @@
+import Admission
 import Inspectors
 import Model
 import Plans
@@ -94,6 +95,69 @@ struct RemedyCommandTests {
                 Self.expectValid(Remedy(stored: text))
             }
         }
+    }
+
+    enum State: CaseIterable { case running, paused, standby, imported, customResource }
+
+    @Test(
+        "Admission accepts each change that a remedy asks for, in the state that has the finding",
+        arguments: State.allCases)
+    func admission(state: State) throws {
+        var cluster = ReportFixtures.cluster { cluster in
+            cluster.metadata.namespace = "default"
+            cluster.status.clusterID = "7"
+            cluster.spec.paused = state == .paused
+        }
+        var origin = RecordOrigin()
+        origin.uid = "1"
+        var restore = ClusterRestoreStatus()
+        restore.phase = .following
+        switch state {
+        case .running, .paused: break
+        case .standby: cluster.status.restore = restore
+        case .imported: cluster.spec = try Self.importedSpec()
+        case .customResource: cluster.metadata.annotations[RecordOrigin.key] = origin.encoded.json
+        }
+        var random = SeededRandom(seed: 13)
+        let health = HealthInspector(thresholds: InspectionThresholds(), cluster: cluster)
+        let findings =
+            (0..<200).flatMap { _ in health.inspect(Self.health(&random)).findings }
+            + CheckupSituations.findings(about: cluster)
+        var tried = 0
+        for commands in Set(findings.map(\.remedySteps.commands)) {
+            var record = cluster.document
+            for command in commands {
+                guard let changed = try Self.change(of: record, by: command.arguments) else { continue }
+                let problems = RecordRules.problems(changed, replacing: record, of: EtcdCluster.kind)
+                #expect(problems.isEmpty, "\(command)")
+                record["spec"] = changed["spec"]
+                tried += 1
+            }
+        }
+        #expect(tried > 0)
+    }
+
+    private static func importedSpec() throws -> EtcdClusterSpec {
+        var decoding = Decoding()
+        return try #require(
+            EtcdClusterSpec.decode(["provider": "Imported", "endpoints": ["http://127.0.0.1:2379"]], &decoding))
+    }
+
+    /// The record as a command of Lodestone would write it; nil if the command changes no cluster.
+    private static func change(of record: Value, by words: [String]) throws -> Value? {
+        guard words.first == "lodestone", words.count > 2 else { return nil }
+        if words[1...2] == ["patch", "ec"] { return record.merging(patch: try Value(json: words[5])) }
+        if words[1...2] == ["edit", "ec"] { return record.merging(patch: ["spec": ["deletionProtection": true]]) }
+        let kinds: [String: ClusterOperation.Kind] = [
+            "restart": .restart, "compact": .compact, "defrag": .defragment, "alarm": .disarm,
+        ]
+        guard let kind = kinds[words[1]] else { return nil }
+        var operation = ClusterOperation()
+        operation.type = kind
+        if kind == .restart { operation.members = Array(words.dropFirst(3)) }
+        return record.merging(patch: [
+            "metadata": ["annotations": [EtcdCluster.operationKey: operation.request].encoded]
+        ])
     }
 
     /// A cluster without its custom resource, and a Secret whose original cannot be read.

@@ -22,7 +22,7 @@ from nodes import causes, nights, splits
 from retired import steps as retirements
 from specs import fields
 from specs.protection import OFF
-from status import hands
+from status import advice, hands
 from status.oracle import StatusOracle
 from system import within
 
@@ -93,6 +93,7 @@ def begin(life):
     life.repeat(2, monitor.check_outage, life)
     life.repeat(2, lambda: life.protections.observe(life.lab.get('ec', life.current)))
     life.repeat(2, accusations.check_accusations, life)
+    life.repeat(10, advice.check_advice, life, {})
     life.repeat(1.5, lambda: (move := life.migration) and move.follow())
     if 'large' in features:
         life.repeat(4, monitor.check_holds, life, {})
