@@ -102,6 +102,7 @@ struct NodeRecovery {
                 if !services.isEmpty { try await requireApproval(facts) }
                 try await starter.resumingDependants {}
             }
+            if hasActed { try await requireProof(of: nil, facts, in: group) }
             let isSound: Bool = !diagnosis.findings.contains {
                 $0.severity > .info && $0.members.contains(facts.own.label)
             }
@@ -176,7 +177,29 @@ struct NodeRecovery {
                 "\(rival.member.label) has begun to serve at the same time, so there are two clusters; run \(text(facts).elsewhere) here and there"
             )
         }
+        if hasActed || plan.steps.contains(where: \.concernsMember) {
+            try await requireProof(of: run, facts, in: group)
+        }
         return try await ending(plan, facts).conclude(in: group)
+    }
+
+    /// Fails unless the member serves the expected data, takes a write, and agrees with its peers.
+    private func requireProof(of run: RepairRun?, _ facts: NodeFacts, in group: ServingGroup) async throws {
+        // A write would raise the alarm again at the members that still have the former quota.
+        let awaitsQuota: Bool =
+            group.members.count > 1 && cured.contains { if case .raiseQuota = $0 { true } else { false } }
+        let proof: MemberProof = try await RepairProof(facts: facts, group: group, survey: evidence.survey)
+            .read(expecting: run?.expected ?? MemberProof.Figures(), triesWrite: !awaitsQuota)
+        var isWithdrawn: Bool = false
+        if proof.standsAlone, let run {
+            do {
+                try await starter.resumingDependants { isWithdrawn = try await run.withdraw() }
+            } catch  where !Task.isCancelled {
+                try session.warnOnce("the member still serves other data to clients; stop its etcd (\(error))")
+            }
+        }
+        let result: ProofText = ProofText(proof: proof, members: group.members, recover: text(facts).elsewhere)
+        if let lines = result.lines(isWithdrawn: isWithdrawn) { throw CommandFailure(lines) }
     }
 
     /// What a plan does to the services that depend on etcd.

@@ -176,14 +176,23 @@ package struct PeerSurvey: Sendable {
         if seen.serves { seen.distrust = nil }
         // The hash reads the whole database, which harms no client of a member that does not serve.
         if asksForHashes, seen.cluster != nil, !seen.serves, seen.revision == nil, seen.distrust == nil,
-            let url = peerURLs.first,
-            let answer = try? await page(
-                HTTPClientRequest(path: "/members/hashkv", body: Array(#"{"revision":0}"#.utf8), timeout: .seconds(30)),
-                at: url)
+            let url = peerURLs.first
         {
-            seen.revision = (try? Value(json: answer.body))?[path: "header", "revision"]?.integer
+            seen.revision = await hash(atPeerPort: url, revision: 0, timeout: .seconds(30))?.revision
         }
         return seen
+    }
+
+    /// The HashKV at a revision, where 0 is the latest one; this page needs neither a quorum nor a user.
+    package func hash(atPeerPort url: String, revision: Int64, timeout: Duration) async -> KeyspaceHash? {
+        let request: HTTPClientRequest = HTTPClientRequest(
+            path: "/members/hashkv", body: Array(#"{"revision":\#(revision)}"#.utf8), timeout: timeout)
+        guard let answer = try? Value(json: try await page(request, at: url).body),
+            let latest = answer[path: "header", "revision"]?.integer
+        else { return nil }
+        return KeyspaceHash(
+            hash: UInt32(truncatingIfNeeded: answer["hash"]?.integer ?? 0), revision: revision == 0 ? latest : revision,
+            compactRevision: answer["compact_revision"]?.integer ?? 0)
     }
 
     private func page(_ request: HTTPClientRequest, at url: String) async throws -> HTTPClientResponse {

@@ -14,6 +14,7 @@ struct ClusterFounding {
         let cluster: ClusterID
         /// The revision of the data, and the one at which the cluster starts.
         let revisions: (source: Int64, raised: Int64)
+        let keys: Int
         let origin: String
         /// What the data lacks or guesses.
         let warnings: [String]
@@ -50,7 +51,8 @@ struct ClusterFounding {
             )
         }
         return Result(
-            cluster: outcome.cluster.id, revisions: (summary.revision, summary.revision + bump), origin: origin,
+            cluster: outcome.cluster.id, revisions: (summary.revision, summary.revision + bump), keys: outcome.keys,
+            origin: origin,
             warnings: outcome.warnings)
     }
 

@@ -1,7 +1,7 @@
 import Archive
 package import Diagnosis
 import Etcd
-import Inspectors
+package import Inspectors
 package import Model
 package import NodeReading
 import Threads
@@ -79,6 +79,24 @@ package struct RepairRun {
             guard !isPlain || .now < end else { throw NodeFailure("the member finds no majority") }
             return await survey.serves()
         }
+    }
+
+    /// What the member must serve after this run.
+    package var expected: MemberProof.Figures {
+        if let founded {
+            return MemberProof.Figures(
+                cluster: founded.cluster, revision: founded.revisions.raised, keys: Int64(founded.keys))
+        }
+        guard plan.isPlainStart else { return MemberProof.Figures(cluster: plan.choice.group?.cluster) }
+        return MemberProof.Figures(cluster: facts.disk.identity?.cluster, revision: facts.disk.revision)
+    }
+
+    /// Removes and stops the member that this run has brought into the cluster; false if it has brought none.
+    package func withdraw() async throws -> Bool {
+        guard let id = progress.learner else { return false }
+        try await rejoin().remove(EtcdMember(id: id, name: facts.own.name))
+        try await starter.stop()
+        return true
     }
 
     private mutating func perform(_ step: RepairStep) async throws {

@@ -1,0 +1,125 @@
+import Diagnosis
+import Etcd
+import Inspectors
+import Model
+import NodeReading
+import Observers
+
+/// Reads the evidence for the ``MemberProof`` of a repaired member from that member and from its peers.
+struct RepairProof {
+    /// A serving member with the clients that ask it.
+    private struct Asked: Sendable {
+        let sighting: PeerSighting
+        let client: EtcdClient
+        let anonymous: EtcdClient
+        let survey: PeerSurvey
+
+        init(_ sighting: PeerSighting, _ survey: PeerSurvey) throws {
+            self.sighting = sighting
+            self.survey = survey
+            client = try survey.client(at: sighting.servingURL ?? "")
+            anonymous = try survey.client(at: sighting.servingURL ?? "", isAnonymous: true)
+        }
+
+        /// Nil if the member shows it only to a user.
+        func revision() async -> Int64? { try? await client.status().header.revision }
+
+        /// The revision after the member has applied all committed entries; it waits for that before it checks the user.
+        func currentRevision() async -> Int64? {
+            do throws(EtcdError) {
+                return try await anonymous.latestRevision()
+            } catch {
+                return error.isDenial ? await revision() : nil
+            }
+        }
+
+        /// The hash at a revision, where 0 is the latest one.
+        func hash(at revision: Int64) async -> KeyspaceHash? {
+            if let answer = try? await client.hashKV(revision: revision, timeout: .seconds(300)) {
+                return KeyspaceHash(answer, at: revision == 0 ? answer.header.revision : revision)
+            }
+            guard let url = sighting.member.peerURLs.first else { return nil }
+            return await survey.hash(atPeerPort: url, revision: revision, timeout: .seconds(300))
+        }
+    }
+
+    let facts: NodeFacts
+    let group: ServingGroup
+    let survey: PeerSurvey
+
+    /// A change of the leader or a compaction can spoil an attempt.
+    private static let attempts: Int = 3
+
+    /// Asks the members; it changes no key and no revision.
+    func read(expecting expected: MemberProof.Figures, triesWrite: Bool) async throws -> MemberProof {
+        var proof: MemberProof = MemberProof(
+            of: facts.own.label, expected: expected, served: MemberProof.Figures(), write: .failed("it does not serve"))
+        guard let seen = group.sightings.first(where: { $0.member.matches(facts.own) }) else { return proof }
+        let own: Asked = try Asked(seen, survey)
+        let others: [PeerSighting] = group.sightings.filter { $0 != seen && !facts.outvoted.contains($0.member.name) }
+        // The leader comes last, because hashing stops a member's writes.
+        let peers: [Asked] = try (others.filter { !$0.isLeader } + others.filter(\.isLeader)).map {
+            try Asked($0, survey)
+        }
+        defer {
+            for asked in peers + [own] {
+                asked.client.close()
+                asked.anonymous.close()
+            }
+        }
+        for peer in peers {
+            proof.peers.append(MemberProof.Peer(peer.sighting.member.label, revisionBefore: await peer.revision()))
+        }
+        proof.write = triesWrite ? try await write(at: own) : .waived
+        proof.served.cluster = seen.cluster
+        proof.served.revision = await own.currentRevision()
+        if proof.served.revision == nil { proof.served.revision = await own.hash(at: 0)?.revision }
+        for (index, peer) in peers.enumerated() { proof.peers[index].revisionAfter = await peer.currentRevision() }
+        for (index, peer) in peers.enumerated() where !proof.peers.contains(where: { $0.hasSameHash == true }) {
+            let isIdle: Bool = proof.peers[index].revisionBefore == proof.peers[index].revisionAfter
+            await compare(own, with: peer, at: isIdle ? 0 : proof.served.revision ?? 0, &proof.peers[index])
+        }
+        await countKeys(at: own, &proof)
+        try Task.checkCancellation()
+        return proof
+    }
+
+    private func write(at own: Asked) async throws -> MemberProof.Write {
+        var write: MemberProof.Write = await MemberProof.Write(at: own.anonymous, timeout: .seconds(10))
+        for _ in 1..<Self.attempts {
+            guard case .failed = write else { break }
+            try await Task.sleep(for: .seconds(1))
+            write = await MemberProof.Write(at: own.anonymous, timeout: .seconds(10))
+        }
+        return write
+    }
+
+    /// An idle cluster is asked for its latest revision, because etcd may refuse to hash at its compact revision by number.
+    private func compare(_ own: Asked, with peer: Asked, at first: Int64, _ result: inout MemberProof.Peer) async {
+        var revision: Int64 = first
+        for _ in 0..<Self.attempts where result.hasSameHash == nil {
+            let wanted: Int64 = revision
+            async let ofPeer: KeyspaceHash? = peer.hash(at: wanted)
+            let mine: KeyspaceHash? = await own.hash(at: wanted)
+            let theirs: KeyspaceHash? = await ofPeer
+            if let mine, let theirs {
+                revision = min(mine.revision, theirs.revision)
+                guard mine.revision == theirs.revision else { continue }
+                result.ownHash = MemberProof.Hash(mine)
+                result.hash = MemberProof.Hash(theirs)
+            }
+            revision = 0
+        }
+    }
+
+    /// Without a user, or after a compaction, the cluster ID has to do; it is a digest of the restored data.
+    private func countKeys(at own: Asked, _ proof: inout MemberProof) async {
+        guard proof.expected.keys != nil, let revision = proof.expected.revision else { return }
+        do throws(EtcdError) {
+            proof.served.keys = try await own.client.count(
+                .all, revision: revision, isSerializable: true, timeout: .seconds(120))
+        } catch {
+            if error.isDenial || error.code == .compacted { proof.expected.keys = nil }
+        }
+    }
+}
