@@ -21,6 +21,63 @@ struct LogTailTests {
         }
     }
 
+    /// A record of a log: its type, and the numbers with which it begins.
+    private typealias Record = (type: UInt64, numbers: [UInt64])
+
+    private static func entry(_ index: UInt64, term: UInt64 = 2) -> Record { (LogRecord.entry, [0, term, index]) }
+    private static func commit(_ index: UInt64) -> Record { (LogRecord.state, [2, 1, index]) }
+
+    /// Writes files that begin at the given indexes, with a put in each entry, and reads the entries after the second.
+    private static func tail(of files: [(first: Int, records: [Record])]) throws -> LogTail {
+        let directory = try TemporaryDirectory("wal")
+        defer { withExtendedLifetime(directory) {} }
+        var sum = CRC32C()
+        var paths: [String] = []
+        for (first, records) in files {
+            var bytes = LogRecord.frame(LogRecord.start, [], &sum)
+            for (type, numbers) in records {
+                var message = ProtobufWriter()
+                for (place, number) in numbers.enumerated() { message.uint64(place + 1, number, isRequired: true) }
+                if type == LogRecord.entry { message.message(4) { $0.message(4) { $0.string(1, "key") } } }
+                bytes += LogRecord.frame(type, message.bytes, &sum)
+            }
+            paths.append(directory.file("\(paths.count)-000000000000000\(first).wal"))
+            try writeFile(bytes, to: paths[paths.count - 1])
+        }
+        return LogTail(files: paths, after: 2)
+    }
+
+    @Test("Entries that a later leader has replaced, or may have replaced, are no writes")
+    func replaced() throws {
+        let start = (1...5).map { Self.entry($0) }
+        let whole = try Self.tail(of: [(0, start + [Self.commit(3)])])
+        #expect(whole.writes == 3 && whole.reliable == whole && !whole.isDamaged)
+        let overwritten = try Self.tail(of: [(0, start + [Self.entry(4, term: 3)])])
+        #expect(overwritten.writes == 2 && overwritten.term == 3 && !overwritten.isDamaged)
+        let received = try Self.tail(of: [(0, start + [(LogRecord.snapshot, [2, 3])])])
+        #expect(received.writes == 0 && received.term == 3 && received.index == 2 && !received.isDamaged)
+        let gap = try Self.tail(of: [(0, start + [Self.commit(3), Self.entry(8, term: 3), Self.commit(8)])])
+        #expect(gap.isDamaged && gap.writes == 3 && gap.reliable.writes == 1)
+    }
+
+    @Test("A log whose last file has no entry yet keeps its term")
+    func begun() throws {
+        let tail = try Self.tail(of: [(0, [Self.entry(1), Self.entry(2)]), (3, [Self.commit(2)])])
+        #expect(tail.term == 2 && tail.index == 2 && !tail.isDamaged)
+    }
+
+    @Test(
+        "A received database counts once its raft snapshot is written",
+        arguments: [
+            (["2-05.snap"], "db"), (["2-05.snap", "09.snap.db"], "db"),
+            (["2-05.snap", "3-09.snap", "09.snap.db"], "09.snap.db"),
+        ])
+    func received(names: [String], database: String) throws {
+        let directory = try TemporaryDirectory("snap")
+        for name in names + ["db"] { try writeTextFile(directory.file(name), "") }
+        #expect(RaftSnapshot.database(in: directory.path) == directory.file(database))
+    }
+
     @Test("etcd starts on the directory of a trial, and serves no client", arguments: RealEtcd.availableVersions)
     func trial(version: RealEtcd.Version) async throws {
         try await withRealEtcd(version: version) { etcd in
@@ -57,11 +114,12 @@ struct LogTailTests {
             try await etcd.etcdctl("put", "b", "marked-value", "--lease", String(lease))
             try await etcd.etcdctl("role", "add", "reader")
             try await etcd.etcdctl("del", "a")
+            try await etcd.client().proposeNothing(timeout: .seconds(20))
             try await etcd.stop(0)
             let wanted = try digest()
             let log = "\(member)/wal/0000000000000000-0000000000000000.wal"
             let tail = LogTail(files: [log], after: applied)
-            #expect(tail.changes == 4 && !tail.isDamaged)
+            #expect(tail.changes == 5 && tail.writes == 2 && !tail.isDamaged)
             #expect(
                 LogTail(files: [log], after: tail.index + 1).isDamaged && LogTail(files: [], after: applied).isDamaged)
 

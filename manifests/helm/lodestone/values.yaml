@@ -6,8 +6,8 @@ image:
   pullPolicy: ""                # Always, IfNotPresent or Never, for all images; Kubernetes' default if empty
 imagePullSecrets: []            # such as [{name: registry}]; also for members, so their namespace needs them too
 
-# The versions of etcd, for members and for the controllers' trial restores. An image needs only etcd, etcdctl and
-# etcdutl in /usr/local/bin. Without a repository and images, add releases with `lodestone etcd add`.
+# The versions of etcd, for members and for the controllers' trial restores. An image needs only etcd
+# in /usr/local/bin. Without a repository and images, add releases with `lodestone etcd add`.
 # Clusters keep a version that is removed here.
 etcd:
   repository: ""                # such as REGISTRY/etcd; the tag is "v" and the version

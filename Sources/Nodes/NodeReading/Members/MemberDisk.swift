@@ -30,7 +30,8 @@ package struct MemberDisk: Sendable {
 
     private init(member: String, log: String?, isHeld: Bool) {
         let log: String = log ?? "\(member)/wal"
-        (self.isHeld, database) = (isHeld, "\(member)/snap/db")
+        self.isHeld = isHeld
+        database = RaftSnapshot.database(in: "\(member)/snap")
         logFiles = Self.names(log).filter { $0.hasSuffix(".wal") }.map { "\(log)/\($0)" }
     }
 

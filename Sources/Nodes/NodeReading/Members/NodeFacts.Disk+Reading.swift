@@ -17,11 +17,11 @@ extension NodeFacts.Disk {
                 text = "an empty database"
                 return
             }
-            (revision, pending, isWhole) = (summary.revision, tail.changes, !tail.isDamaged && !disk.isHeld)
+            (revision, pending, isWhole) = (summary.revision, tail.writes, !tail.isDamaged && !disk.isHeld)
             isUnstarted = tail.term == 1 && !tail.isDamaged
             text =
                 "revision \(summary.revision)"
-                + (pending == 0 ? "" : " and \(pending) later \(pending == 1 ? "request" : "requests")")
+                + (tail.changes == 0 ? "" : " and \(tail.changes) later \(tail.changes == 1 ? "request" : "requests")")
                 + (tail.isDamaged
                     ? "; the write-ahead log is damaged or missing"
                     : "; the log ends at term \(tail.term), index \(tail.index)")

@@ -55,7 +55,10 @@ package struct LogTail: Sendable, Equatable {
     /// The requests that change keys, leases, users or alarms, as etcd has encoded them.
     package var requests: [[UInt8]] { entries.filter { !$0.isEmpty } }
 
-    /// The number of requests that may change data; each adds at most one revision.
+    /// The most revisions that the requests can add; those for users, compactions and new leases add none.
+    package var writes: Int { entries.count { LoggedRequest($0).mayWrite } }
+
+    /// The number of requests that may change keys, leases, users or the compact revision.
     package var changes: Int { requests.count { $0.withUnsafeBytes(Self.kind) != Self.alarm } }
 
     /// The tail without the entries that a later leader may have replaced in a damaged part of the log.

@@ -15,6 +15,19 @@ enum LoggedRequest: Sendable, Equatable {
         self = bytes.withUnsafeBytes { (try? Self.decode($0)) ?? .other }
     }
 
+    /// Whether the request can add a revision.
+    var mayWrite: Bool {
+        switch self {
+        case .revoke: true
+        case .transaction(let transaction):
+            // No version is negative, so such a condition never holds.
+            !transaction.failure.isEmpty
+                || !transaction.success.isEmpty
+                    && !transaction.conditions.contains { $0.relation == .less && $0.target == .version(0) }
+        case .grant, .alarm, .other: false
+        }
+    }
+
     private static func decode(_ bytes: UnsafeRawBufferPointer) throws(ProtobufError) -> LoggedRequest {
         var reader: ProtobufReader = ProtobufReader(bytes)
         while let field = try reader.next() {
