@@ -41,6 +41,7 @@ struct DependentUnitsTests {
         #expect(read([UnitState("etcd", .starting), unit], interrupted: [note]).due == expected)
         let stopped = read([unit], interrupted: [note])
         #expect(stopped.due.isEmpty && stopped.toNote == expected)
+        #expect(stopped.unsettled == (isOwed || activity == .starting ? [note] : []))
         #expect(stopped.steps(stopsEtcd: false).count == expected.count)
     }
 
@@ -59,22 +60,11 @@ struct DependentUnitsTests {
     @Test(
         "A unit whose job waits for etcd counts as starting",
         arguments: [
-            ("active", "", .running), ("reloading", "", .running), ("activating", "", .starting),
-            ("inactive", "71", .starting), ("inactive", "", .stopped), ("inactive", "0", .stopped),
-            ("failed", "", .failed), ("deactivating", "71", .stopped), ("deactivating", "", .starting),
-        ] as [(String, String, UnitState.Activity)])
-    func activity(state: String, job: String, expected: UnitState.Activity) {
-        #expect(UnitState("a", properties: ["ActiveState": state, "Job": job]).activity == expected)
-    }
-
-    @Test("Each relation that passes a stop on names dependants, and Wants= does not")
-    func relations() {
-        let state = UnitState(
-            "alias",
-            properties: [
-                "Id": "etcd", "RequiredBy": #"a "b\\x2d1""#, "RequisiteOf": "c", "BoundBy": "d", "ConsistsOf": "e",
-                "PropagatesStopTo": "f", "WantedBy": "g",
-            ])
-        #expect(state.name == "etcd" && state.dependants == ["a", #"b\x2d1"#, "c", "d", "e", "f"])
+            ("active", false, .running), ("reloading", false, .running), ("activating", false, .starting),
+            ("inactive", true, .starting), ("inactive", false, .stopped),
+            ("failed", false, .failed), ("deactivating", true, .stopped), ("deactivating", false, .starting),
+        ] as [(String, Bool, UnitState.Activity)])
+    func activity(state: String, hasJob: Bool, expected: UnitState.Activity) {
+        #expect(UnitState.Activity(activeState: state, hasJob: hasJob) == expected)
     }
 }

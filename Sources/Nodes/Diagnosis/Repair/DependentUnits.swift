@@ -7,6 +7,18 @@ package struct UnitState: Sendable, Equatable {
         case stopped
         case failed
 
+        package init(activeState: String?, hasJob: Bool) {
+            self =
+                switch activeState ?? "inactive" {
+                case "inactive": hasJob ? .starting : .stopped
+                case "failed": hasJob ? .starting : .failed
+                case "activating": .starting
+                // Without a job, its program has ended by itself, and may be restarted.
+                case "deactivating": hasJob ? .stopped : .starting
+                default: .running
+                }
+        }
+
         package var isWanted: Bool { self == .running || self == .starting }
     }
 
@@ -28,37 +40,6 @@ package struct UnitState: Sendable, Equatable {
         self.lastStart = lastStart
         self.dependants = dependants
         self.triggers = triggers
-    }
-
-    /// The reverse of `Requires=`, `Requisite=`, `BindsTo=`, `PartOf=` and `StopPropagatedFrom=`.
-    private static let stopRelations: [String] = [
-        "RequiredBy", "RequisiteOf", "BoundBy", "ConsistsOf", "PropagatesStopTo",
-    ]
-    /// What `systemctl show` is asked; it leaves out a property that its version lacks.
-    package static let properties: [String] =
-        ["Id", "ActiveState", "Job", "InactiveExitTimestampMonotonic", "TriggeredBy"] + stopRelations
-
-    package init(_ unit: String, properties: [String: String]) {
-        // systemd puts a name with a backslash in quotes, and doubles the backslash.
-        func names(_ key: String) -> [String] {
-            (properties[key] ?? "").split(separator: " ").map { word in
-                word.split(separator: "\\").joined(separator: "\\").filter { $0 != "\"" }
-            }
-        }
-        let hasJob: Bool = !["", "0"].contains(properties["Job"] ?? "")
-        let activity: Activity =
-            switch properties["ActiveState"] ?? "" {
-            case "inactive": hasJob ? .starting : .stopped
-            case "failed": hasJob ? .starting : .failed
-            case "activating": .starting
-            // Without a job, its program has ended by itself, and may be restarted.
-            case "deactivating": hasJob ? .stopped : .starting
-            default: .running
-            }
-        self.init(
-            properties["Id"] ?? unit, activity,
-            lastStart: UInt64(properties["InactiveExitTimestampMonotonic"] ?? "") ?? 0,
-            dependants: Self.stopRelations.flatMap(names), triggers: names("TriggeredBy"))
     }
 }
 
@@ -115,6 +96,11 @@ package struct DependentUnits: Sendable, Equatable {
     ///
     /// A socket or a path does not stop with etcd, but fails when systemd refuses its starts too often.
     package var toNote: [String] { Set(stopping + triggers.filter(isWanted) + owed).sorted() }
+
+    /// The notes that a failed repair leaves to the next one; the start of a unit fails if that of etcd does.
+    package var unsettled: [InterruptedUnit] {
+        interrupted.filter { owed.contains($0.name) || states[$0.name]?.activity == .starting }
+    }
 
     /// The sentences of a plan.
     package func steps(stopsEtcd: Bool) -> [String] {

@@ -5,11 +5,13 @@ import Model
 package import NodeReading
 import Synchronization
 import System
+import Threads
 
 /// The service of systemd that runs a member: keeps it stopped during a repair, and starts its dependants again.
 package final class MemberService: Sendable {
     private let unit: String
     private let machine: NodeFiles
+    private let systemd: Systemd
     private let systemctl: Systemctl
     private let note: @Sendable (String) throws -> Void
     private let startBlock: Mutex<StartBlock?> = Mutex(nil)
@@ -26,6 +28,7 @@ package final class MemberService: Sendable {
     ) {
         self.unit = unit
         self.machine = machine
+        systemd = Systemd(environment: environment)
         systemctl = Systemctl(environment: environment)
         self.note = note
     }
@@ -38,7 +41,9 @@ package final class MemberService: Sendable {
     package func dependants() async throws -> DependentUnits {
         guard isManaged else { return DependentUnits(of: unit) }
         var units: DependentUnits = DependentUnits(of: unit, interrupted: try interrupted.read())
-        while let name = units.unread.first { units.states[name] = try await systemctl.state(of: name) }
+        while let name = units.unread.first {
+            units.states[name] = try await BlockingTask.run { [systemd] in try UnitState(reading: name, from: systemd) }
+        }
         return units
     }
 
@@ -62,7 +67,7 @@ package final class MemberService: Sendable {
         } catch {
             await unblock()
             // The failure of the work is the one to report. A task of its own also runs after a cancellation.
-            _ = await Task { try await self.startDependants() }.result
+            _ = await Task { try self.interrupted.write(try await self.startDependants().unsettled) }.result
             throw error
         }
         await unblock()
@@ -77,13 +82,19 @@ package final class MemberService: Sendable {
         throw NodeFailure("etcd runs, but \(names.listed) did not start again; run `\(status)` for the cause")
     }
 
+    /// Notes the dependants before etcd ends, so that the next run finds them if this one is killed.
+    @discardableResult
+    func noteDependants() async throws -> [String] {
+        let names: [String] = try await dependants().toNote
+        try interrupted.write(names.map { InterruptedUnit($0, lastStart: nil) })
+        return names
+    }
+
     /// Stops the service, and blocks its starts until `start`.
     func stop() async throws {
         try await block()
         guard try !EtcdUnit(files: machine, name: unit).paths().isEmpty else { return }
-        // The note comes first, so that the next run finds the dependants if this one is killed.
-        let names: [String] = try await dependants().toNote
-        try interrupted.write(names.map { InterruptedUnit($0, lastStart: nil) })
+        let names: [String] = try await noteDependants()
         for attempt in 1...Self.stopAttempts {
             // A start that another unit requests cancels the job of the stop, although it then fails.
             do {
@@ -102,8 +113,8 @@ package final class MemberService: Sendable {
         startBlock.withLock { $0 = nil }
         try await systemctl.run("daemon-reload")
         // A unit may have no failure, and no section [Install].
-        _ = try? await systemctl.run("reset-failed", unit)
-        _ = try? await systemctl.run("enable", unit)
+        try? await systemctl.run("reset-failed", unit)
+        try? await systemctl.run("enable", unit)
         // Without a quorum, etcd never reports that it has started.
         try await systemctl.run("start", "--no-block", unit)
     }
@@ -136,8 +147,8 @@ package final class MemberService: Sendable {
         for name in units.due {
             try note("starting \(name) again")
             // `awaitStart` finds a unit that did not start.
-            _ = try? await systemctl.run("reset-failed", name)
-            _ = try? await systemctl.run("start", "--no-block", name)
+            try? await systemctl.run("reset-failed", name)
+            try? await systemctl.run("start", "--no-block", name)
         }
         return units
     }

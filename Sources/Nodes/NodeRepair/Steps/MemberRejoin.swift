@@ -30,6 +30,8 @@ struct MemberRejoin {
             // Otherwise the others elect a leader after the removal.
             try? await survey.client(at: url).moveLeader(to: heir.member.id)
         }
+        // A removed member ends by itself, and with it each unit that has `BindsTo=`.
+        try await starter.service?.noteDependants()
         try await changes.remove(member)
         try starter.note("removed the member \(member.label.inert) (\(member.id))")
     }
