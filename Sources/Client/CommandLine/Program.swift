@@ -168,7 +168,24 @@ public struct Program: Sendable {
                 HelpText.text(of: Root.self, subcommands: index.subcommands(of: Root.name), calledAs: session.program))
             return .success
         }
-        return try await invocation.run(in: session)
+        do {
+            return try await invocation.run(in: session)
+        } catch let failure as NodeFailure where !failure.choices.isEmpty {
+            let name: [String] = ["lodestone"] + Root.name.split(separator: " ").map(String.init)
+            let lines: [String] = failure.choices.map { member in
+                let command: ShellCommand = Self.selecting(member, in: name + arguments)
+                return "for \(member.inert), run \(command)"
+            }
+            throw NodeFailure(([failure.description] + lines).joined(separator: "\n"), kind: failure.kind)
+        }
+    }
+
+    /// The command with this value of `--member`, in place of any other.
+    static func selecting(_ member: String, in words: [String]) -> ShellCommand {
+        let kept: [String] = zip([""] + words, words).filter { before, word in
+            before != "--member" && word != "--member" && !word.hasPrefix("--member=")
+        }.map(\.1)
+        return ShellCommand(arguments: kept + ["--member", member])
     }
 
     private func unknown(command name: String) -> UsageError {

@@ -40,7 +40,7 @@ struct ImportCommand: Command {
 
         \(MemberOptions.discussion)
 
-        \(EtcdSearch.discussion)
+        \(NodeMembers.discussion)
 
         Kubernetes also needs files that are not in etcd: certificate authorities, the keys of service accounts, the
         encryption configuration, and the server token of k3s and RKE2. With --keep-node-files, the command copies them
@@ -67,7 +67,7 @@ struct ImportCommand: Command {
         Operand("NAME", \.cluster, completing: .newRecord(EtcdCluster.kind), "Name of the new EtcdCluster")
     ]
     static let options: [CommandOption<ImportCommand>] =
-        (MemberOptions.options + [MemberOptions.metricsOption]).map { $0.within(\.members) }
+        (MemberOptions.options + MemberOptions.ofSearch).map { $0.within(\.members) }
         + KubernetesOptions.options.map { $0.within(\.kubernetes) }
         + ProtectionOptions.options.map { $0.within(\.protection) } + own
         + ConnectionOptions.options.map { $0.within(\.connection) }

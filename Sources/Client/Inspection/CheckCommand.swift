@@ -34,7 +34,7 @@ struct CheckCommand: Command {
 
         \(MemberOptions.discussion)
 
-        \(EtcdSearch.discussion)
+        \(NodeMembers.discussion) Without that option, the command checks all of them.
 
         On the machine of a member, run the command as root and without --endpoints. It then also diagnoses that node: it
         reads the settings, the disk, the ports, the addresses, the certificates and etcd's log. The last part of the
@@ -56,7 +56,7 @@ struct CheckCommand: Command {
         "--only requests", the command watches all writes for 10 seconds and shows which prefixes get most of them.
         """
     static let options: [CommandOption<CheckCommand>] =
-        (MemberOptions.options + [MemberOptions.metricsOption]).map { $0.within(\.members) } + [
+        (MemberOptions.options + MemberOptions.ofSearch).map { $0.within(\.members) } + [
             CommandOption("only", \.only, "Run only this inspection, or one check of the checkup, such as latency"),
             CommandOption(
                 "timeout", \.timeout,
@@ -90,16 +90,42 @@ struct CheckCommand: Command {
     func run(in session: Session) async throws -> ExitCode {
         let engine = HTTPEngine()
         defer { engine.shutdown() }
-        let members: MemberOptions
-        var target: ClusterTarget
+        if let node = members.nodeMembers(in: session) {
+            if !node.all.isEmpty { for line in node.foreign { try session.console.note("not checked: \(line)") } }
+            if node.hasSeveral || node.all.contains(where: { !$0.isResolved }) {
+                return try await checkAll(of: node, engine, in: session)
+            }
+        }
+        let found: (members: MemberOptions, target: ClusterTarget)
         do {
-            members = try self.members.found(in: session, command: Self.name)
-            target = try members.target(in: session, command: Self.name)
+            found = try find(in: session)
         } catch  where !(error is UsageError) {
             // The certificate that this command lacks may be the reason why etcd does not serve.
-            try await diagnoseAlone(engine, in: session)
+            if let report = try await diagnoseAlone(engine, in: session), report.node?.findings.isEmpty == false {
+                try show(report, in: session)
+            }
             throw error
         }
+        let report: CheckReport = try await inspect(found.members, found.target, engine, in: session)
+        try show(report, in: session)
+        return report.isReached ? code(of: [report]) : .unreachable
+    }
+
+    func code(of reports: [CheckReport]) -> ExitCode {
+        guard let severity = threshold.severity else { return .success }
+        return reports.contains { $0.hasFindings(from: severity) } ? .findings : .success
+    }
+
+    func find(in session: Session) throws -> (members: MemberOptions, target: ClusterTarget) {
+        let found: MemberOptions = try members.found(in: session, command: Self.name)
+        return (found, try found.target(in: session, command: Self.name))
+    }
+
+    /// Inspects one cluster, and diagnoses its member on this machine.
+    func inspect(_ members: MemberOptions, _ named: ClusterTarget, _ engine: HTTPEngine, in session: Session)
+        async throws -> CheckReport
+    {
+        var target: ClusterTarget = named
         target.metricsURLs = members.metricsURLs(of: target.endpoints, isOnNode: true)
         target.holdLimit = holdLimit
         let finder = MemberFinder(engine: engine)
@@ -179,20 +205,17 @@ struct CheckCommand: Command {
         }
         try Task.checkCancellation()
         if let diagnosis, let node { report.add(diagnosis, of: node.member) }
-        try show(report, in: session)
-        if !report.isReached { return .unreachable }
-        let isBad = threshold.severity.map { report.hasFindings(from: $0) } ?? false
-        return isBad ? .findings : .success
+        return report
     }
 
-    /// Prints the diagnosis of this machine without any inspection, if it has found something.
-    private func diagnoseAlone(_ engine: HTTPEngine, in session: Session) async throws {
-        guard var node = NodeCheck(members, found: nil, engine, in: session) else { return }
+    /// The diagnosis of this machine's member without any inspection; nil if there is none.
+    func diagnoseAlone(_ engine: HTTPEngine, in session: Session) async throws -> CheckReport? {
+        guard var node = NodeCheck(members, found: nil, engine, in: session) else { return nil }
         try await node.look()
-        guard let diagnosis = try await node.diagnose(), !diagnosis.findings.isEmpty else { return }
+        guard let diagnosis = try await node.diagnose() else { return nil }
         var report: CheckReport = CheckReport(time: session.now().wholeSeconds, endpoints: [])
         report.add(diagnosis, of: node.member)
-        try show(report, in: session)
+        return report
     }
 
     private func show(_ report: CheckReport, in session: Session) throws {

@@ -112,6 +112,12 @@ struct DiagnosedNode: Structure {
         findings = judgement.findings
     }
 
+    /// A member that could not be diagnosed.
+    init(member: String, unknown reason: String) {
+        self.member = member
+        message = reason.split(separator: "\n").joined(separator: "; ")
+    }
+
     static let fields: [Field<DiagnosedNode>] = [
         Field("member", \.member, "The name of this machine's member."),
         Field("verdict", \.verdict, "The result."),

@@ -14,13 +14,16 @@ struct NodeCheck {
     private let session: Session
     /// Whether the command sees the machine of the member, and not only its mounted files.
     private let isOnMachine: Bool
+    /// Whether the machine has other members, to which a link may belong.
+    private let hasNeighbours: Bool
     private var facts: NodeFacts
 
     /// Nil if the options name members, or if this machine has none.
     ///
     /// `found` are the options with what the node and the variables add; nil if that has failed.
     init?(_ options: MemberOptions, found: MemberOptions?, _ engine: HTTPEngine, in session: Session) {
-        guard options.endpoints.isEmpty, var node = options.ownMember(in: session) else { return nil }
+        guard options.endpoints.isEmpty, let own = options.ownMember(in: session) else { return nil }
+        var node: NodeDescription = own.node
         node.completePeerURLs()
         let access: MemberOptions = found ?? options
         if let certificate = access.certificate, let key = access.key {
@@ -34,7 +37,10 @@ struct NodeCheck {
             peers: PeerSurvey(engine: engine, credentials: credentials, asksForHashes: false),
             environment: session.environment)
         let recover: ShellCommand = "lodestone recover \(options.loginArguments) --here"
-        commands = NodeDiagnosis.Commands(recover: recover, recoverElsewhere: recover, namesUser: options.user != nil)
+        hasNeighbours = own.selector != nil
+        commands = NodeDiagnosis.Commands(
+            recover: own.selector.map { "\(recover) --member \(shell: $0)" } ?? recover, recoverElsewhere: recover,
+            namesUser: options.user != nil)
         self.session = session
         isOnMachine = options.distribution.root == nil && session.machine?.root == ""
         facts = NodeFacts(own: node.member)
@@ -45,7 +51,8 @@ struct NodeCheck {
     /// Asks the members, and reads the disk.
     mutating func look() async throws {
         let servers: [EtcdMember] = survey.node.endpoints.map { EtcdMember(clientURLs: [$0]) }
-        try await survey.look(&facts, further: NodeLink.all(in: NodeFiles()).flatMap(\.members) + servers)
+        let links: [NodeLink] = NodeLink.all(in: NodeFiles()).filter { !hasNeighbours || $0.belongs(to: survey.node) }
+        try await survey.look(&facts, further: links.flatMap(\.members) + servers)
     }
 
     var serves: Bool { facts.ownSighting?.serves == true }

@@ -28,6 +28,8 @@ public struct MemberOptions: Sendable {
     /// The password from a variable of etcdctl; no option sets it.
     var password: String?
     var metricsURLs: [String] = []
+    /// Selects among the members of this machine.
+    var member: String?
     /// The distribution whose files name the members.
     var distribution: DistributionOptions = DistributionOptions()
     /// What these files say, once they are read.
@@ -49,9 +51,15 @@ public struct MemberOptions: Sendable {
 
     static let options: [CommandOption<MemberOptions>] =
         DistributionOptions.options.map { $0.within(\.distribution) } + direct
-    static let metricsOption: CommandOption<MemberOptions> = CommandOption(
-        "metrics-url", \.metricsURLs, placeholder: "URL",
-        "URL at which a member serves /metrics, if its client port does not; one for each member")
+    /// The further options of the commands that find the etcd of this machine.
+    static let ofSearch: [CommandOption<MemberOptions>] = [
+        CommandOption(
+            "metrics-url", \.metricsURLs, placeholder: "URL",
+            "URL at which a member serves /metrics, if its client port does not; one for each member"),
+        CommandOption(
+            "member", \.member, placeholder: "NAME",
+            "Name, unit or data directory of one of several members on this machine"),
+    ]
     private static let direct: [CommandOption<MemberOptions>] = [
         CommandOption(
             "endpoints", \.endpoints, placeholder: "URL", "Client URL of a member; one is enough to find all"),
@@ -77,6 +85,9 @@ public struct MemberOptions: Sendable {
     /// Returns the error message if the options are not valid together.
     func complaint() -> String? {
         if let complaint = distribution.complaint { return complaint }
+        if member != nil, isGiven {
+            return "\"--member\" cannot be used with \"--endpoints\", \"--kubeadm\", \"--k3s\" or \"--rke2\""
+        }
         if let wrong = metricsURLs.first(where: { (try? Endpoint(url: $0)) == nil }) {
             return "\"--metrics-url\": \"\(wrong)\" is not a metrics URL; write it like http://10.0.0.5:2381"
         }
@@ -118,22 +129,35 @@ public struct MemberOptions: Sendable {
             throw UsageError(error.message, command: command)
         }
         if let machine, endpoints.isEmpty {
-            let reader: NodeReader = NodeReader(files: machine)
-            if !options.endpoints.isEmpty {
+            let node: NodeMembers = NodeMembers(on: machine, users: Self.users(in: session))
+            if member == nil, !options.endpoints.isEmpty {
                 // The variables are enough for a client, also if the files of the node cannot be read.
-                if let own = try? reader.read(), own.isReached(at: options.endpoints) { options.installed = own }
-            } else if let name = reader.distribution() {
-                try session.console.note("this machine is a node of \(name), so --\(name) applies")
-                options.distribution.choose(name)
-                options.distribution.root = machine.root.isEmpty ? nil : machine.root
-                return try options.resolved(in: session, command: command, searching: nil)
-            } else {
-                try options.search(machine, in: session)
+                options.installed = node.all.map(\.node).first {
+                    $0.distribution != nil && $0.isReached(at: options.endpoints)
+                }
+            } else if let chosen = try node.choose(member) {
+                let etcd: NodeDescription = chosen.access
+                guard chosen.isResolved else { throw CommandFailure(etcd.unknowns.joined(separator: "\n")) }
+                // The variables may be those of another member.
+                if member != nil, !options.endpoints.isEmpty, !etcd.isReached(at: options.endpoints) {
+                    options = self
+                    variables = EtcdctlVariables([:])
+                }
+                if let name = etcd.distribution, name != NodeLayout.systemd {
+                    try session.console.note("this machine is a node of \(name), so --\(name) applies")
+                    options.distribution.choose(name)
+                    options.distribution.root = machine.root.isEmpty ? nil : machine.root
+                    if etcd.starter == .staticPod, etcd.manifestPlaces.active != NodeLayout.etcdManifest {
+                        options.distribution.manifest = etcd.file
+                    }
+                    return try options.resolved(in: session, command: command, searching: nil)
+                }
+                try options.use(etcd, in: session)
             }
         }
         guard !options.endpoints.isEmpty else {
             throw UsageError(
-                (machine == nil ? "" : "no etcd runs on this machine, and it has no etcd.service\n")
+                (machine == nil ? "" : "no etcd runs on this machine, and no service is set up for one\n")
                     + "name at least one member with \"--endpoints http://HOST:PORT\"\nor use --kubeadm, --k3s, --rke2 or "
                     + "$ETCDCTL_ENDPOINTS", command: command)
         }
@@ -141,8 +165,8 @@ public struct MemberOptions: Sendable {
         return options
     }
 
-    private mutating func search(_ machine: NodeFiles, in session: Session) throws {
-        guard var etcd = try EtcdSearch(files: machine, users: Self.users(in: session)).find() else { return }
+    private mutating func use(_ found: NodeDescription, in session: Session) throws {
+        var etcd: NodeDescription = found
         try complete(from: etcd)
         if session.environment[Self.passwordVariable] == nil { password = session.environment["ETCDCTL_PASSWORD"] }
         (etcd.endpoints, etcd.authority) = (endpoints, authority)
@@ -160,19 +184,34 @@ public struct MemberOptions: Sendable {
         return values.flatMap { name, value in value.map { ["--\(name)", $0] } ?? [] }
     }
 
-    /// The member of this machine; nil if the options lead elsewhere.
-    func ownMember(in session: Session) -> NodeDescription? {
-        guard !distribution.isGiven else {
-            return (try? distribution.read(in: session)).flatMap { $0.dataDirectory == nil ? nil : $0 }
-        }
-        guard let machine = session.machine else { return nil }
-        let own: NodeDescription? = EtcdSearch(files: machine, users: Self.users(in: session)).ownMember()
+    /// The members of this machine; nil if options or variables name the members to use.
+    func nodeMembers(in session: Session) -> NodeMembers? {
+        guard !isGiven, member == nil, namedEndpoints(in: session).isEmpty else { return nil }
+        return session.machine.map { NodeMembers(on: $0, users: Self.users(in: session)) }
+    }
+
+    /// The member of this machine, with its value of `--member` if that is needed; nil if the options lead elsewhere.
+    func ownMember(in session: Session) -> (node: NodeDescription, selector: String?)? {
+        let all: NodeMembers? = session.machine.map { NodeMembers(on: $0, users: Self.users(in: session)) }
+        let named: [String] = member == nil ? namedEndpoints(in: session) : []
+        let node: NodeDescription? =
+            if distribution.isGiven {
+                try? distribution.read(in: session)
+            } else if named.isEmpty {
+                (try? all?.choose(member)).flatMap { $0.isResolved ? $0.node : nil }
+            } else {
+                all?.all.first { $0.isResolved && $0.node.isReached(at: named) }?.node
+            }
+        guard let node, let directory = node.dataDirectory else { return nil }
+        guard let all, all.hasSeveral else { return (node, nil) }
+        return (node, all.all.first { $0.node.dataDirectory == directory }.map(all.selector))
+    }
+
+    private func namedEndpoints(in session: Session) -> [String] {
         var named: MemberOptions = self
         var variables: EtcdctlVariables = EtcdctlVariables(session.environment)
         try? variables.complete(&named)
-        return own.flatMap {
-            $0.dataDirectory != nil && (named.endpoints.isEmpty || $0.isReached(at: named.endpoints)) ? $0 : nil
-        }
+        return named.endpoints
     }
 
     /// The users whose processes count.

@@ -65,7 +65,7 @@ struct NodeFileRestore: Sendable {
     }
 
     private static func node(of set: NodeFileSet) -> NodeDescription? {
-        try? NodeReader(files: .saved(set, at: "")).read(set.distribution)
+        try? NodeReader(files: .saved(set, at: "")).read(as: set)
     }
 
     /// The options with which another member gets its files.

@@ -26,12 +26,28 @@ struct NodeEvidence {
 
     /// Opens the controller and the storage, as far as they answer, and describes the node.
     init(_ command: RecoverCommand, on machine: NodeFiles, _ engine: HTTPEngine, in session: Session) async throws {
-        (options, self.session) = (command.node, session)
+        let node: NodeMembers = NodeMembers(on: machine)
+        let selector: String? =
+            command.node.member ?? Self.selector(for: command, among: node, on: machine, in: session)
+        // A link of another member of this machine would lead to the backups of another cluster.
+        let reading: Result<NodeDescription?, NodeFailure> = try node.target(selector)
+        let chosen: NodeDescription? = node.hasSeveral ? try? reading.get() : nil
+        func ownLink(in files: NodeFiles) -> NodeLink? {
+            guard let chosen else { return command.link(in: files) }
+            let own: [NodeLink] = NodeLink.all(in: files).filter {
+                $0.belongs(to: chosen) && $0.cluster == command.named ?? $0.cluster
+            }
+            return own.count == 1 ? own.first : nil
+        }
+        var options: NodeRecoveryOptions = command.node
+        options.member = selector
+        self.options = options
+        self.session = session
         var (name, source): (String?, StateOptions) = (command.named, command.node.storage)
         (source.past.incarnation, source.connection, source.wantsNodeFiles) = (
             command.past.incarnation, command.connection, command.node.files != .skip
         )
-        if let link = command.link(in: machine) { (name, source.connection.namespace) = (link.cluster, link.namespace) }
+        if let link = ownLink(in: machine) { (name, source.connection.namespace) = (link.cluster, link.namespace) }
         var (storage, controller, problem): (RecoveryStorage?, RecoveryRecord?, String?) = (nil, nil, nil)
         if let location = command.source {
             do {
@@ -73,13 +89,22 @@ struct NodeEvidence {
                 CommandFailure("this node has no files of etcd, and the backups cannot be read: \($0)")
             } ?? error
         }
-        link = command.link(in: preparation.files)
+        link = ownLink(in: preparation.files)
         let credentials: EtcdCredentials? = try options.access.credentials(in: session, command: RecoverCommand.name)
         for case let file? in [options.access.certificate, options.access.key] {
             _ = try Files.text(session.path(file))
         }
         nodeSurvey = Self.survey(
             of: preparation, on: machine, link, PeerSurvey(engine: engine, credentials: credentials), options, session)
+    }
+
+    /// The member that a distribution or the name of a cluster selects among several.
+    private static func selector(
+        for command: RecoverCommand, among node: NodeMembers, on machine: NodeFiles, in session: Session
+    ) -> String? {
+        guard node.hasSeveral else { return nil }
+        if let own = try? command.node.access.distribution.read(in: session) { return own.dataDirectory }
+        return command.named == nil ? nil : command.link(in: machine)?.member(among: node)?.selector
     }
 
     /// The same after the files of the node have changed.

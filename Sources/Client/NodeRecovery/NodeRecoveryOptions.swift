@@ -28,7 +28,8 @@ struct NodeRecoveryOptions: Sendable {
             "replace", \.replaces, "On a node: do not use the data of this member, even if it serves; the data is kept"),
         CommandOption(
             "member", \.member, placeholder: "NAME",
-            "On an erased node: name of its member; found by host name or address if not given"),
+            "On a node: name, unit or data directory of one of several members; on an erased node, the name of its member"
+        ),
         CommandOption(
             "address", \.address, placeholder: "IP", "On a node: its new address; an erased node finds it by itself"),
         CommandOption(
@@ -50,7 +51,7 @@ struct NodeRecoveryOptions: Sendable {
         }
         if keeps, replaces || join != nil { return "\"--keep-data\" cannot be used with \"--replace\" or \"--join\"" }
         if let address, !LocalAddress.isNumeric(address) { return "\"--address\": \"\(address)\" is not an IP address" }
-        if let member, !FlagEditor.isPlain(member) {
+        if let member, !FlagEditor.isPlain(member.replacing("@", with: "")) {
             return "\"--member\": use only letters, digits, dots and dashes"
         }
         return access.complaint()

@@ -1,5 +1,6 @@
 import Archive
 import Crypto
+import Etcd
 import Model
 import NodeReading
 import System
@@ -80,10 +81,22 @@ struct NodeJoinCommand: Command {
         // A node that joins again keeps the files that its import was given, and its peers.
         var link: NodeLink = NodeLink.all(in: files).first { $0.cluster == cluster } ?? NodeLink()
         (link.cluster, link.root, link.wantsTimer) = (cluster, files.root, wantsTimer)
-        if link.distribution.isEmpty {
+        let all: NodeMembers = NodeMembers(on: files)
+        if all.hasSeveral, let own = all.all.map(\.node).first(where: { $0.name == member }),
+            let found = own.distribution
+        {
+            link.distribution = found
+            if own.starter == .staticPod, own.manifestPlaces.active != NodeLayout.etcdManifest {
+                link.manifest = own.file
+            }
+            link.note(
+                clusterID: MemberDisk(own.dataDirectory ?? "", logDirectory: own.logDirectory).identity?.cluster.text
+                    ?? "")
+        } else if link.distribution.isEmpty {
             // A control plane with an external etcd has no member.
             let isClient: Bool = files.exists(files.path("\(NodeLayout.manifests)/kube-apiserver.yaml"))
-            guard let found = isClient ? "kubeadm" : try NodeReader(files: files).read()?.distribution else {
+            guard let found = isClient ? "kubeadm" : try NodeReader(files: files).read(member: member)?.distribution
+            else {
                 throw CommandFailure(
                     "no files of kubeadm, k3s, RKE2 or systemd describe an etcd here; run the command as root on the node of \(member.inert)"
                 )

@@ -42,6 +42,34 @@ struct NodeLink: Structure {
         peers.map { EtcdMember(name: $0.name, peerURLs: $0.peerURLs, clientURLs: $0.clientURLs) }
     }
 
+    /// Whether a member of the node is of this cluster, by its peer URLs or by its data.
+    func belongs(to node: NodeDescription) -> Bool {
+        let disk: MemberDisk = MemberDisk(node.dataDirectory ?? "", logDirectory: node.logDirectory)
+        return members.contains(where: node.member.hasAddress) || lineage.contains { $0 == disk.identity?.cluster.text }
+    }
+
+    /// The member of this cluster among several on the node, with its value of `--member`; nil if it is not clear.
+    func member(among node: NodeMembers) -> (node: NodeDescription, selector: String)? {
+        let own: [NodeMembers.Member] = node.all.filter { belongs(to: $0.node) }
+        guard node.hasSeveral, own.count == 1, let only = own.first else { return nil }
+        return (only.node, node.selector(of: only))
+    }
+
+    /// The etcd of this link, as the node describes it now.
+    func etcd(in files: NodeFiles) throws(NodeFailure) -> NodeDescription {
+        guard distribution == NodeLayout.systemd else {
+            return try NodeReader(files: files).read(distribution, manifest: manifest)
+        }
+        let node: NodeMembers = NodeMembers(on: files)
+        guard node.hasSeveral else { return try NodeReader(files: files).read(distribution) }
+        guard let own = member(among: node) else {
+            throw NodeFailure(
+                "this machine has several etcd members, and not exactly one of them is of etcdcluster/\(cluster); "
+                    + "run `lodestone check`, or link the node again with \"lodestone node invite\"")
+        }
+        return own.node
+    }
+
     var path: String { "\(root)\(NodeLayout.ownDirectory)/\(namespace).\(cluster).json" }
 
     /// The links of a node that can be read.

@@ -13,7 +13,7 @@ struct NodeSync {
     /// Reads what a sync would send.
     static func request(for link: NodeLink) throws -> (request: NodeSyncRequest, etcd: NodeDescription) {
         let files: NodeFiles = NodeFiles(root: link.root)
-        let etcd: NodeDescription = try NodeReader(files: files).read(link.distribution, manifest: link.manifest)
+        let etcd: NodeDescription = try link.etcd(in: files)
         var request: NodeSyncRequest = NodeSyncRequest()
         request.node = try NodeFileCollector.collect(
             NodeLayout(distribution: link.distribution, files: files), etcd: etcd)

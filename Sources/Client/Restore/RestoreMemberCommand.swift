@@ -159,8 +159,9 @@ struct RestoreMemberCommand: Command {
     /// Completes the options from the files of the node or, if it has none, from those in the backup.
     private mutating func run(_ engine: HTTPEngine, _ session: Session) async throws {
         if findsDirectory, dataDirectory == nil, !distribution.isGiven {
-            let found: String = try DataDirectorySearch(files: NodeFiles()).directory()
+            let found: String = try DataDirectorySearch(files: NodeFiles()).directory(of: member)
             dataDirectory = found
+            if let selector = member, let own = node(at: found), NodeMembers.means(selector, own) { member = own.name }
             // A package creates only the parent, which belongs to the user of etcd.
             if owner == nil, !File.isDirectory(found) { owner = FileOwner(of: File.parent(found)) }
         }
@@ -192,6 +193,10 @@ struct RestoreMemberCommand: Command {
         }
         target = session.path(named)
         files?.target = target
+        if !isForced, let unknowns = node(at: target)?.unknowns, !unknowns.isEmpty {
+            throw CommandFailure(
+                (unknowns + ["to restore without these settings, add --force"]).joined(separator: "\n"))
+        }
         guard !isDryRun, distribution.root == nil, let machine = session.machine, let unit else {
             return try await restore(state.data, state.record, session)
         }
@@ -303,7 +308,7 @@ struct RestoreMemberCommand: Command {
 
     /// The settings of the etcd that uses a data directory; nil if the files of this machine name none.
     private func node(at path: String) -> NodeDescription? {
-        (installed ?? (try? NodeReader(files: NodeFiles()).read())).flatMap { $0.dataDirectory == path ? $0 : nil }
+        installed?.dataDirectory == path ? installed : NodeMembers(on: NodeFiles()).member(at: path)
     }
 
     /// Adds what this machine knows, and returns the voters and the name of its own member; this blocks the thread.
@@ -339,13 +344,14 @@ struct RestoreMemberCommand: Command {
         let engine: HTTPEngine = HTTPEngine()
         defer { engine.shutdown() }
         var survey: PeerSurvey = PeerSurvey(engine: engine)
-        var node: NodeDescription? = (try? distribution.read(in: session) ?? NodeReader(files: NodeFiles()).read())
-            .flatMap { $0.dataDirectory == target ? $0 : nil }
+        var node: NodeDescription? =
+            (try? distribution.read(in: session)).flatMap { $0.dataDirectory == target ? $0 : nil }
+            ?? self.node(at: target)
         let disk: MemberDisk = MemberDisk(target, logDirectory: node?.logDirectory)
         if let node {
             survey.identify(as: node, in: NodeFiles())
         } else if let set = files?.sets.first(where: { $0.node == listed?.name }) ?? files?.sets.first {
-            node = try? NodeReader(files: .saved(set, at: "")).read(set.distribution)
+            node = try? NodeReader(files: .saved(set, at: "")).read(as: set)
             if let node { survey.identify(as: node, in: .saved(set, at: "")) }
         }
         let facts: NodeFacts.Disk = try await BlockingTask.run { NodeFacts.Disk(reading: disk) }

@@ -47,7 +47,7 @@ struct EtcdSearchTests {
             try File.append(Array(text.utf8), to: root.path + path)
         }
         do {
-            guard let etcd = try EtcdSearch(files: NodeFiles(root: root.path), users: [1000]).find() else {
+            guard let etcd = try NodeMembers(on: NodeFiles(root: root.path), users: [1000]).choose(nil)?.access else {
                 return "none"
             }
             return "\(etcd.dataDirectory ?? "") \(etcd.options.line)".replacing(root.path, with: "")
@@ -61,7 +61,8 @@ struct EtcdSearchTests {
         #expect(try search([]) == "none")
         #expect(try search([Self.debian]) == "/var/lib/etcd/default --endpoints http://localhost:2379")
         #expect(try search([Self.debian, [Self.unit: ""]]) == "none")
-        #expect(try search([[Self.unit: "[Service]\nExecStart=/bin/docker run example/etcd"]]) == "none")
+        #expect(
+            try search([[Self.unit: "[Service]\nExecStart=/bin/docker run example/etcd"]]).contains("or a container"))
         let variants: [Texts] = [
             Self.defaults(
                 "\u{FEFF}ETCD_DATA_DIR = '/d/'\r\n#ETCD_DATA_DIR=/x\r\nETCD_ADVERTISE_CLIENT_URLS=http://a:1 "),
@@ -97,7 +98,7 @@ struct EtcdSearchTests {
     func refusals() throws {
         let second = Self.process(8, "etcd --advertise-client-urls http://b:1")
         let cases: [([Texts], String)] = [
-            ([Self.process(7, "etcd"), second], "use `--endpoints http://b:1`"),
+            ([Self.process(7, "etcd"), second], "http://b:1 (process 8) has its data in"),
             ([Self.process(7, "etcd", inner: "1")], "runs in a container"),
             ([Self.process(7, "etcd", user: 1001, group: "user.slice/etcd.service")], "belongs to another user"),
             ([Self.process(7, "etcd", user: 33)], "belongs to another user"),

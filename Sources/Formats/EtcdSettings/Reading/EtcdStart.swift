@@ -17,6 +17,16 @@ package struct EtcdStart: Sendable {
     package var program: String { words.first?.string ?? "" }
     package var variables: [String: String] { environment.mapValues(\.string) }
 
+    /// Whether etcd runs a member with these arguments, and no proxy.
+    package var startsMember: Bool { Self.startsMember(words.dropFirst().map(\.string)) }
+
+    /// The flags and arguments whose values only the start reveals, as they are written.
+    package var unknownValues: [String] {
+        let variables: [String] = environment.filter { EtcdFlags.name(ofVariable: $0.key) != nil && $0.value.isUnknown }
+            .map { "\($0.key)=\($0.value.string)" }
+        return variables.sorted() + words.filter(\.isUnknown).map(\.string)
+    }
+
     /// The same start of a program that takes no flags from variables.
     package var withoutVariables: EtcdStart { EtcdStart(words: words, environment: [:]) }
 
@@ -56,12 +66,52 @@ package struct EtcdStart: Sendable {
         return nil
     }
 
+    /// Whether a member is started somewhere in this command, in its scripts or in its container.
+    ///
+    /// `file` returns the file at an absolute path if it is a script.
+    func leadsToMember(file: (String) -> SettingsFile?) -> Bool {
+        let isShell: Bool = words.contains { Self.shells.contains(Self.name(of: $0.string)) }
+        var texts: [TracedText] = words.prefix(isShell ? words.count : 1).compactMap { file($0.string) }.map(
+            TracedText.init)
+        if isShell, let inlineScript { texts.append(inlineScript) }
+        var start: EtcdStart = self
+        var commands: [[String]] = [words.map(\.string)]
+        for text in texts {
+            var script: ShellScript = ShellScript(text)
+            while let command = script.command(with: start.environment) {
+                start.words = command
+                while start.takeAssignment() {}
+                commands.append(start.words.map(\.string))
+            }
+        }
+        return commands.contains(where: Self.namesMember)
+    }
+
+    /// A directory or a user can be named etcd too, so the word must stand where a program or an image does.
+    private static func namesMember(_ command: [String]) -> Bool {
+        guard let program = command.first.map(name), !["[", "[[", "test"].contains(program),
+            !command.contains(where: { ["etcdctl", "gateway", "grpc-proxy"].contains(name(of: $0)) })
+        else { return false }
+        let isContainer: Bool = ["docker", "podman", "nerdctl"].contains(program)
+        return command.indices.contains { index in
+            let word: String = command[index]
+            let isProgram: Bool = index == 0 || wrappers.contains(command[index - 1]) || word.hasSuffix("bin/etcd")
+            return (isProgram && isEtcd(word) || isContainer && isEtcd(String(word.prefix { $0 != ":" })))
+                && startsMember(Array(command[(index + 1)...]))
+        }
+    }
+
+    private static func startsMember(_ arguments: [String]) -> Bool {
+        !["gateway", "grpc-proxy"].contains(arguments.first) && !arguments.contains("--version")
+    }
+
+    /// The text that a shell gets with `-c`.
+    private var inlineScript: TracedText? { words.drop { !$0.string.isShellOption }.dropFirst().first }
+
     /// The start of etcd in the script of a shell.
     private var scripted: EtcdStart? {
-        guard let option = words.firstIndex(where: { $0.string.isShellOption }), option + 1 < words.count else {
-            return nil
-        }
-        var script: ShellScript = ShellScript(words[option + 1])
+        guard let inlineScript else { return nil }
+        var script: ShellScript = ShellScript(inlineScript)
         var start: EtcdStart = self
         while let command = script.command(with: start.environment) {
             start.words = command

@@ -1,6 +1,6 @@
 /// Reads the simple commands of a script that `sh -c` gets.
 ///
-/// It runs nothing, so `$(command)` stays as it is written.
+/// It runs nothing, so `$(command)` stays as it is written, and is marked as unknown.
 struct ShellScript {
     private var rest: ArraySlice<TracedText.Letter>
 
@@ -60,7 +60,9 @@ struct ShellScript {
                     word = TracedText()
                 }
             } else {
-                word.letters += [letter] + substitution(after: letter)
+                let isExpanded: Bool =
+                    letter.symbol == "`" || letter.symbol == "$" && rest.first?.symbol.isBlank == false
+                word.letters += [isExpanded ? letter.unknown : letter] + substitution(after: letter)
             }
         }
         return word.letters.isEmpty && !hasQuotes ? words : words + [word]
@@ -71,6 +73,8 @@ struct ShellScript {
         var ahead: ArraySlice<TracedText.Letter> = rest
         let hasBraces: Bool = ahead.take("{") != nil
         let name: ArraySlice<TracedText.Letter> = ahead.take(while: \.isInName)
+        // bash sets this variable itself.
+        if TracedText(name).string == "HOSTNAME", variables["HOSTNAME"] == nil { return nil }
         var value: TracedText = variables[TracedText(name).string] ?? TracedText()
         if hasBraces, ahead.take(":") != nil {
             guard ahead.take("-") != nil else { return nil }

@@ -79,7 +79,7 @@ enum UnitSyntax {
         return [result]
     }
 
-    /// The text with the values of specifiers such as `%n`; an unknown one stays.
+    /// The text with the values of specifiers such as `%n`; an unknown one stays, and is marked.
     static func resolved(_ text: TracedText, by specifiers: [Unicode.Scalar: String]) -> TracedText {
         var result: TracedText = TracedText(slot: text.slot)
         var rest: Letters = text.letters[...]
@@ -87,7 +87,8 @@ enum UnitSyntax {
             guard letter.symbol == "%", let next = rest.first,
                 let value = next.symbol == "%" ? "%" : specifiers[next.symbol]
             else {
-                result.letters.append(letter)
+                result.letters.append(
+                    letter.symbol == "%" && rest.first?.symbol.isInName == true ? letter.unknown : letter)
                 continue
             }
             result.letters += value.utf8.map { letter.through(next, meaning: $0) }

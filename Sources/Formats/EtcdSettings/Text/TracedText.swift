@@ -10,6 +10,8 @@ struct TracedText: Sendable {
         var origin: FileSpan?
         /// The variable or alias by which it came here; nil if it is written in place.
         var reference: FileSpan?
+        /// Whether it stands for a value that only the start reveals, such as `$(hostname)`.
+        var isUnknown: Bool = false
 
         /// The byte as a character, for comparisons with ASCII.
         var symbol: Unicode.Scalar { Unicode.Scalar(byte) }
@@ -18,8 +20,10 @@ struct TracedText: Sendable {
 
         /// The byte for which this letter and those up to a later one stand, as in an escape sequence.
         func through(_ last: Letter, meaning byte: UInt8) -> Letter {
-            Letter(byte: byte, origin: origin?.through(last.origin), reference: reference)
+            Letter(byte: byte, origin: origin?.through(last.origin), reference: reference, isUnknown: isUnknown)
         }
+
+        var unknown: Letter { Letter(byte: byte, origin: origin, reference: reference, isUnknown: true) }
     }
 
     var letters: [Letter] = []
@@ -29,6 +33,7 @@ struct TracedText: Sendable {
     var remark: FileSpan?
 
     var string: String { String(decoding: letters.map(\.byte), as: UTF8.self) }
+    var isUnknown: Bool { letters.contains(where: \.isUnknown) }
 
     /// The parts before and after the first `=`; nil if there is none.
     var assignment: (name: String, value: TracedText)? {
@@ -44,7 +49,9 @@ struct TracedText: Sendable {
     func referred(from first: Letter, to last: Letter) -> TracedText {
         let reference: FileSpan? = first.use?.through(last.use)
         return TracedText(
-            letters: letters.map { Letter(byte: $0.byte, origin: $0.origin, reference: reference) },
+            letters: letters.map {
+                Letter(byte: $0.byte, origin: $0.origin, reference: reference, isUnknown: $0.isUnknown)
+            },
             slot: slot ?? reference)
     }
 

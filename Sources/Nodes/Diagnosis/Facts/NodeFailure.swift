@@ -10,6 +10,8 @@ package struct NodeFailure: Error, Sendable, Equatable, CustomStringConvertible 
     /// The message; several problems have a line each.
     package let description: String
     package let kind: Kind
+    /// The values of `--member` with which the same command would work.
+    package var choices: [String] = []
 
     package init(_ description: String, kind: Kind = .failure) {
         self.description = description

@@ -25,11 +25,15 @@ struct FileAccess: Sendable {
 
 extension FileAccess {
     /// The rights of an account with all its groups; nil if this machine does not have it.
-    init?(account name: String) {
-        guard let owner = FileOwner(argument: name) else { return nil }
+    ///
+    /// A service can replace its first `group`, and add `further` ones.
+    init?(account name: String, group: String? = nil, further: [String] = []) {
+        guard let owner = FileOwner(argument: group.map { "\(name):\($0)" } ?? name) else { return nil }
+        let added: [Int] = further.compactMap { FileOwner(argument: "\(name):\($0)") }.map { Int($0.group) }
         var found: [gid_t] = [gid_t](repeating: 0, count: 256)
         var count: Int32 = Int32(found.count)
         let isComplete: Bool = getgrouplist(name, owner.group, &found, &count) >= 0
-        self.init(user: Int(owner.user), groups: found.prefix(isComplete ? Int(count) : found.count).map(Int.init))
+        self.init(
+            user: Int(owner.user), groups: found.prefix(isComplete ? Int(count) : found.count).map(Int.init) + added)
     }
 }

@@ -38,9 +38,7 @@ struct LogReader {
         return log.lastWords(isRunning: process != nil, at: time)
     }
 
-    private var unit: String? {
-        if case .service(let unit, _, _) = node.starter { unit } else { node.server?.service }
-    }
+    private var unit: String? { node.unit ?? node.server?.service }
 
     private var namedFile: String? {
         guard case .service = node.starter else { return nil }
@@ -58,7 +56,20 @@ struct LogReader {
             var status: stat = stat()
             return stat(file, &status) == 0 ? Double(status.st_mtim.tv_sec) + Double(status.st_mtim.tv_nsec) / 1e9 : 0
         }
-        let pods: [String] = entries(files.path("/var/log/pods")).filter { $0.contains("/kube-system_etcd-") }
+        // A directory is named NAMESPACE_POD-NODE_UID, and the name of one Pod can begin with that of another.
+        func prefix(_ file: String) -> String? {
+            guard let document = try? files.document(file), let name = document[path: "metadata", "name"]?.string else {
+                return nil
+            }
+            return "_\(name)-"
+        }
+        let own: String = (node.starter == .staticPod ? prefix(node.file) : nil) ?? "/kube-system_etcd-"
+        let longer: [String] = ((try? KubeadmReader(files: files).otherManifests()) ?? []).compactMap(prefix).filter {
+            $0.count > own.count
+        }
+        let pods: [String] = entries(files.path("/var/log/pods")).filter {
+            $0.contains(own) && !longer.contains(where: $0.contains)
+        }
         return pods.flatMap { entries("\($0)/etcd") }.filter { $0.hasSuffix(".log") }
             .map { (file: $0, time: changed($0)) }.sorted { $0.time < $1.time }.map(\.file)
     }

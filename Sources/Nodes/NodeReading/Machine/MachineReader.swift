@@ -55,7 +55,7 @@ struct MachineReader: Sendable {
         if let server = node.server { return .server(server.service) }
         switch node.starter {
         case .staticPod:
-            return .staticPod(manifest: node.file, isParked: node.file == files.path(NodeLayout.parkedManifest))
+            return .staticPod(manifest: node.file, isParked: node.file == files.path(node.manifestPlaces.parked))
         case .service(let unit, _, _): return .service(unit)
         case nil: return .unknown
         }

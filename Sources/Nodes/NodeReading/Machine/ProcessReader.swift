@@ -115,7 +115,7 @@ struct ProcessReader {
     /// The service of another etcd, such as the one that Debian's package starts.
     private func service(of process: Int) -> String? {
         guard let etcd = EtcdProcess.all(in: files).first(where: { $0.id == process }),
-            let other = try? NodeReader(files: files).services().first(where: { etcd.serves($0.dataDirectory ?? "") }),
+            let other = NodeReader(files: files).services().first(where: { etcd.serves($0.dataDirectory ?? "") }),
             other.starter != node.starter, case .service(let unit, _, _) = other.starter
         else { return nil }
         return unit

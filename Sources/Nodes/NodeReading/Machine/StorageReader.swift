@@ -49,13 +49,23 @@ struct StorageReader {
     }
 
     var closedPaths: [MachineFacts.ClosedPath] {
-        guard let user, let rights = FileAccess(account: user) else { return [] }
+        let settings: [String: [String]] = node.unitSettings
+        guard let user,
+            let rights = FileAccess(
+                account: user, group: settings["Group"]?.last, further: settings["SupplementaryGroups"] ?? [])
+        else { return [] }
         var closed: [MachineFacts.ClosedPath] = []
         func add(_ path: String, _ role: MachineFacts.ClosedPath.Role) {
             let entry: MachineFacts.ClosedPath = MachineFacts.ClosedPath(path, role, user: user)
             if !closed.contains(entry) { closed.append(entry) }
         }
-        let named: [String] = (node.namedFiles.values.sorted() + [data]).compactMap(File.resolved)
+        let named: [String] = (node.namedFiles.values.filter { !node.credentialFiles.contains($0) }.sorted() + [data])
+            .compactMap(File.resolved)
+        // At each start, systemd gives a state directory of another user to that of the service, with all its content.
+        let given: [String] = settings["StateDirectory", default: []].compactMap {
+            File.resolved(files.path("/var/lib/\($0)"))
+        }
+        .filter { FileOwner(of: $0).map { Int($0.user) } != rights.user }
         for path in named.flatMap({ rights.closedDirectories(above: $0, below: files.root) }) { add(path, .passage) }
         for path in named where !File.isDirectory(path) && !rights.allows(S_IROTH, at: path) { add(path, .file) }
         // A recovery gives an empty directory to the user.
@@ -65,7 +75,7 @@ struct StorageReader {
                 add(directory, .data)
             }
         }
-        return closed
+        return closed.filter { entry in !given.contains { Self.isBelow(entry.path, $0) } }
     }
 
     /// The data that etcd has had before its directory was changed, or that a restore has written beside it.

@@ -18,16 +18,22 @@ package struct DataDirectorySearch {
 
     /// The revision of the data in a directory; nil if no key was ever written there.
     package static func revision(in directory: String) -> Int64? {
-        let database: String = MemberDisk(directory, logDirectory: nil).database
-        let revision: Int64? = try? BucketList(of: DatabaseFile(path: database, isLockIgnored: true)).latestRevision()
+        let revision: Int64? = latestRevision(of: MemberDisk(directory, logDirectory: nil))
         return revision == 1 ? nil : revision
+    }
+
+    /// Nil if the database cannot be read.
+    static func latestRevision(of disk: MemberDisk) -> Int64? {
+        try? BucketList(of: DatabaseFile(path: disk.database, isLockIgnored: true)).latestRevision()
     }
 
     /// The directory that the node's files name; without such files, the only usual one with data.
     ///
+    /// `member` selects among several members.
+    ///
     /// - Throws: `NodeFailure` if there are several or none, or if a file cannot be read.
-    package func directory() throws(NodeFailure) -> String {
-        var found: [String] = try named().sorted()
+    package func directory(of member: String? = nil) throws(NodeFailure) -> String {
+        var found: [String] = try named(member).map { [$0] } ?? []
         // A usual directory may be left from before a move, and a service that runs a container hides its own.
         if found.isEmpty, try EtcdUnit(files: files).paths().isEmpty {
             found = Self.usual.map(files.path).filter(Self.hasData)
@@ -42,14 +48,12 @@ package struct DataDirectorySearch {
         return only
     }
 
-    private func named() throws(NodeFailure) -> [String] {
-        let reader: NodeReader = NodeReader(files: files)
-        let services: [String] = try reader.services().compactMap(\.dataDirectory)
-        guard let name = reader.distribution() else { return services }
-        guard name == "kubeadm" else {
+    private func named(_ member: String?) throws(NodeFailure) -> String? {
+        let reading: Result<NodeDescription?, NodeFailure> = try NodeMembers(on: files).target(member)
+        if case .failure = reading, let name = NodeReader(files: files).distribution(), name != "kubeadm" {
             // The file that describes the etcd of k3s is lost together with its data.
-            return [files.path(try RancherSettings(of: name, files).serverDirectory) + RancherServer.etcdDirectory]
+            return files.path(try RancherSettings(of: name, files).serverDirectory) + RancherServer.etcdDirectory
         }
-        return [try reader.read(name).dataDirectory].compactMap(\.self)
+        return try reading.get()?.dataDirectory
     }
 }

@@ -18,6 +18,9 @@ struct EtcdLaunch: Sendable {
     var starter: NodeDescription.Starter?
     /// The unit, its drop-ins and its files of variables.
     var settingsFiles: [String] = []
+    var unitSettings: [String: [String]] = [:]
+    var credentials: UnitCredentials?
+    var unknowns: [String] = []
 
     private var variables: [String: String] { start.variables }
 
@@ -35,6 +38,9 @@ struct EtcdLaunch: Sendable {
         (etcd.starter, etcd.configurationFile) = (starter, flags["config-file"].map(path))
         etcd.settingsFiles = settingsFiles + [etcd.configurationFile].compactMap(\.self)
         if starter != nil { etcd.distribution = NodeLayout.systemd }
+        etcd.unitSettings = unitSettings
+        etcd.unknowns = unknowns
+        describeCredentials(of: &etcd)
         let secure: [String] = etcd.endpoints.filter { $0.hasPrefix("https://") }
         etcd.endpoints = secure.isEmpty ? etcd.endpoints.filter { $0.hasPrefix("http://") } : secure
         guard !etcd.endpoints.isEmpty else {
@@ -56,7 +62,19 @@ struct EtcdLaunch: Sendable {
         return flags
     }
 
+    private func describeCredentials(of etcd: inout NodeDescription) {
+        guard let credentials, case .service(let unit, _, _) = starter else { return }
+        for name in etcd.flags.values.filter(credentials.contains).distinct.sorted() {
+            etcd.credentialFiles.append(path(name))
+            guard credentials.source(of: name, in: files) == nil, !files.exists(path(name)) else { continue }
+            etcd.unknowns.append(
+                "\(unit.inert): the credential \(name.inert) exists only while the service runs; run `systemctl start --no-block \(shell: unit)`, "
+                    + "or give it as a file with LoadCredential=")
+        }
+    }
+
     private func path(_ path: String) -> String {
+        let path: String = credentials?.source(of: path, in: files) ?? path
         let whole: String = path.hasPrefix("/") ? path : "\(directory)/\(path)"
         return files.path(whole.split(separator: "/").filter { $0 != "." }.joined(separator: "/"))
     }

@@ -29,7 +29,7 @@ package struct EtcdProcess: Sendable {
                 .dropLast().map { String(decoding: $0, as: UTF8.self) }
         }
         guard let line = words("cmdline"), let program = line.first, EtcdStart.isEtcd(program),
-            line.dropFirst().first?.hasPrefix("-") ?? true, !line.contains("--version")
+            EtcdStart(commandLine: line).startsMember
         else { return nil }
         self.id = id
         self.files = files
@@ -75,7 +75,7 @@ package struct EtcdProcess: Sendable {
     /// Whether it is the etcd of a member; one without that data is known by its service, or by its name and its ports.
     package func runs(_ node: NodeDescription) -> Bool {
         if serves(node.dataDirectory ?? "") { return true }
-        if case .service(let name, _, _) = node.starter, unit == name { return true }
+        if let name = node.unit, unit == name { return true }
         let own: [String: String] = (try? launch().flags().values) ?? flags
         return !hasOwnNetwork
             && ["name", "listen-peer-urls"].allSatisfy { node.flags[$0] != nil && own[$0] == node.flags[$0] }
@@ -120,7 +120,7 @@ package struct EtcdProcess: Sendable {
     }
 
     /// The service of the system to which it belongs.
-    private var unit: String? { Self.unit(inGroups: lines("cgroup").joined(separator: "\n")) }
+    var unit: String? { Self.unit(inGroups: lines("cgroup").joined(separator: "\n")) }
 
     /// The service of the system in the file `cgroup` of a process.
     static func unit(inGroups text: String) -> String? {

@@ -33,11 +33,33 @@ struct KubeadmReader: Sendable {
                 + "`lodestone recover NAME --here --from LOCATION --key-file FILE`")
     }
 
+    /// The manifests of members under other names than `etcd.yaml`, running or stopped.
+    ///
+    /// A file with the name of an earlier Pod is a copy.
+    func otherManifests() throws(NodeFailure) -> [String] {
+        let usual: String = NodeLayout(distribution: "kubeadm", files: files).place(of: NodeLayout.etcdManifest)
+        var paths: [String] = [usual]
+        for directory in [NodeLayout.manifests, NodeLayout.kubernetes].map(files.path) {
+            let names: [String] = try files.names(in: directory).filter { name in
+                !name.hasPrefix(".") && [".yaml", ".yml", ".json", ".manifest"].contains(where: name.hasSuffix)
+            }
+            paths += names.map { "\(directory)/\($0)" }
+        }
+        var seen: Set<String> = []
+        return paths.distinct.filter { path in
+            guard let document = try? files.document(path), let pod = StaticPod(document), pod.program == .etcd,
+                let manifest = try? files.settings(path),
+                (try? PodContainer.start(at: pod.index, in: manifest))?.startsMember ?? true
+            else { return false }
+            return seen.insert(document[path: "metadata", "name"]?.string ?? "").inserted && path != usual
+        }
+    }
+
     /// Adds the member that runs as a service beside kube-apiserver, as with Kubespray.
     private func withService(_ servers: NodeDescription) -> NodeDescription {
         // The files of kube-apiserver are enough for a client.
         guard
-            var member = try? NodeReader(files: files).services().first(where: { $0.isReached(at: servers.endpoints) })
+            var member = NodeReader(files: files).services().first(where: { $0.isReached(at: servers.endpoints) })
         else { return servers }
         (member.endpoints, member.authority) = (servers.endpoints, servers.authority ?? member.authority)
         member.client = servers.client ?? member.client
@@ -57,6 +79,9 @@ struct KubeadmReader: Sendable {
         etcd.configurationFile = configuration
         etcd.settingsFiles += [configuration].compactMap(\.self)
         (etcd.starter, etcd.version) = (.staticPod, pod.version)
+        etcd.unknowns = flags.filter { $0.value.contains("$(") }.keys.sorted().map {
+            "\(file.inert): the value of --\($0.inert) is known only when etcd starts; write the value itself there"
+        }
         guard !etcd.endpoints.isEmpty else {
             throw NodeFailure("\(file.inert): etcd has no flag --advertise-client-urls; use --endpoints URL instead")
         }

@@ -1,4 +1,4 @@
-import Diagnosis
+package import Diagnosis
 package import Etcd
 import EtcdSettings
 package import Model
@@ -62,6 +62,26 @@ package struct NodeDescription: Sendable, Equatable {
     package var logDirectory: String?
     /// The version in the name of the member's image.
     package var version: String?
+    /// The words of the settings for the user and the files of its service, such as `Group`.
+    package var unitSettings: [String: [String]] = [:]
+    /// The named files that systemd reads for the service, whose user thus needs no right to them.
+    package var credentialFiles: [String] = []
+    /// The settings that cannot be resolved, each as a sentence with a remedy.
+    package var unknowns: [String] = []
+
+    /// The unit that starts it.
+    package var unit: String? { if case .service(let unit, _, _) = starter { unit } else { nil } }
+
+    /// Where the manifest of its static Pod is while it runs, and while it is stopped; both are paths of the node.
+    package var manifestPlaces: (active: String, parked: String) {
+        let name: Substring = file.split(separator: "/").last ?? ""
+        return ("\(NodeLayout.manifests)/\(name)", "\(NodeLayout.kubernetes)/\(name)")
+    }
+
+    /// Stops a change that would rest on a guess.
+    package func requireKnown() throws(NodeFailure) {
+        guard unknowns.isEmpty else { throw NodeFailure((unknowns + ["nothing was changed"]).joined(separator: "\n")) }
+    }
 
     /// The client URLs of this node's member; `endpoints` may also have those of the others.
     package var clientURLs: [String] { flags["advertise-client-urls"].map(Self.list) ?? endpoints }

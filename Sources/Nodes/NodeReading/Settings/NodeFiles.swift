@@ -19,7 +19,15 @@ package struct NodeFiles: Sendable {
         (try Files<FileError>.names(in: path) ?? []).filter { !File.isDirectory("\(path)/\($0)") }
     }
 
-    package init(root: String = "") { self.root = root }
+    /// The systemd that runs the units; nil for saved and mounted files.
+    var systemd: Systemd?
+    /// The files that are only in memory, so that systemd does not know their content.
+    private(set) var planned: Set<String> = []
+
+    package init(root: String = "") {
+        self.root = root
+        systemd = root.isEmpty ? Systemd.running : nil
+    }
 
     /// A machine whose files come from elsewhere than the disk.
     init(
@@ -64,6 +72,7 @@ package struct NodeFiles: Sendable {
     /// The same machine, with these contents in place of its files; nothing is written.
     package func overlaid(with contents: [String: [UInt8]]) -> NodeFiles {
         var files: NodeFiles = self
+        files.planned.formUnion(contents.keys)
         files.read = { [read] (path) throws(FileError) in
             if let bytes = contents[path] { bytes } else { try read(path) }
         }

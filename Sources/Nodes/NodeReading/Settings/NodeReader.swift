@@ -1,3 +1,4 @@
+package import Archive
 package import Diagnosis
 package import EtcdSettings
 import Manifests
@@ -26,12 +27,13 @@ package struct NodeReader: Sendable {
         return (try? read(kubeadm.distribution))?.dataDirectory == nil ? nil : kubeadm.distribution
     }
 
-    /// The member of this node; nil if no file describes one.
+    /// The member of this node; nil if there is none.
     ///
-    /// That of Kubernetes comes first, because the package with etcdctl often adds a service that is not used.
-    package func read() throws(NodeFailure) -> NodeDescription? {
-        if let name = distribution() { return try read(name) }
-        return try service()
+    /// `member` selects among several. Without any member, it is the service that a package has installed.
+    ///
+    /// - Throws: `NodeFailure` if the user must choose, or if the member's files cannot be read.
+    package func read(member: String? = nil) throws(NodeFailure) -> NodeDescription? {
+        try NodeMembers(on: files).target(member).get()
     }
 
     /// The etcd of a distribution.
@@ -41,29 +43,38 @@ package struct NodeReader: Sendable {
         switch distribution {
         case "kubeadm": return try KubeadmReader(files: files).read(manifest: manifest)
         case NodeLayout.systemd:
-            guard let member = try service() else { throw NodeFailure("no service of systemd starts etcd") }
+            guard let member = try read(), member.unit != nil else { throw Self.noService }
             return member
         default: return try RancherReader(program: distribution, files: files).read(manifest: manifest)
         }
     }
 
-    /// The members that services of systemd start.
-    func services() throws(NodeFailure) -> [NodeDescription] {
-        var found: [NodeDescription] = []
-        for unit in try EtcdUnit.all(in: files) {
-            guard let member = try unit.launch()?.member(),
-                !found.contains(where: { $0.dataDirectory == member.dataDirectory }),
-                !unit.isAlias
-            else { continue }
-            found.append(member)
+    /// The member whose files a backup has saved, whichever others these files describe.
+    package func read(as set: NodeFileSet) throws(NodeFailure) -> NodeDescription {
+        guard set.distribution == NodeLayout.systemd, let unit = set.unit else { return try read(set.distribution) }
+        return try read(unit: unit)
+    }
+
+    /// The same member, as its files describe it now.
+    package func reread(_ member: NodeDescription) throws(NodeFailure) -> NodeDescription {
+        if let unit = member.unit { return try read(unit: unit) }
+        guard member.starter == .staticPod else { return try read(member.distribution ?? "") }
+        let layout: NodeLayout = NodeLayout(distribution: "kubeadm", files: files)
+        return try read(layout.distribution, manifest: layout.place(of: member.manifestPlaces.active))
+    }
+
+    /// The members of all services that can be read, used or not; those that run or are enabled come first.
+    func services() -> [NodeDescription] {
+        let units: [EtcdUnit] = (try? EtcdUnit.candidates(in: files)) ?? []
+        return (units.filter { $0.isWanted == true } + units.filter { $0.isWanted != true }).compactMap {
+            try? $0.launch()?.member()
         }
-        return found
     }
 
     /// The flags that the files of a member set, each with its place; nil if these files no longer describe it.
     package func flags(of member: NodeDescription) throws(NodeFailure) -> FlagSet? {
         if case .service(let unit, _, _) = member.starter {
-            return try EtcdUnit(files: files, name: unit).launch()?.flags()
+            return try EtcdUnit(files: files, name: unit).launch(isForEdit: true)?.flags()
         }
         if let file = member.configurationFile { return try files.configuration(file) }
         guard member.starter == .staticPod, let manifest = try files.settings(member.file),
@@ -72,10 +83,10 @@ package struct NodeReader: Sendable {
         return try? PodContainer.start(at: pod.index, in: manifest).flags
     }
 
-    private func service() throws(NodeFailure) -> NodeDescription? {
-        let all: [NodeDescription] = try services()
-        guard all.count > 1 else { return all.first }
-        throw NodeFailure(
-            "several services start etcd on this machine: \(all.map(\.file).joined(separator: ", ").inert)")
+    private static let noService: NodeFailure = NodeFailure("no service of systemd starts etcd")
+
+    private func read(unit: String) throws(NodeFailure) -> NodeDescription {
+        guard let member = try EtcdUnit(files: files, name: unit).launch()?.member() else { throw Self.noService }
+        return member
     }
 }

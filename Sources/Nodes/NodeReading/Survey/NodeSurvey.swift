@@ -29,7 +29,7 @@ package struct NodeSurvey: Sendable {
         self.files = files
         self.peers = peers
         machine = MachineReader(
-            node: node, files: files, installed: written.flatMap { try? NodeReader(files: $0).read() },
+            node: node, files: files, installed: written.flatMap { try? NodeReader(files: $0).reread(node) },
             isPlanned: written != nil, environment: environment)
     }
 

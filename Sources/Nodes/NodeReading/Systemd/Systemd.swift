@@ -1,5 +1,6 @@
 package import Diagnosis
 import EtcdSettings
+import Glibc
 import Model
 import System
 
@@ -43,9 +44,22 @@ package struct Systemd: Sendable {
         return try run(["show", "--all", "--property=\(wanted)", "--"] + units).split(separator: "\n\n")
             .map(Properties.init)
     }
+
+    /// The variables that all services get, as from `DefaultEnvironment=`.
+    func environment() throws(NodeFailure) -> [String: String] {
+        EtcdStart.variables(in: try run(["show-environment"]).split(separator: "\n").map(String.init)).mapValues {
+            $0.hasPrefix("$'") ? String($0.dropFirst(2).dropLast()) : $0
+        }
+    }
 }
 
 extension Systemd {
+    /// Nil if systemd has not booted this machine, as in most containers; the test is that of `sd_booted`.
+    static var running: Systemd? {
+        guard File.isDirectory("/run/systemd/system") else { return nil }
+        return Systemd(environment: getenv("PATH").map { ["PATH": String(cString: $0)] } ?? [:])
+    }
+
     /// The systemd of this machine; `environment` has the `PATH` of `systemctl`.
     package init(environment: [String: String]) {
         let variables: [String] = ["PATH=\(environment["PATH"] ?? "/usr/local/bin:/usr/bin:/bin")"]

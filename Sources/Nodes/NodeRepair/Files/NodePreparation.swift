@@ -12,7 +12,8 @@ import Transport
 package struct NodePreparation: Sendable {
     /// What the user has said about the node.
     package struct Wish: Sendable {
-        package let member: String?
+        /// Selects among the members of the node, or names that of an erased one.
+        package fileprivate(set) var member: String?
         package let address: String?
         package let files: NodeFileWish.Mode
 
@@ -46,16 +47,23 @@ package struct NodePreparation: Sendable {
     ///
     /// - Throws: `NodeFailure` if neither describes a member.
     package init(
-        on machine: NodeFiles, sets: [NodeFileSet], linked: [EtcdMember] = [], version: String?, _ options: Wish
+        on machine: NodeFiles, sets: [NodeFileSet], linked: [EtcdMember] = [], version: String?, _ wish: Wish
     ) throws {
         self.version = version.flatMap { EtcdVersion($0) }
-        let reading: Result<NodeDescription?, any Error> = Result { try NodeReader(files: machine).read() }
-        let installed: NodeDescription? = (try? reading.get()).flatMap { $0.dataDirectory == nil ? nil : $0 }
+        let reading: Result<NodeDescription?, NodeFailure> = try NodeMembers(on: machine).target(wish.member)
+        let found: NodeDescription? = try? reading.get()
+        try found?.requireKnown()
+        // Nothing can start a plain process again.
+        let installed: NodeDescription? = found.flatMap { $0.dataDirectory == nil || $0.distribution == nil ? nil : $0 }
+        var options: Wish = wish
+        if let installed, let selector = wish.member, NodeMembers.means(selector, installed) {
+            options.member = installed.name
+        }
         let saved: [Saved] =
             options.files == .skip
             ? []
             : sets.compactMap { set in
-                (try? NodeReader(files: .saved(set, at: machine.root)).read(set.distribution)).flatMap {
+                (try? NodeReader(files: .saved(set, at: machine.root)).read(as: set)).flatMap {
                     $0.dataDirectory == nil ? nil : (set, $0)
                 }
             }
@@ -89,6 +97,14 @@ package struct NodePreparation: Sendable {
         {
             // A file that etcd needs and still lacks is reported before any change.
             try? plan(own, isOwn: true, isErased: false, authorities, options)
+        }
+        try node.requireKnown()
+        if let installed, installed.starter == .staticPod, node.starter == .staticPod,
+            installed.manifestPlaces != node.manifestPlaces
+        {
+            throw NodeFailure(
+                "node files and --address apply only to etcd.yaml; for \(installed.file.inert), add --node-files none, and edit it yourself"
+            )
         }
         node.completePeerURLs()
         if let name = options.member, name != node.name {
@@ -202,7 +218,7 @@ package struct NodePreparation: Sendable {
         }
         contents[machine.path(NodeLayout.etcdManifest)] = contents[machine.path(NodeLayout.parkedManifest)]
         files = machine.overlaid(with: contents)
-        node = try NodeReader(files: files).read(set.distribution)
+        node = try NodeReader(files: files).read(as: set)
 
         guard !writer.plan.writes.isEmpty else { return }
         self.writer = writer

@@ -37,8 +37,8 @@ package struct MemberStarter {
 
     package var data: String { node.dataDirectory ?? "" }
     private var systemctl: Systemctl { Systemctl(environment: environment) }
-    private var manifest: String { machine.path(NodeLayout.etcdManifest) }
-    private var parked: String { machine.path(NodeLayout.parkedManifest) }
+    private var manifest: String { machine.path(node.manifestPlaces.active) }
+    private var parked: String { machine.path(node.manifestPlaces.parked) }
 
     /// The user of the service; nil for root.
     package var owner: FileOwner? {
@@ -135,6 +135,6 @@ package struct MemberStarter {
     }
 
     private func editor() throws -> FlagEditor {
-        FlagEditor(node: try NodeReader(files: machine).read(node.distribution ?? ""), files: machine)
+        FlagEditor(node: try NodeReader(files: machine).reread(node), files: machine)
     }
 }
