@@ -310,16 +310,17 @@ struct Remedies {
         return "Upgrade one member after the other to etcd \(version)."
     }
 
-    /// For members that were added and have never started, by their IDs.
-    func startAdded(_ ids: [String], hasQuorum: Bool) -> Remedy {
-        if let removal = removeStrays(among: ids) { return removal }
+    /// For members that were added and have never started, by their names or IDs; only a founder has a name by then.
+    func startAdded(_ names: [String], hasQuorum: Bool) -> Remedy {
+        if let removal = removeStrays(among: names) { return removal }
         if isLocal, let describe = onCluster("describe") { return "Run \(describe) to see why it does not start." }
         guard hasQuorum else {
             return
-                "Start member \(ids.listed) with --initial-cluster-state=existing. Without a quorum, it cannot be removed."
+                "Start member \(names.listed) with --initial-cluster-state=existing. Without a quorum, it cannot be removed."
         }
+        let ids: [String] = names.map { name in members.first { $0.name == name }?.id?.text ?? name }
         return
-            "Start member \(ids.listed) with --initial-cluster-state=existing, or remove it: "
+            "Start member \(names.listed) with --initial-cluster-state=existing, or remove it: "
             + "\(etcdctl(each: ids.map { "member remove \($0)" }))."
     }
 

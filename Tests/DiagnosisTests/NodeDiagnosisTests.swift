@@ -1,5 +1,4 @@
 import Etcd
-import Hosts
 import Inspectors
 import Model
 import Testing
@@ -211,6 +210,32 @@ struct NodeDiagnosisTests {
             }.obstacles.count == 1)
         #expect(diagnosis { $0.end(.invalidFlag) }.obstacles.map(\.code) == [.memberEnds])
         #expect(diagnosis { $0.facts.sightings[0].servingURL = nil }.obstacles.map(\.code) == [.memberWithoutQuorum])
+    }
+
+    @Test("After a failed start, only known damage leads to new data", arguments: ExitReason.allCases)
+    func failedStart(reason: ExitReason) {
+        let found = diagnosis {
+            $0.end(reason)
+            $0.facts.hasFailedToStart = true
+        }
+        #expect(found.needsNewData == (reason.origin == .data || reason == .removedFromCluster))
+        #expect(found.obstacles.map(\.code) == (found.needsNewData ? [] : [.memberEnds]))
+    }
+
+    @Test("A failed start without a log proves no damage")
+    func failedInSilence() {
+        let found = diagnosis {
+            $0.end()
+            $0.machine.lastWords = nil
+            $0.facts.hasFailedToStart = true
+        }
+        #expect(found.obstacles.map(\.code) == [.memberEnds])
+    }
+
+    @Test("A version that refuses the data stops a repair", arguments: [ExitReason.v2Keys, .v2Requests, .oldLog])
+    func refusedVersion(reason: ExitReason) throws {
+        let remedy = try #require(diagnosis { $0.end(reason) }.obstacles.first).remedySteps.description
+        #expect(remedy.contains("former version") && remedy.contains("--snapshot-count=1"))
     }
 
     @Test("The moment between two failures is no running etcd")

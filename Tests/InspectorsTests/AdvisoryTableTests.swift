@@ -25,8 +25,8 @@ struct AdvisoryTableTests {
 
     @Test("Every entry has releases, a summary in sentences, and conditions that can be judged")
     func entries() {
-        #expect(AdvisoryTable.all.count == 113)
-        #expect(Set(AdvisoryTable.all.map(\.id)).count == 113)
+        #expect(AdvisoryTable.all.count == 114)
+        #expect(Set(AdvisoryTable.all.map(\.id)).count == 114)
         for advisory in AdvisoryTable.all {
             #expect(!advisory.releases.isEmpty, "\(advisory.id)")
             #expect(advisory.summary.hasSuffix("."), "\(advisory.id)")
@@ -35,6 +35,20 @@ struct AdvisoryTableTests {
                 #expect(releases.fixed.map { $0.line == releases.first.line && $0 > releases.first } ?? true)
             }
         }
+    }
+
+    @Test(
+        "The advisories of an upgrade name the log, and the step that shortens it",
+        arguments: [
+            ("3.5.30", "3.5:3.6", "v2-data-blocks-3.6"), ("3.6.14", "3.6:3.7", "old-log-blocks-3.7"),
+            ("3.7.1", "3.6:3.7", "old-log-blocks-3.7"),
+        ])
+    func logOfUpgrades(version: String, upgrade: String, id: String) throws {
+        var use = AdvisoryUse()
+        use.upgrade = upgrade
+        let found = AdvisoryTable.defects(of: try #require(EtcdVersion(version)), in: use).map(\.advisory)
+        let advisory = try #require(found.first { $0.id == id })
+        #expect(advisory.summary.contains("write-ahead log") && advisory.remedy.contains("--snapshot-count=1"))
     }
 
     @Test("The defects of a version depend on how the cluster is used", arguments: cases)

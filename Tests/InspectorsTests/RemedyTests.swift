@@ -101,7 +101,7 @@ struct RemedyTests {
     @Test("A member that was added and never started has no URL to test; its remedy starts or removes it")
     func neverStarted() throws {
         var ghost = HealthInspectorTests.member(3, .dead)
-        (ghost.name, ghost.endpoint) = ("f7b3", "")
+        (ghost.name, ghost.id, ghost.endpoint) = ("founder", MemberID(0xf7b3), "")
         let observation = HealthObservation(
             takenAt: .now,
             members: [HealthInspectorTests.member(1, .serving), HealthInspectorTests.member(2, .serving), ghost])

@@ -58,7 +58,7 @@ extension LogEvent {
         [
             "kind": .string(kind.rawValue), "time": .of(time), "until": .of(until), "count": .integer(count),
             "source": .of(source), "longestSeconds": .of(longest), "leader": .of(leader), "term": .of(term),
-            "message": .string(message),
+            "message": .string(message), "remedy": .of(reason?.advice),
         ]
     }
 }

@@ -87,7 +87,10 @@ struct LogReportText {
             ])
         }
         let older = report.omittedEvents > 0 ? [paint(.dim, "\(report.omittedEvents) older; see --events")] : []
-        return table.lines(paint) + older
+        let remedies: [String] = report.events.compactMap(\.reason).map { reason in
+            "Remedy if \(reason.explanation): \(reason.advice)"
+        }
+        return table.lines(paint) + older + remedies.distinct
     }
 
     private static func cell(_ name: String?) -> TextTable.Cell {
@@ -108,7 +111,15 @@ extension LineProblem {
     }
 }
 
+extension ExitReason {
+    /// The remedy, and what the next upgrade needs.
+    var advice: String { remedy.description + (preparation.map { " Prepare the next upgrade: \($0)" } ?? "") }
+}
+
 extension LogEvent {
+    /// Why the member has crashed; nil for other events, and for unknown words.
+    var reason: ExitReason? { cause.flatMap { EtcdLastWords.of($0[...])?.reason } }
+
     /// What happened, with its figures.
     var message: String {
         let leader = (leader ?? "an unknown member") + (leaderSource.map { " (\($0))" } ?? "")
@@ -124,7 +135,8 @@ extension LogEvent {
             case .slowQuorum: "reads waited for the quorum; a member or the network is slow"
             case .defragmented: "defragmentation blocked the member" + (time.map { " for \($0)" } ?? "")
             case .memberStarted: "the member started"
-            case .memberCrashed: "the member crashed: \((cause ?? "").inert)"
+            case .memberCrashed:
+                "the member crashed\(reason.map { ", because \($0.explanation)" } ?? ""): \((cause ?? "").inert)"
             }
         return count > 1 ? "\(text) (\(count) times\(until.map { " until \($0)" } ?? ""))" : text
     }

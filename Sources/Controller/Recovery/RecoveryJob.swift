@@ -150,12 +150,8 @@ struct RecoveryJob: Job {
         } catch NodeError.dataLost {
             return .loss(of: remains, "its data is missing")
         } catch let error as NodeError {
-            guard case .replayFailed(_, let reason, _) = error else { throw error }
-            // Other reasons, such as a full disk, say nothing about the data.
-            let damages: [ExitReason] = [
-                .databaseCorrupt, .logCorrupt, .inconsistentData, .invalidDowngrade, .panicked, .unexplained,
-            ]
-            guard damages.contains(reason) else { throw error }
+            // Other reasons, such as a full disk or another version, say nothing about the data.
+            guard case .replayFailed(_, let reason, _) = error, reason.origin == .data else { throw error }
             return .loss(of: remains, "its data cannot be used: \(reason.explanation)")
         } catch let error as ArchiveError where error.code == .damaged {
             return .loss(of: remains, "its data is damaged: \(error)")

@@ -1,4 +1,4 @@
-import Model
+public import Model
 import System
 
 /// An error with a member, its files, its ports or its binary.

@@ -1,3 +1,5 @@
+import Model
+
 extension AdvisoryTable {
     /// Defects that can damage data, end members or open them to attackers.
     static let high = """
@@ -127,8 +129,13 @@ extension AdvisoryTable {
           When all members run a new minor version, members of the old version cannot start with this data.
           > Make a backup before an upgrade.
         v2-data-blocks-3.6 upgrade 3.5.0- if content upgrade=3.5:3.6 on upgrade
-          etcd 3.6 does not start if the data has keys of the API v2.
-          > Delete these keys and remove --enable-v2 before the upgrade.
+          etcd 3.6 does not start if the data has keys of the API v2. It also panics at requests of that API in the
+          write-ahead log, which stay there after the keys were deleted.
+          > \(ExitReason.v2Keys.preparation ?? "") The controller writes the snapshots of a Local cluster itself.
+        old-log-blocks-3.7 upgrade 3.6.0- 3.7.0-3.7.4 if history upgrade=3.6:3.7 on upgrade
+          etcd 3.7.0 to 3.7.3 panic at the entries that etcd 3.5 has left in the write-ahead log, also if no client has
+          used the API v2. A quiet cluster keeps these entries for a long time.
+          > \(ExitReason.oldLog.preparation ?? "") The controller writes the snapshots of a Local cluster itself.
         experimental-flags-block-3.7 upgrade 3.6.0- if flags=experimental-* upgrade=3.6:3.7 on upgrade
           etcd 3.7 does not start with flags that begin with --experimental-.
           > Use their new names.

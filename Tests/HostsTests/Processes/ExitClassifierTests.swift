@@ -94,6 +94,29 @@ struct ExitClassifierTests {
         #expect(example.reason != .unexplained || evidence.count == (example.word.isEmpty ? 0 : 1), "\(evidence)")
     }
 
+    @Test(
+        "Only known words prove damage, and a version that refuses the data does not",
+        arguments: [
+            (
+                "discovery failed: detected disallowed custom content in v2store for stage", ExitReason.v2Keys,
+                ExitReason.Origin.version
+            ),
+            ("panic: illegal v2store content", .v2Keys, .version),
+            ("panic: detected disallowed v2 WAL for stage --v2-deprecation=write-only", .v2Requests, .version),
+            ("panic: unexpected non-metadata legacy v2 request", .v2Requests, .version),
+            ("panic: unmarshal should never fail (proto: cannot parse invalid wire-format data)", .oldLog, .version),
+            (#"discovery failed: version "3.7.0" is not supported"#, .invalidDowngrade, .version),
+            ("C | etcdserver/membership: cluster cannot be downgraded (current version", .invalidDowngrade, .version),
+            (#"C | etcdmain: couldn't find local name "x" in the initial cluster"#, .notInInitialCluster, .settings),
+            ("panic: assertion failed: Page expected to be: 43, but self identifies as 0", .databaseCorrupt, .data),
+            ("panic: cannot use none as id", .logCorrupt, .data),
+            ("panic: unmarshal should never fail (proto: illegal wireType 7)", .panicked, .unknown),
+        ])
+    func origins(line: String, reason: ExitReason, origin: ExitReason.Origin) {
+        #expect(ExitClassifier.classify(.code(2), log: [line[...]]).reason == reason)
+        #expect(reason.origin == origin)
+    }
+
     @Test("The log line of an exit is shown only if it can be the cause")
     func description() {
         let member = MemberIdentity(cluster: "team/orders", clusterUID: "u", incarnation: "i", member: "orders-0")
@@ -120,6 +143,7 @@ struct ExitClassifierTests {
         let member = MemberIdentity(cluster: "team/orders", clusterUID: "u", incarnation: "i", member: "orders-0")
         let remedy = reason.remedy(for: member)
         #expect(remedy.isEmpty ? reason == .terminated : remedy.last == ".")
+        #expect(reason.remedy.description.isEmpty == (reason == .terminated))
         // Every command of lodestone names the cluster with its namespace.
         let commands = remedy.matches(of: /`lodestone [^`]*`/).map(\.output)
         #expect(commands.allSatisfy { $0.contains(" orders") && $0.hasSuffix(" -n team`") })

@@ -33,10 +33,12 @@ struct UpgradeObstacleTests {
         arguments: [
             ("discovery failed: detected disallowed custom content in v2store for stage", "V2DataPresent"),
             ("panic: detected disallowed v2 WAL for stage --v2-deprecation=write-only [recovered]", "V2RequestsInLog"),
-            ("panic: unmarshal should never fail (proto: cannot parse invalid wire-format data)", "MemberEnded"),
+            ("panic: unmarshal should never fail (proto: cannot parse invalid wire-format data)", "V2RequestsInLog"),
+            ("panic: assignment to entry in nil map", "MemberEnded"),
         ])
     func ends(words: String, reason: String) {
         let obstacle = UpgradeObstacle(of: "3.6.14", IsolatedEtcd.Ended(evidence: words))
         #expect(obstacle.reason.rawValue == reason && obstacle.message.contains(words))
+        #expect(obstacle.remedy.contains("--snapshot-count=1"))
     }
 }

@@ -18,8 +18,6 @@ package struct UpgradeObstacle: Sendable, Equatable {
     /// Whole sentences.
     package let remedy: String
 
-    private static let snapshot: String =
-        "restart each member once with its current version and --snapshot-count=1, so that it writes a raft snapshot."
     private static let replacement: String =
         "Try the newest patch release. If only this member fails, replace it with a new member before the upgrade."
 
@@ -34,21 +32,17 @@ package struct UpgradeObstacle: Sendable, Equatable {
 
     /// Explains why a version has ended.
     init(of version: String, _ end: IsolatedEtcd.Ended) {
-        if end.evidence.contains("custom content in v2store") {
-            reason = .v2Data
-            message = "etcd \(version) does not start, because the v2 store has keys (\(end.evidence))"
-            remedy =
-                "Copy the keys that you need with the migration method V2ToV3, and delete all keys of the API v2. "
-                + "Then \(Self.snapshot)"
-        } else if end.evidence.contains("v2 WAL") {
-            reason = .v2Requests
-            message = "etcd \(version) ends at a request of the API v2 in the write-ahead log (\(end.evidence))"
-            remedy = "Stop all clients of the API v2, and delete its keys. Then \(Self.snapshot)"
-        } else {
-            reason = .ended
-            message = "etcd \(version) ends on this data (\(end.evidence))"
-            remedy = "If the cause is an old entry of the log, \(Self.snapshot) \(Self.replacement)"
-        }
+        let known: ExitReason? = EtcdLastWords.of(end.evidence[...])?.reason
+        reason =
+            switch known {
+            case .v2Keys?: .v2Data
+            case .v2Requests?, .oldLog?: .v2Requests
+            default: .ended
+            }
+        message = "etcd \(version) ends on this data\(known.map { ": \($0.explanation)" } ?? "") (\(end.evidence))"
+        remedy =
+            known?.preparation
+            ?? "If the cause is an old entry of the log, \(ExitReason.raftSnapshot) \(Self.replacement)"
     }
 
     /// Compares what a version serves with what the current one serves; nil if that is the same.
@@ -70,7 +64,7 @@ package struct UpgradeObstacle: Sendable, Equatable {
         remedy =
             data.isEmpty && EtcdVersion(version)?.minor == 6
             ? "etcd 3.5 reads the members from the v2 store, and 3.6 from the database. First upgrade all members to "
-                + "3.5.26 or a later 3.5, which corrects the database. Then \(Self.snapshot)"
+                + "3.5.26 or a later 3.5, which corrects the database. Then \(ExitReason.raftSnapshot)"
             : Self.replacement
     }
 

@@ -66,7 +66,7 @@ extension MemberSupervisor {
             try? MemoryKillNote.add(kill, to: directory)  // The exit names the reason anyway.
         }
         // The spec may have been corrected after the start of the process.
-        let isUntried = [.invalidFlag, .invalidDowngrade].contains(reason) && known.startedSpec != known.spec
+        let isUntried = [.settings, .version].contains(reason.origin) && known.startedSpec != known.spec
         let isRestarted = (!reason.isPermanent || isUntried) && !known.isLeftAlone
         let last = MemberExit(
             member: known.spec.identity, status: exit.status, reason: reason, at: exit.at, evidence: evidence,

@@ -186,12 +186,13 @@ extension MemberTrouble {
 
     private init(_ reason: ExitReason, failures: Int) {
         self =
-            switch reason {
-            case .databaseCorrupt, .logCorrupt, .inconsistentData: .dataDamaged
-            case .alreadyBootstrapped: .dataLost
-            case .removedFromCluster: .removed
-            case .invalidFlag, .invalidDowngrade: .settingsRefused
-            case .panicked, .unexplained: .crashing(failures)
+            switch reason.origin {
+            case .data: .dataDamaged
+            case .cluster where reason == .alreadyBootstrapped: .dataLost
+            case .cluster where reason == .removedFromCluster: .removed
+            case .version: .settingsRefused
+            case .settings where reason.isPermanent: .settingsRefused
+            case .unknown: .crashing(failures)
             default: .environment
             }
     }

@@ -13,6 +13,10 @@ public struct EtcdMember: Sendable, Hashable {
     public var clientURLs: [String] = []
     /// Whether the member is a learner, which has no vote.
     public var isLearner = false
+    /// The peer URLs at which a survey has found a member whose own ones name no machine; etcd does not send this.
+    package var foundAt: [String] = []
+    /// Whether a survey has found this ID in separate clusters, so that only the address identifies the member.
+    package var sharesID: Bool = false
 
     public init(
         id: MemberID = 0, name: String = "", peerURLs: [String] = [], clientURLs: [String] = [], isLearner: Bool = false

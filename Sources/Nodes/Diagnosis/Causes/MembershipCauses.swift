@@ -1,5 +1,4 @@
 import Etcd
-import Hosts
 import Inspectors
 package import Model
 import Transport
@@ -21,8 +20,6 @@ extension FindingCode {
 struct MembershipCauses {
     let node: NodeSituation
 
-    /// The reasons for which etcd rejects its own data.
-    private static let damage: [ExitReason?] = [.databaseCorrupt, .logCorrupt, .inconsistentData]
     /// What etcd logs when members of another cluster call it.
     private static let callsOfStrangers: [String] = ["cluster ID mismatch", "failed to find remote peer in cluster"]
 
@@ -76,7 +73,7 @@ struct MembershipCauses {
         let mayWrite: Bool =
             node.runs
             && facts.sightings.contains { $0.member.matches(facts.own) && ($0.cluster != nil || $0.distrust != nil) }
-        let isDamaged: Bool = !mayWrite && !disk.isWhole || !node.runs && Self.damage.contains(node.exitReason)
+        let isDamaged: Bool = !mayWrite && !disk.isWhole || !node.runs && node.exitReason?.origin == .data
         // Beside a cluster whose revision is unknown, a blank disk may be right.
         let isEmptied: Bool =
             disk.isBlank && node.entry?.isLearner != true

@@ -1,5 +1,4 @@
 import Etcd
-import Hosts
 import Inspectors
 import Model
 import Transport

@@ -1,5 +1,4 @@
 import Etcd
-import Hosts
 import Inspectors
 import Model
 
@@ -22,6 +21,8 @@ struct ProcessCauses {
 
     var all: [NodeCause] {
         if node.serves { return [refusedLogin, exhausted].compactMap(\.self) }
+        // A start has just shown that the member does not stay up, also if it runs at this moment.
+        if facts.hasFailedToStart { return [ended ?? unexplained] }
         return [node.runs ? suspended ?? exhausted ?? unasked ?? withoutMajority : ended ?? stopped].compactMap(\.self)
     }
 
@@ -41,39 +42,34 @@ struct ProcessCauses {
     // MARK: etcd does not run
 
     private var ended: NodeCause? {
-        // The log is about the files that a plan replaces.
-        guard let reason = node.exitReason, !node.machine.isPlanned else { return nil }
-        let steps: Remedy
-        switch reason {
-        case .invalidFlag: steps = "Correct that setting in \(node.settings)."
-        case .invalidDowngrade: steps = "Give the member the newer etcd again, in \(node.settings)."
-        case .diskFailure: steps = "Run `dmesg --level=err,warn`, and repair or replace the disk."
-        case .fileTooLarge: steps = "Raise LimitFSIZE= of the service."
-        case .tooManyOpenFiles: steps = "Raise LimitNOFILE= of the service."
-        case .permissionDenied:
-            steps =
-                "Allow etcd to use that file or port; SELinux, AppArmor and the sandbox of a unit can forbid it too."
-        case .outOfMemory, .memoryLimit:
-            steps =
-                "Give the machine, the service or the Pod more memory; `dmesg --level=err,warn` shows which lacked it."
-        case .unexplained, .panicked: return unexplained(isPanic: reason == .panicked)
-        // The facts show that these are over, or a start shows more than its log.
-        case .portInUse, .diskFull, .terminated, .killed, .peersUnreachable, .membershipMismatch, .alreadyBootstrapped,
-            .databaseCorrupt, .logCorrupt, .inconsistentData, .removedFromCluster:
-            return nil
+        // Before a start, the log is about the files that a plan replaces.
+        guard let reason = node.exitReason, !node.machine.isPlanned || facts.hasFailedToStart else { return nil }
+        // The facts show whether a port is still taken, or a disk still full.
+        let isOver: Bool = [.portInUse, .diskFull].contains(reason) && !facts.hasFailedToStart
+        switch reason.origin {
+        case .version, .settings:
+            let next: Remedy = reason.preparation.map { " Prepare the next upgrade: \($0)" } ?? ""
+            return node.cause(
+                .memberEnds, .critical, reason.explanation + node.lastWords,
+                remedy: "\(reason.remedy) Look in \(node.settings). Then \(node.start).\(next)", .obstacle)
+        case .machine: return isOver ? nil : node.hindrance(.memberEnds, reason.explanation, steps: reason.remedy)
+        case .unknown: return unexplained
+        // A start shows more than the log.
+        case .data, .cluster, .signal: return nil
         }
-        return node.hindrance(.memberEnds, reason.explanation, steps: steps)
     }
 
-    /// A panic mostly comes from the data; any other failure would probably meet a new member too.
-    private func unexplained(isPanic: Bool) -> NodeCause {
-        let isReplaced: Bool = isPanic || node.wishes.replaces
+    /// Only known words prove damage, so after a failed start only a person can ask for new data.
+    private var unexplained: NodeCause {
+        let hasMajority: Bool = node.group != nil
+        let isChosen: Bool = node.wishes.replaces || node.wishes.keeps && !hasMajority
+        let option: [String] = isChosen ? [] : [hasMajority ? "--replace" : "--keep-data"]
         return node.cause(
             .memberEnds, .critical, "Lodestone does not know why etcd ends\(node.lastWords)",
             remedy: """
-                \(node.readLog) Remove the cause, and \(node.start). If the cause is in the data of this member, run \
-                \(node.recover(node.wishes.replaces ? [] : ["--replace"])).
-                """, facts.hasFailedToStart && !isReplaced ? .obstacle : .repair)
+                \(node.readLog) Remove the cause, and \(node.start). After a change of the version, go back to the \
+                former one. If the cause is in the data of this member, run \(node.recover(option)).
+                """, facts.hasFailedToStart && !isChosen ? .obstacle : .repair)
     }
 
     private var stopped: NodeCause {

@@ -14,7 +14,11 @@ package struct EtcdLog: Sendable {
         /// Whether it cannot be the cause of an end, in a format whose levels `ExitClassifier` does not know.
         var isHarmless: Bool {
             [" I | ", " N | ", " D | ", " W | ", " INFO: ", "\tinfo\t", "[WARNING] "].contains(where: text.contains)
-                && !text.contains("signal") && !text.contains("permanently removed")
+                && !shows(.terminated) && !shows(.removedFromCluster)
+        }
+
+        func shows(_ reason: ExitReason) -> Bool {
+            EtcdLastWords.all.contains { $0.reason == reason && $0.occur(in: text) }
         }
     }
 
@@ -32,7 +36,6 @@ package struct EtcdLog: Sendable {
     private static let atEachStart: [String] = [
         "not recommended for production", "not cryptographically signed", "recommended permission", "deprecated",
     ]
-    private static let stops: [String] = ["received signal; shutting down", "signal, shutting down"]
 
     /// `command` shows the log to a person.
     package init(command: ShellCommand) { self.command = command }
@@ -121,7 +124,7 @@ package struct EtcdLog: Sendable {
         // The stacks of a panic would push its message out of the lines that are judged.
         let stacks: Int = lines.firstIndex { $0.hasPrefix("goroutine ") } ?? lines.count
         let (reason, evidence): (ExitReason, [String]) = ExitClassifier.classify(.unknown, log: Array(lines[..<stacks]))
-        if let stop = lines.last(where: { stops.contains(where: $0.contains) }), reason != .removedFromCluster {
+        if let stop = run.last(where: { $0.shows(.terminated) })?.text, reason != .removedFromCluster {
             return (.terminated, [ExitClassifier.readable(stop)])
         }
         guard reason == .unexplained else { return (reason, evidence) }

@@ -1,4 +1,3 @@
-package import Hosts
 package import Model
 
 /// What the machine of a member shows about it.
