@@ -1,5 +1,6 @@
 import Etcd
 import Glibc
+import Inspectors
 import Model
 import NodeReading
 
@@ -177,6 +178,12 @@ struct RecoverCommand: Command {
                     + "(--revision-bump)")
         }
         guard !isDryRun else { return .success }
+        guard choice.lacksWritesOf.isEmpty || source != nil else {
+            let names: [String] = [choice.name] + choice.lacksWritesOf
+            throw CommandFailure(
+                "\(names.listed) have different histories, and each choice may lose writes; nothing was changed"
+                    + names.map { "\nto keep the writes of \($0.inert), add --from \(shell: $0)" }.joined())
+        }
         guard !hasNewerCopy || !isApproved || source != nil else {
             throw CommandFailure(
                 "another cluster has newer data, so \"--yes\" chooses nothing; to lose those writes, add --from \(shell: choice.name)"

@@ -131,6 +131,10 @@ struct RecoveryJob: Job {
             evidence = tried
             break
         }
+        let comparer: SurvivorComparer = SurvivorComparer(
+            cluster: cluster, remains: local.remains, sources: sources,
+            backup: backups.first { $0.metadata.name == evidence.backupName })
+        evidence.isShared = try await comparer.answers(to: evidence.questions)
         if let best = evidence.fullest, let member = cluster.hostedMembers.first(where: { $0.name == best.name }) {
             let revisions = evidence.comparedRevisions.sorted()
             let counts = try await local.remains.changedKeys(

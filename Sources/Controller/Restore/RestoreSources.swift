@@ -1,6 +1,7 @@
 import Admission
 import Archive
 import ControllerRuntime
+import Etcd
 import Model
 import Past
 import Plans
@@ -111,6 +112,26 @@ struct RestoreSources: Sendable {
         guard cluster.backupCopies.contains(where: { $0.revision ?? 0 > found }) else { return found }
         // If no copy gives more, the recovery states the loss.
         return (try? await reach(above: found)) ?? found
+    }
+
+    /// The last writes of a backup and its change log up to a revision, from the first storage that reaches it.
+    func lastWrites(of backup: EtcdBackup, for cluster: EtcdCluster, upTo revision: Int64) async throws -> [WritePrint]
+    {
+        var wish: StateWish = StateWish(PastPoint(backup: backup.storedName, incarnation: backup.status.incarnation))
+        wish.continuesBackup = true
+        let point: PastPoint = PastPoint(backup: backup.metadata.name)
+        return try await places.read(cluster.metadata.name, in: cluster.metadata.namespace, at: point) { place, _ in
+            if let refusal = place.refusal { throw refusal }
+            var reader: StateReader = place.reader
+            try await reader.list(for: wish)
+            guard let found = try reader.catalog.backup(namedIn: wish.point),
+                reader.catalog.reach(behind: found) >= revision
+            else { throw RestoreFailure("NotRecoverable", "it ends before revision \(revision)", .over) }
+            let archive: BackupArchive = BackupArchive(
+                storage: reader.storage, scratch: archives.scratchDirectory, trust: reader.catalog.trust)
+            return try await archive.lastWrites(
+                upTo: revision, of: found, reader.catalog.segments(of: found.id.cluster))
+        }
     }
 
     /// Opens a storage, with what the records of the source know about it.

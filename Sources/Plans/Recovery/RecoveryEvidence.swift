@@ -1,8 +1,9 @@
+import Inspectors
 package import Model
 
 /// What is left of a cluster without quorum.
 ///
-/// The loss of a choice is exact only if the logs that are left overlap every majority.
+/// `DataChoice` orders the choices. The loss of one is exact only if the logs that are left overlap every majority.
 package struct RecoveryEvidence: Equatable, Sendable {
     /// A member whose data can be used.
     package struct Survivor: Equatable, Sendable {
@@ -75,6 +76,10 @@ package struct RecoveryEvidence: Equatable, Sendable {
     var seenTime: Timestamp?
     /// How many keys of the best survivor were changed after a revision.
     package var changedKeys: [Int64: Int64] = [:]
+    /// The answers to `questions`; one is missing if a compaction hides it, or if a copy could not be read.
+    package var isShared: [SharedWritesQuestion: Bool] = [:]
+    /// Whether the members are known to have left the history of the backups.
+    var wentBack: Bool = false
 
     /// The survivors that are not outvoted, the one with the newest log first: the order in which raft would elect them.
     var ranked: [Survivor] {
@@ -83,18 +88,27 @@ package struct RecoveryEvidence: Equatable, Sendable {
         }
     }
 
-    /// The survivor with the most changes: the one that raft would elect, or a database that is ahead of it.
-    package var fullest: Survivor? {
-        let elected = ranked.first { !$0.data.isLogDamaged }
-        return ranked.filter { $0 == elected || $0.data.isLogDamaged }.max { $0.data.revision < $1.data.revision }
+    private var copies: RecoveryCopies {
+        let all: [RecoveryCopies.Copy] = ranked.map { .member($0) } + (backup.map { [.backup($0)] } ?? [])
+        return RecoveryCopies(all: all, isShared: isShared, wentBack: wentBack)
     }
 
-    /// The newest revision that is known to have existed.
-    var newestRevision: Int64 { sightings.map(\.revision).max() ?? 0 }
+    /// The comparisons that show whether the copies are of one history.
+    package var questions: [SharedWritesQuestion] { copies.questions }
+
+    /// The survivor with the least loss.
+    package var fullest: Survivor? {
+        for case .member(let survivor) in copies.ordered { return survivor }
+        return nil
+    }
+
+    /// The highest revision that clients may have seen; nil if none is known.
+    var newestRevision: Int64? { sightings.map(\.revision).max() }
 
     /// The revisions that the cluster had, and when.
     private var sightings: [(revision: Int64, time: Timestamp?)] {
-        var all = [(seenRevision ?? 0, seenTime), (fullest?.data.revision ?? 0, fullest?.time)]
+        var all: [(revision: Int64, time: Timestamp?)] = ranked.map { ($0.data.revision, $0.time) }
+        if let seenRevision { all.append((seenRevision, seenTime)) }
         if let backup, !backup.isFormer {
             all.append((backup.reach, backup.reach > backup.revision ? backup.loggedTime : backup.time))
         }
@@ -106,7 +120,8 @@ package struct RecoveryEvidence: Equatable, Sendable {
     /// Each such write is in the logs of a majority, so one of these logs is left if the lost ones are no majority.
     private var isComplete: Bool {
         let logs = ranked.count { !$0.data.isLogDamaged && $0.quarantineTime == nil && learner($0.name) == nil }
-        return voters - logs <= voters / 2 && fullest?.data.revision == newestRevision && unrecorded.isEmpty
+        guard let fullest, copies.losers(keeping: .member(fullest)).isEmpty else { return false }
+        return voters - logs <= voters / 2 && fullest.data.revision == newestRevision && unrecorded.isEmpty
             && silentHosts.isEmpty
     }
 
@@ -121,20 +136,11 @@ package struct RecoveryEvidence: Equatable, Sendable {
 
     /// The choices, the one with the least loss first, and then the members whose data cannot be used.
     var choices: [RecoveryChoice] {
-        let members = ranked.map(choice)
-        let usable = members + (backup.map { [choice($0)] } ?? [])
-        // The sort is stable, so equal choices stay in the order of raft, and members come before the backup.
-        func distance(_ choice: RecoveryChoice) -> Int64 {
-            choice.isBackup && backup?.isFormer ?? false ? .max : choice.lostRevisions ?? 0
-        }
-        let sorted = usable.enumerated().sorted {
-            (distance($0.element), $0.offset) < (distance($1.element), $1.offset)
-        }.map(\.element)
+        let sorted: [RecoveryChoice] = copies.ordered.map { choice($0, among: copies) }
         let wrong: [RecoveryChoice] = survivors.filter { outvoted.contains($0.name) }.map { survivor in
             var choice: RecoveryChoice = choice(survivor)
-            (choice.loss, choice.lostRevisions, choice.lostKeys) = (.unknown, nil, nil)
-            choice.message =
-                "its data differed from that of the majority" + (choice.message.isEmpty ? "" : "; \(choice.message)")
+            choice.lacksWritesOf = copies.all.map(\.name)
+            choice.noteOtherHistory("its data differed from that of the majority")
             return choice
         }
         return sorted + wrong
@@ -145,6 +151,18 @@ package struct RecoveryEvidence: Equatable, Sendable {
             }
     }
 
+    private func choice(_ copy: RecoveryCopies.Copy, among copies: RecoveryCopies) -> RecoveryChoice {
+        var result: RecoveryChoice =
+            switch copy {
+            case .member(let survivor): choice(survivor)
+            case .backup(let backup): choice(backup)
+            }
+        result.lacksWritesOf = copies.losers(keeping: copy).map(\.name)
+        let rivals: [String] = copies.rivals(of: copy).map(\.name)
+        if !rivals.isEmpty { result.noteOtherHistory("its history differs from that of \(rivals.listed)") }
+        return result
+    }
+
     private func choice(_ survivor: Survivor) -> RecoveryChoice {
         let data = survivor.data
         var choice = RecoveryChoice()
@@ -153,14 +171,9 @@ package struct RecoveryEvidence: Equatable, Sendable {
         (choice.raftTerm, choice.raftIndex) = (Int64(clamping: data.term), Int64(clamping: data.index))
         (choice.keys, choice.hashKV, choice.time) = (data.keys, data.hashKV, survivor.time)
         stateLoss(of: &choice, at: data.revision)
-        let other = ranked.first {
-            $0.data.revision == data.revision && $0.data.compactRevision == data.compactRevision
-                && $0.data.hashKV != data.hashKV
-        }
-        let doubt = other.map { "its data differs from that of \($0.name) at the same revision" }
         let place = survivor.quarantineTime.map { "in quarantine since \($0.wholeSeconds)" }
-        let damage = data.isLogDamaged ? "only its database is used, because its write-ahead log is damaged" : nil
-        var notes = [place, damage, doubt]
+        let damage = data.isLogDamaged ? "its write-ahead log is damaged, so its last writes may be missing" : nil
+        var notes = [place, damage]
         if let learner = learner(survivor.name) {
             let copy = learner.lag?.syncedTime.map { " that had every write up to \($0)" } ?? ""
             choice.isLearner = true
@@ -191,7 +204,7 @@ package struct RecoveryEvidence: Equatable, Sendable {
 
     /// States the loss of data that ends at a revision; a figure is nil if no data shows it.
     private func stateLoss(of choice: inout RecoveryChoice, at revision: Int64) {
-        let newest = newestRevision
+        let newest: Int64 = newestRevision ?? revision
         choice.seenRevision = newest
         choice.seenTime = sightings.filter { $0.revision == newest }.compactMap(\.time).max()?.wholeSeconds
         guard revision < newest else {
@@ -202,6 +215,16 @@ package struct RecoveryEvidence: Equatable, Sendable {
         choice.loss = isComplete ? .exact : .atLeast
         choice.lostRevisions = newest - revision
         choice.lostKeys = fullest?.data.revision == newest ? changedKeys[revision] : nil
+    }
+}
+
+extension RecoveryChoice {
+    /// Withdraws the figures of the loss, because revisions count it only within one history.
+    fileprivate mutating func noteOtherHistory(_ clause: String) {
+        loss = .unknown
+        lostRevisions = nil
+        lostKeys = nil
+        message = message.isEmpty ? clause : "\(clause); \(message)"
     }
 }
 
@@ -227,7 +250,8 @@ extension RecoveryEvidence {
         // A recovery that failed has given up the cluster ID, but its history is still the last one.
         let history = cluster.status.clusterID.isEmpty ? cluster.status.history : cluster.history
         (seenRevision, seenTime) = (history?.highestRevision, history?.seenTime)
-        guard let revision = cluster.status.revision, revision > seenRevision ?? 0 else { return }
+        wentBack = history?.wentBack ?? false
+        guard let revision = cluster.status.revision, seenRevision.map({ revision > $0 }) ?? true else { return }
         (seenRevision, seenTime) = (revision, cluster.status.observedTime)
     }
 

@@ -1,3 +1,4 @@
+import Inspectors
 package import Model
 
 /// The long work of a recovery; it can be repeated from the start at any time.
@@ -233,7 +234,11 @@ package enum RecoveryStep {
             recovery.surveyTime = now.wholeSeconds
             recovery.message =
                 found.choices.first { $0.revision != nil }
-                .map { "\($0.name) has the newest data that is left, with revision \($0.revision ?? 0)" }
+                .map { best in
+                    best.lacksWritesOf.isEmpty
+                        ? "\(best.name) has the newest data that is left, with revision \(best.revision ?? 0)"
+                        : "\(([best.name] + best.lacksWritesOf).listed) have different histories; a user has to choose"
+                }
                 ?? "no usable data is left"
             step.record.status.recovery = recovery
             end(.succeeded, recovery.message, &step, now)

@@ -1,4 +1,5 @@
 import Archive
+import Etcd
 import Model
 import Hosts
 import Synchronization
@@ -153,6 +154,12 @@ final class TestMachine: MemberHost {
         of member: MemberIdentity, after revisions: [Int64], through last: Int64
     ) async throws -> [Int64] {
         try await answering().changedKeys(of: member, after: revisions, through: last)
+    }
+    func lastWrites(of member: MemberIdentity, upTo revision: Int64) async throws -> [WritePrint] {
+        try await answering().lastWrites(of: member, upTo: revision)
+    }
+    func hasWrites(_ prints: [WritePrint], in member: MemberIdentity) async throws -> Bool? {
+        try await answering().hasWrites(prints, in: member)
     }
     func extract(_ member: MemberIdentity, in entry: String?, version: String) async throws -> SnapshotFigures {
         try await answering().extract(member, in: entry, version: version)

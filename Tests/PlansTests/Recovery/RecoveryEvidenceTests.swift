@@ -111,6 +111,45 @@ struct RecoveryEvidenceTests {
         #expect(evidence.choices.allSatisfy { $0.message.isEmpty })
     }
 
+    @Test("A survivor and a backup of a forked history have no order, and no figures of a loss")
+    func fork() {
+        /// What each choice lacks, as `name:others`.
+        func losses(_ revision: Int64, isShared: Bool?, wentBack: Bool = false) -> [String] {
+            var evidence = RecoveryEvidence()
+            evidence.survivors = [Self.survivor("m-0", index: 9, revision: revision)]
+            evidence.backup = Self.backup(80, logged: 100)
+            evidence.wentBack = wentBack
+            let question = SharedWritesQuestion(source: nil, survivor: "m-0", revision: min(revision, 100))
+            #expect(evidence.questions == [question])
+            evidence.isShared[question] = isShared
+            if isShared == false {
+                #expect(Self.ranking(evidence) == ["m-0 unknown", "b unknown"])
+                #expect(evidence.choices.allSatisfy { $0.seenRevision == max(revision, 100) })
+            }
+            return evidence.choices.map { "\($0.name):\($0.lacksWritesOf.joined())" }
+        }
+        #expect(losses(105, isShared: true) == ["m-0:", "b:m-0"] && losses(95, isShared: true) == ["b:", "m-0:b"])
+        #expect(losses(105, isShared: nil) == ["m-0:", "b:m-0"])
+        for revision: Int64 in [95, 100, 105] {
+            #expect(losses(revision, isShared: false) == ["m-0:b", "b:m-0"])
+            #expect(losses(revision, isShared: nil, wentBack: true) == ["m-0:b", "b:m-0"])
+        }
+        #expect(losses(95, isShared: true, wentBack: true) == ["b:", "m-0:b"])
+    }
+
+    @Test("The longer log of an earlier term counts only if it has the writes of the later term")
+    func replacedLog() {
+        var evidence = RecoveryEvidence()
+        evidence.survivors = [
+            Self.survivor("m-0", term: 2, index: 500, revision: 65),
+            Self.survivor("m-1", term: 3, index: 400, revision: 60),
+        ]
+        #expect(Self.ranking(evidence) == ["m-1 unknown", "m-0 unknown"])
+        #expect(evidence.choices.map(\.lacksWritesOf) == [["m-0"], ["m-1"]])
+        evidence.isShared[SharedWritesQuestion(source: "m-1", survivor: "m-0", revision: 60)] = true
+        #expect(Self.ranking(evidence) == ["m-0 0 0", "m-1 5 ?"])
+    }
+
     @Test(
         "A recovery is refused while enough members can serve again",
         arguments: [

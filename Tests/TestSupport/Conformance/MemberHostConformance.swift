@@ -167,6 +167,11 @@ public struct MemberHostConformance: Sendable {
         try require(left.keys == 1 && left.revision == 3, "the data of a stopped member is read: \(left)")
         let changed = try await host.changedKeys(of: identity, after: [2, 3], through: 3)
         try require(changed == [1, 0], "the keys that were changed after a revision are counted")
+        var prints = try await host.lastWrites(of: identity, upTo: 3)
+        try require(prints.map(\.revision) == [2, 3], "the last writes are listed")
+        try require(await host.hasWrites(prints, in: identity) == true, "the data has its own writes")
+        prints[1].checksum &+= 1
+        try require(await host.hasWrites(prints, in: identity) == false, "another write at a revision is a fork")
         try await host.removeStaged(for: uid)
         try require(await host.staged(for: uid, from: 0, limit: 9).size == 0, "removed copies are gone")
         let entry = try await host.quarantine(identity, reason: "a test", copy: nil, record: nil)

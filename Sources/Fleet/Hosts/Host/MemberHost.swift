@@ -1,4 +1,5 @@
 public import Archive
+public import Etcd
 public import Model
 
 /// A machine that runs etcd members: everything that is done to their processes and files.
@@ -237,6 +238,12 @@ public protocol MemberHost: Sendable {
 
     /// How many keys of surveyed data were changed after each of several revisions.
     func changedKeys(of member: MemberIdentity, after revisions: [Int64], through last: Int64) async throws -> [Int64]
+
+    /// The last writes of surveyed data up to a revision.
+    func lastWrites(of member: MemberIdentity, upTo revision: Int64) async throws -> [WritePrint]
+
+    /// Whether surveyed data has these writes; nil if a compaction hides the answer.
+    func hasWrites(_ prints: [WritePrint], in member: MemberIdentity) async throws -> Bool?
 
     /// Makes the staged snapshot of a cluster from the data of a stopped member; the arguments are those of `survey`.
     func extract(_ member: MemberIdentity, in entry: String?, version: String) async throws -> SnapshotFigures

@@ -1,4 +1,5 @@
 import Archive
+import Etcd
 import Model
 
 /// All calls of `MemberHost` that cross the connection, in the order of the protocol.
@@ -182,6 +183,14 @@ enum HostCalls {
         (host: Host, member: MemberIdentity, revisions: [Int64], last: Int64) in
         try await host.changedKeys(of: member, after: revisions, through: last)
     }
+    static let lastWrites = HostCall("last-writes", isLong: true) {
+        (host: Host, member: MemberIdentity, revision: Int64) in
+        try await host.lastWrites(of: member, upTo: revision)
+    }
+    static let hasWrites = HostCall("has-writes", isLong: true) {
+        (host: Host, prints: [WritePrint], member: MemberIdentity) in
+        try await host.hasWrites(prints, in: member)
+    }
     static let extract = HostCall("extract", isLong: true) {
         (host: Host, member: MemberIdentity, entry: String?, version: String) in
         try await host.extract(member, in: entry, version: version)
@@ -203,7 +212,8 @@ enum HostCalls {
             log.route, homes.route, examine.route, isUntouched.route, handOver.route, quarantine.route, destroy.route,
             quarantined.route, takeBack.route, purgeQuarantine.route, receivedBytes.route, receive.route, stage.route,
             replay.route, createData.route, verifyData.route, staged.route,
-            removeStaged.route, survey.route, changedKeys.route, extract.route, connections.route,
+            removeStaged.route, survey.route, changedKeys.route, lastWrites.route, hasWrites.route,
+            extract.route, connections.route,
             runGateway.route, askGateway.route, gateways.route, removeGateway.route, gatewayLog.route,
             receiveRelease.route, installRelease.route, removeRelease.route, rehearse.route,
         ]

@@ -1,4 +1,5 @@
 public import Archive
+public import Etcd
 public import Model
 
 extension RemoteHost: MemberHost {
@@ -223,6 +224,16 @@ extension RemoteHost: MemberHost {
         of member: MemberIdentity, after revisions: [Int64], through last: Int64
     ) async throws -> [Int64] {
         try await perform(HostCalls.changedKeys, member, revisions, last, staging: member.clusterUID)
+    }
+
+    /// The last writes of surveyed data up to a revision.
+    public func lastWrites(of member: MemberIdentity, upTo revision: Int64) async throws -> [WritePrint] {
+        try await perform(HostCalls.lastWrites, member, revision, staging: member.clusterUID)
+    }
+
+    /// Whether surveyed data has these writes; nil if a compaction hides the answer.
+    public func hasWrites(_ prints: [WritePrint], in member: MemberIdentity) async throws -> Bool? {
+        try await perform(HostCalls.hasWrites, prints, member, staging: member.clusterUID)
     }
 
     /// Makes the staged snapshot of a cluster from the data of a stopped member.

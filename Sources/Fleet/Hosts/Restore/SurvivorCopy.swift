@@ -93,3 +93,19 @@ struct SurvivorCopy: Sendable {
         }
     }
 }
+
+extension SurvivorCopy {
+    func lastWrites(upTo revision: Int64) async throws -> [WritePrint] {
+        try await BlockingTask.run { [database] in
+            try WritePrint.last(in: try DatabaseFile(path: database), upTo: revision)
+        }
+    }
+
+    /// Nil if a compaction hides the answer.
+    func hasWrites(_ prints: [WritePrint]) async throws -> Bool? {
+        let missing: UnsharedWrites = try await BlockingTask.run { [database] in
+            try HistoryComparison.writes(of: prints, missingIn: try DatabaseFile(path: database))
+        }
+        return missing.count > 0 ? false : missing.isNone ? true : nil
+    }
+}

@@ -1,5 +1,5 @@
 package import Archive
-import Etcd
+package import Etcd
 package import Model
 import Hosts
 package import Plans
@@ -56,6 +56,22 @@ package struct RemainsFinder: Sendable {
     ) async throws -> [Int64] {
         let data = try await data(of: member, in: cluster)
         return try await data.host.changedKeys(of: data.identity, after: revisions, through: last)
+    }
+
+    /// The last writes of surveyed data up to a revision.
+    package func lastWrites(of member: MemberStatus, in cluster: EtcdCluster, upTo revision: Int64) async throws
+        -> [WritePrint]
+    {
+        let data = try await data(of: member, in: cluster)
+        return try await data.host.lastWrites(of: data.identity, upTo: revision)
+    }
+
+    /// Whether surveyed data has these writes; nil if a compaction hides the answer.
+    package func hasWrites(_ prints: [WritePrint], in member: MemberStatus, of cluster: EtcdCluster) async throws
+        -> Bool?
+    {
+        let data = try await data(of: member, in: cluster)
+        return try await data.host.hasWrites(prints, in: data.identity)
     }
 
     /// Makes a snapshot of a member's data on its host, from which the new members are created.

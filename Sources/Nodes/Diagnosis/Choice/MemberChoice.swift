@@ -65,8 +65,11 @@ package enum MemberChoice {
         guard let own = members.first(where: { $0.name == member }) else { return nil }
         return stride(from: RevisionRaise.usual, through: limit, by: Int64.Stride(RevisionRaise.usual)).first { bump in
             // A member that has run in that cluster is restored again, with a higher revision.
-            own.revision ?? 0 < revision + bump && record.status.incarnation == id(bump).text
-                && members.contains { $0.phase != .unreachable && $0.revision ?? 0 >= revision + bump }
+            !RevisionOrder(of: own.revision, to: revision + bump).hasReached
+                && record.status.incarnation == id(bump).text
+                && members.contains {
+                    $0.phase != .unreachable && RevisionOrder(of: $0.revision, to: revision + bump).hasReached
+                }
         }
     }
 

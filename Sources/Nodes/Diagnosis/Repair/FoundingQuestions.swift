@@ -1,4 +1,5 @@
 import Etcd
+import Inspectors
 import Model
 
 /// What gives the cluster a majority again: a start of this member, or a new cluster with the right data.
@@ -91,14 +92,17 @@ struct FoundingQuestions {
         guard id == nil || disk.isBlank || facts.areRelated(id, stored.cluster) else {
             return .undecided(.otherStorage)
         }
-        let ofStorage: MeasuredWrites = inquiry.writes(of: .storage, notIn: .disk)
-        let ofDisk: MeasuredWrites = inquiry.writes(of: .disk, notIn: .storage)
-        if ofDisk.hasOwn, ofStorage.hasOwn { return .undecided(.twoHistories(.disk, .storage)) }
-        if ofDisk.hasOwn || ofStorage.hasOwn { return ofDisk.hasOwn ? .disk : .storage }
-        // Only now do descent and revisions decide, and the plan says what could not be compared.
-        if facts.descends(stored.cluster, from: id) { return .storage }
-        if facts.descends(id, from: stored.cluster) { return .disk }
-        return RevisionOrder(of: disk.reach, to: stored.revision).hasReached ? .disk : .storage
+        // Of two lines with the same writes, clients may have seen the revision of the higher one.
+        let prefersDisk: Bool =
+            !facts.descends(stored.cluster, from: id)
+            && (facts.descends(id, from: stored.cluster)
+                || RevisionOrder(of: disk.reach, to: stored.revision).hasReached)
+        let lines: [HistoryLine] = prefersDisk ? [.disk, .storage] : [.storage, .disk]
+        switch DataChoice(among: lines, ownWrites: inquiry.ownWrites) {
+        case .keep(let line): return line == .disk ? .disk : .storage
+        case .twoHistories: return .undecided(inquiry.twoHistories(.disk, .storage))
+        case .noData: return .undecided(.noData)
+        }
     }
 
     // MARK: The other nodes
@@ -129,14 +133,18 @@ struct FoundingQuestions {
 
     /// The survivor on whose node the repair has to begin, because only that node can read its write-ahead log.
     ///
-    /// A survivor whose revision is unknown may be newer than this disk and than the storage.
+    /// Without data on this disk, even an empty survivor goes first.
     private func newerSurvivor(among survivors: [PeerSighting]) -> PeerSighting? {
-        let own: Int64? = isUsable && !isDiskAbandoned ? disk.revision : nil
+        let hasData: Bool = isUsable && !isDiskAbandoned
         let newer: [PeerSighting] = survivors.filter { peer in
+            // A disk without a log shows no ID, but it is of a member of this cluster.
+            let cluster: ClusterID? = id ?? peer.cluster
+            let hasOwn: Bool = !hasData || facts.lines.ownWrites(of: peer, beside: cluster, at: disk.revision).mayExist
+            // The repair of a survivor of another history compares its writes later, and leaves the choice to a person.
+            let isApart: Bool = hasData && facts.lines.kinship(of: peer.cluster, to: cluster) == .unknown
             let isBehindStorage: Bool = RevisionOrder(of: peer.revision, to: facts.stored?.revision) == .behind
-            let isGivenUp: Bool = wishes.isGone(peer.member) && (wishes.keeps || isBehindStorage)
-            return RevisionOrder(of: peer.revision, to: own).mayBeAhead && !isGivenUp
-                && !facts.outvoted.contains(peer.member.name)
+            let isGivenUp: Bool = wishes.isGone(peer.member) && (wishes.keeps || isBehindStorage || isApart)
+            return hasOwn && !isGivenUp && !facts.outvoted.contains(peer.member.name)
         }
         let highest: Int64? = newer.compactMap(\.revision).max()
         return newer.first { $0.revision == highest }

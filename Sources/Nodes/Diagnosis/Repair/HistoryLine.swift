@@ -1,4 +1,5 @@
 package import Etcd
+import Inspectors
 package import Model
 
 /// Data that a repair can keep or give up.
@@ -35,6 +36,8 @@ package enum MeasuredWrites: Sendable, Equatable {
     package var hasOwn: Bool { writes?.count ?? 0 > 0 }
     /// Whether it is proven to have none.
     package var isNone: Bool { writes?.isNone ?? false }
+
+    var ownWrites: OwnWrites { hasOwn ? .proven : isNone ? .disproven : .unknown }
 
     /// The answer with that of the change log, which has what a compaction has removed.
     package func completed(by logged: MeasuredWrites) -> MeasuredWrites {

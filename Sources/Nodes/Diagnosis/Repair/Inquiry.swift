@@ -1,3 +1,4 @@
+import Inspectors
 import Model
 
 /// The facts and wishes as the questions of one choice see them.
@@ -20,6 +21,22 @@ final class Inquiry {
         if let measured = facts.comparisons[pair] { return measured }
         missingComparison = missingComparison ?? pair
         return .failed("it was not compared")
+    }
+
+    /// The comparison that `DataChoice` asks for.
+    func ownWrites(of line: HistoryLine, beside other: HistoryLine) -> OwnWrites {
+        facts.lines.ownWrites(LinePair(line, notIn: other), writes(of: line, notIn: other))
+    }
+
+    /// Whether a line may have writes that a serving cluster lacks, so that the cluster does not count by default.
+    ///
+    /// A comparison that is still to be made sets no cluster aside. Nor does a cluster whose revision is unknown need to
+    /// be set aside, because no member joins it.
+    func mayBeAhead(_ line: HistoryLine, of group: ServingGroup) -> Bool {
+        let other: HistoryLine = HistoryLine(group)
+        let own: OwnWrites = ownWrites(of: line, beside: other)
+        guard own == .unknown else { return own.mayExist }
+        return group.revision != nil && facts.comparisons[LinePair(line, notIn: other)] != nil
     }
 
     /// Leaves the choice between two lines to a person, who needs to see what only each of them has.

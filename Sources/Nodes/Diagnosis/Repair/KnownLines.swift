@@ -1,4 +1,5 @@
 import Etcd
+import Inspectors
 package import Model
 
 /// What the facts of a node show about its lines without a comparison, and which comparisons are worth making.
@@ -17,6 +18,50 @@ package struct KnownLines {
         case .cluster(let id, _): id
         }
     }
+
+    // MARK: The facts for `DataChoice`
+
+    /// Whether a line has writes that another one lacks.
+    func ownWrites(_ pair: LinePair, _ measured: MeasuredWrites) -> OwnWrites {
+        OwnWrites(
+            measured: measured.ownWrites, kinship: kinship(pair, measured),
+            revision: revision(of: pair.line, beside: pair.other),
+            otherRevision: revision(of: pair.other, beside: pair.line))
+    }
+
+    /// The same for a member on another node, whose writes only that node can compare.
+    func ownWrites(of peer: PeerSighting, beside cluster: ClusterID?, at revision: Int64?) -> OwnWrites {
+        OwnWrites(kinship: kinship(of: peer.cluster, to: cluster), revision: peer.revision, otherRevision: revision)
+    }
+
+    func kinship(of cluster: ClusterID?, to other: ClusterID?) -> OwnWrites.Kinship {
+        if cluster != nil, cluster == other { return .sameHistory }
+        if facts.descends(other, from: cluster) { return .source }
+        return facts.descends(cluster, from: other) ? .successor : .unknown
+    }
+
+    private func kinship(_ pair: LinePair, _ measured: MeasuredWrites) -> OwnWrites.Kinship {
+        let (own, other): (ClusterID?, ClusterID?) = (cluster(of: pair.line), cluster(of: pair.other))
+        let byID: OwnWrites.Kinship = kinship(of: own, to: other)
+        if group(of: pair.line) != nil, group(of: pair.other) != nil {
+            // Clusters that serve apart are a fork. Only a compaction may hide the last writes of a replaced one.
+            return byID == .source && other == facts.followed && measured.writes != nil ? .source : .unknown
+        }
+        // A disk without a log has no ID, and other tools restore with an unrelated one.
+        let sharesWrite: Bool = measured.writes.map { $0.sharedRevision > 0 } ?? false
+        return byID == .unknown && sharesWrite && !facts.areRelated(own, other) ? .sameHistory : byID
+    }
+
+    /// A serving cluster may have dropped what only the write-ahead log of the disk has.
+    private func revision(of line: HistoryLine, beside other: HistoryLine) -> Int64? {
+        switch line {
+        case .disk: group(of: other) == nil ? disk.reach : disk.revision
+        case .storage: facts.stored?.revision
+        case .cluster: group(of: line)?.revision
+        }
+    }
+
+    // MARK: Comparisons
 
     /// The member whose data stands for a serving cluster: one that is not in doubt, and rather another node's follower.
     package func witness(of line: HistoryLine) -> PeerSighting? {

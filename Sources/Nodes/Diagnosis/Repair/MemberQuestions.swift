@@ -82,9 +82,7 @@ struct MemberQuestions {
             && measured.writes?.sharedRevision == 0 && !wishes.keeps
         if measured.hasOwn, !hasStartedEmpty, !serves { return inquiry.twoHistories(line, .disk) }
         // A disk whose revision is unknown cannot start a cluster either, and its files stay.
-        let seemsAhead: Bool =
-            !facts.descends(group.cluster, from: cluster)
-            && RevisionOrder(of: facts.disk.revision, to: group.revision) == .ahead
+        let seemsAhead: Bool = facts.disk.revision != nil && inquiry.mayBeAhead(.disk, of: group)
         return measured.writes == nil && seemsAhead ? .otherCluster(group) : nil
     }
 

@@ -1,4 +1,5 @@
 import Etcd
+import Inspectors
 import Model
 
 /// Which of the serving clusters counts.
@@ -65,7 +66,7 @@ struct ServingQuestions {
     }
 
     /// Without backups, only a shared write shows that two restored clusters have the same source.
-    private func isForeign(_ group: ServingGroup) -> Bool {
+    func isForeign(_ group: ServingGroup) -> Bool {
         let own: Set<ClusterID> = facts.disk.identity.map { [$0.cluster] } ?? []
         // The disk of a single member may be that of a start without data.
         let known: Set<ClusterID> = facts.disk.members.count > 1 && !own.isEmpty ? own : facts.history.union(own)
@@ -90,8 +91,8 @@ struct ServingQuestions {
             }
             if facts.descends(cluster, from: group.cluster) { return facts.followed != group.cluster }
             // Only known revisions set a serving cluster aside.
-            return listsAll && !facts.descends(group.cluster, from: cluster)
-                && RevisionOrder(of: group.revision, to: seen.revision) == .behind
+            return listsAll && seen.revision != nil && group.revision != nil
+                && facts.lines.ownWrites(of: seen, beside: group.cluster, at: group.revision).mayExist
         }
     }
 
@@ -115,15 +116,15 @@ struct ServingQuestions {
 
     /// Nil without a cluster.
     private func whichHasAllWrites(among groups: [ServingGroup]) -> CountingCluster? {
-        let ordered: [ServingGroup] = groups.sorted(by: isPreferred)
-        guard var best = ordered.first else { return nil }
-        for next in ordered.dropFirst() where !isContained(next, in: best) {
-            guard isContained(best, in: next) else {
-                return .undecided(inquiry.twoHistories(HistoryLine(best), HistoryLine(next)))
-            }
-            best = next
+        let choice: DataChoice<ServingGroup> = DataChoice(among: groups.sorted(by: isPreferred)) {
+            inquiry.ownWrites(of: HistoryLine($0), beside: HistoryLine($1))
         }
-        return conflictWithStorage(of: best).map(CountingCluster.undecided) ?? .serving(best)
+        switch choice {
+        case .keep(let best): return conflictWithStorage(of: best).map(CountingCluster.undecided) ?? .serving(best)
+        case .twoHistories(let one, let other):
+            return .undecided(inquiry.twoHistories(HistoryLine(one), HistoryLine(other)))
+        case .noData: return nil
+        }
     }
 
     /// Every node prefers the same one of clusters with equal writes; one whose revision is unknown comes later.
@@ -139,13 +140,6 @@ struct ServingQuestions {
         }
     }
 
-    /// A compaction can hide the last writes of a cluster from which the present one was restored.
-    private func isContained(_ group: ServingGroup, in other: ServingGroup) -> Bool {
-        let own: MeasuredWrites = inquiry.writes(of: HistoryLine(group), notIn: HistoryLine(other))
-        let isReplaced: Bool = other.cluster == facts.followed && facts.descends(other.cluster, from: group.cluster)
-        return own.isNone || own.writes?.count == 0 && isReplaced
-    }
-
     private func conflictWithStorage(of group: ServingGroup) -> NodeRefusal? {
         guard isBehindStorage(group) else { return nil }
         guard let stored = facts.stored, facts.areRelated(stored.cluster, group.cluster) || group.lists(facts.own),
@@ -155,11 +149,6 @@ struct ServingQuestions {
     }
 
     private func isBehindStorage(_ group: ServingGroup) -> Bool {
-        guard let stored = facts.stored, facts.lines.storageMayBeAhead(of: group, wishes) else { return false }
-        let own: MeasuredWrites = inquiry.writes(of: .storage, notIn: HistoryLine(group))
-        if own.hasOwn || own.isNone { return own.hasOwn }
-        // No member joins a cluster whose revision is unknown, so such a cluster need not be set aside.
-        return !facts.descends(group.cluster, from: stored.cluster)
-            && RevisionOrder(of: group.revision, to: stored.revision) == .behind
+        facts.lines.storageMayBeAhead(of: group, wishes) && inquiry.mayBeAhead(.storage, of: group)
     }
 }

@@ -71,6 +71,15 @@ extension SurvivingData: WireRecord {
     ]
 }
 
+extension UInt32: WireValue {}
+
+extension WritePrint: WireRecord {
+    static let blank: WritePrint = WritePrint(revision: 0, sub: 0, checksum: 0)
+    static let fields: [WireField<Self>] = [
+        .init("revision", \.revision), .init("sub", \.sub), .init("checksum", \.checksum),
+    ]
+}
+
 extension Quarantine.Copy: WireValue {}
 
 extension Quarantine.Entry: WireRecord {
