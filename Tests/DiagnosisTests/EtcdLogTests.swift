@@ -17,8 +17,41 @@ struct EtcdLogTests {
         return log.lastWords(isRunning: isRunning, at: Self.now)
     }
 
-    private func journal(_ lines: [(age: Int, writer: String, text: String)]) -> String {
-        lines.map { "\(1_800_000_000 - $0.age).123456 host \($0.writer): \($0.text)\n" }.joined()
+    /// Without a priority, the lines are from standard error.
+    private func journal(_ lines: [(age: Int, writer: String, text: String)], priority: Int? = nil) -> String {
+        lines.map { line in
+            let writer = line.writer.dropLast().split(separator: "[").map(String.init)
+            let entry: Value = [
+                "__REALTIME_TIMESTAMP": .string("\(1_800_000_000 - line.age)123456"), "MESSAGE": .string(line.text),
+                "SYSLOG_IDENTIFIER": .string(writer[0]), "_PID": .string(writer[1]),
+                "PRIORITY": .string("\(priority ?? 6)"),
+                "_TRANSPORT": .string(priority == nil ? "stdout" : "journal"),
+            ]
+            return String(decoding: entry.jsonBytes, as: UTF8.self) + "\n"
+        }.joined()
+    }
+
+    @Test("The levels of etcd 3.4 are only in the journal, where those of standard error mean nothing")
+    func priorities() {
+        let denied = journal([(2, "etcd[1]", "request with result \"error:auth: permission denied\"")], priority: 4)
+        #expect(words { $0.add(journal: denied) }.lines == [])
+        #expect(words(isRunning: true) { $0.add(journal: denied) }.warnings.count == 1)
+        for (priority, text, isCause) in [(2, "odd", true), (3, "odd", false), (nil, "panic: odd", true)]
+            as [(Int?, String, Bool)]
+        {
+            let last = journal([(1, "etcd[1]", text)], priority: priority)
+            #expect(words { $0.add(journal: denied + last) }.lines == (isCause ? [text] : []))
+        }
+    }
+
+    @Test("The kubelet's failed calls to the API server do not hide why it starts no Pod")
+    func kubelet() {
+        let pull =
+            #"E0115 07:59:50.1 7 pod_workers.go:1] "Error syncing pod" err="ImagePullBackOff" pod="kube-system/etcd-a""#
+        let call =
+            #"E0115 07:59:51.1 7 event.go:1] "Unable to write event" err="Post https://a:6443/api/v1/events: connection refused" event="etcd-a""#
+        let text = journal([(9, "kubelet[7]", pull)] + Array(repeating: (1, "kubelet[7]", call), count: 250))
+        #expect(words { $0.add(kubelet: text) }.starterLines.map { $0.hasPrefix("ImagePullBackOff") } == [true])
     }
 
     @Test("Only the last run of a stopped etcd counts")

@@ -135,6 +135,35 @@ struct EtcdSearchTests {
         #expect(found == "/d --endpoints https://a:2 --cacert /t/ca.crt")
     }
 
+    @Test(
+        "check reports a dead member beside a living one, and import asks which one is meant", .timeLimit(.minutes(5)))
+    func several() async throws {
+        try await withRealEtcd { etcd in
+            try await withTemporaryDirectory { root in
+                try File.makeDirectory("\(root)/etc/systemd/system")
+                for (name, url) in [("alive", etcd.endpoints[0]), ("dead", "http://127.0.0.1:1")] {
+                    try writeTextFile(
+                        "\(root)/etc/systemd/system/\(name).service",
+                        "[Service]\nExecStart=etcd --name \(name) --advertise-client-urls \(url) --initial-advertise-peer-urls \(url)"
+                    )
+                }
+                let check = "check --only health --fail-on critical"
+                for (line, code, text) in [
+                    ("\(check) --timeout 3s", .unreachable, "Member dead (dead.service)"),
+                    ("\(check) --member alive.service", .success, etcd.endpoints[0]),
+                    ("import a --dry-run", .usage, "`lodestone import a --dry-run --member dead`"),
+                    ("\(check) --member=other", .usage, "`lodestone \(check) --member alive`"),
+                ] as [(String, ExitCode, String)] {
+                    let test = TestSession()
+                    var session = test.session()
+                    session.machine = NodeFiles(root: root)
+                    let ended = await Program().run(line.split(separator: " ").map(String.init), in: session)
+                    #expect(ended == code && (test.output + test.errors).contains(text), "\(test.output)\(test.errors)")
+                }
+            }
+        }
+    }
+
     @Test("A session that a test makes does not search the machine that runs the tests")
     func isolation() { #expect(TestSession().session().machine == nil) }
 

@@ -3,18 +3,39 @@ package import Model
 
 /// The end of a member's log, divided into the runs of etcd.
 package struct EtcdLog: Sendable {
+    private enum Level {
+        case fatal
+        case error
+        case warning
+        case info
+
+        /// `priority` is that of syslog.
+        init(priority: Int) { self = [3: .error, 4: .warning][priority] ?? (priority < 3 ? .fatal : .info) }
+    }
+
     private struct Line {
         let text: Substring
         let time: Timestamp?
+        /// The level that etcd gave to the journal; etcd 3.4 then writes none into the text.
+        let level: Level?
 
         var isWarning: Bool {
-            [#""level":"warn""#, #""level":"error""#, " W | ", " E | ", "\twarn\t"].contains(where: text.contains)
+            level == .warning || level == .error
+                || [#""level":"warn""#, #""level":"error""#, " W | ", " E | ", "\twarn\t"].contains(
+                    where: text.contains)
         }
 
         /// Whether it cannot be the cause of an end, in a format whose levels `ExitClassifier` does not know.
         var isHarmless: Bool {
-            [" I | ", " N | ", " D | ", " W | ", " INFO: ", "\tinfo\t", "[WARNING] "].contains(where: text.contains)
-                && !shows(.terminated) && !shows(.removedFromCluster)
+            let marks: [String] = [" I | ", " N | ", " D | ", " W | ", " INFO: ", "\tinfo\t", "[WARNING] "]
+            return (level == .info || level == .warning || marks.contains(where: text.contains)) && !shows(.terminated)
+                && !shows(.removedFromCluster)
+        }
+
+        /// Whether etcd cannot have survived it.
+        var isFinal: Bool {
+            level.map { $0 == .fatal }
+                ?? (!text.hasPrefix("{") && !text.contains(" E | ") || text.contains(#""level":"fatal""#))
         }
 
         func shows(_ reason: ExitReason) -> Bool {
@@ -60,34 +81,39 @@ package struct EtcdLog: Sendable {
         }
     }
 
-    /// Adds the journal of a unit: lines of `SECONDS HOST PROGRAM[PID]: TEXT`.
+    /// Adds the journal of a unit, as `journalctl --output json` prints it.
     ///
     /// The unit of a server of k3s also has the lines of Kubernetes, of which only those that end it count.
     package mutating func add(journal text: String, isOfServer: Bool = false) {
-        var writer: Substring = ""
-        for line in Self.lines(of: text) {
-            let fields: [Substring] = line.split(separator: " ", maxSplits: 3, omittingEmptySubsequences: false)
-            guard fields.count == 4, let seconds = Double(fields[0]), seconds.isFinite, fields[2].hasSuffix(":") else {
-                if !isOfServer { add(line.drop { $0 == " " }, at: nil) }
-                continue
-            }
-            let message: Substring = fields[3]
-            if fields[2].hasPrefix("systemd[") || fields[2].hasPrefix("(") {
-                addOfSystemd(message)
+        var writer: String?
+        for entry in JournalEntry.all(in: text) {
+            let message: String = entry.message
+            if entry.isOfSystemd {
+                addOfSystemd(message[...])
             } else if !isOfServer || message.hasPrefix("{")
                 || ["panic:", "level=fatal"].contains(where: message.contains)
             {
-                if fields[2] != writer { beginRun() }
-                writer = fields[2]
-                add(message, at: Timestamp(secondsSinceEpoch: Int64(max(0, min(seconds, 9e9)))))
+                if let process = entry.process, process != writer {
+                    beginRun()
+                    writer = process
+                }
+                // A line of zap has its exact level in the text.
+                let level: Level? = message.hasPrefix("{") ? nil : entry.priority.map(Level.init)
+                for line in Self.lines(of: message) { add(line, at: entry.time, level: level) }
             }
         }
     }
 
     /// Adds the journal of the kubelet, which says why it does not start a Pod, or does not run.
+    ///
+    /// Without etcd, each call to the API server fails; these errors are effects, and they are many.
     package mutating func add(kubelet text: String) {
-        let errors: [Substring] = Self.lines(of: text).suffix(200).filter { line in
-            line.contains("command failed") || line.contains("]: E") && line.contains("etcd")
+        let all: [JournalEntry] = JournalEntry.all(in: text).filter { !$0.isOfSystemd }
+        let present: [JournalEntry] = all.dropLast(200).filter { $0.process == all.last?.process } + all.suffix(200)
+        let errors: [String] = present.map(\.message).filter { line in
+            line.contains("command failed")
+                || line.hasPrefix("E") && line.contains("etcd")
+                    && !["/api/v1/", "/apis/"].contains(where: line.contains)
         }
         guard let line = errors.last?.split(separator: "] ", maxSplits: 1).last else { return }
         // A structured line has a general message, and the cause in the field `err`.
@@ -129,9 +155,7 @@ package struct EtcdLog: Sendable {
         }
         guard reason == .unexplained else { return (reason, evidence) }
         // An error that etcd has survived is not its cause of death, and a kill leaves no line.
-        let isFinal: Bool =
-            lines.last.map { !$0.hasPrefix("{") && !$0.contains(" E | ") || $0.contains(#""level":"fatal""#) } ?? false
-        return (reason, isFinal ? evidence : [])
+        return (reason, run.last { !$0.isHarmless }?.isFinal == true ? evidence : [])
     }
 
     private mutating func addOfSystemd(_ message: Substring) {
@@ -148,11 +172,11 @@ package struct EtcdLog: Sendable {
         }
     }
 
-    private mutating func add(_ text: Substring, at time: Timestamp?) {
+    private mutating func add(_ text: Substring, at time: Timestamp?, level: Level? = nil) {
         if Self.starts.contains(where: text.contains) { beginRun() }
         // etcd logs its variables with their values, which can be passwords.
         let showsValue: Bool = text.contains("environment variable") && !text.contains("shadowed")
-        if !text.isEmpty, !showsValue { runs[runs.count - 1].append(Line(text: text, time: time)) }
+        if !text.isEmpty, !showsValue { runs[runs.count - 1].append(Line(text: text, time: time, level: level)) }
     }
 
     private mutating func beginRun() { runs.append([]) }

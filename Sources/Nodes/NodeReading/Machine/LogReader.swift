@@ -16,6 +16,8 @@ struct LogReader {
     /// A panic of etcd has some hundred lines.
     private static let lines: Int = 1500
     private static let bytes: Int = 768 << 10
+    /// The most that a `Subprocess` may print; each entry has some hundred bytes besides its message.
+    private static let journalBytes: Int = ChildProgram.outputLimit
 
     /// Nil if the member has no log that this command can find.
     func lastWords(of process: MachineFacts.Process?, at time: Timestamp) async -> MachineFacts.LastWords? {
@@ -76,10 +78,14 @@ struct LogReader {
 
     /// Empty on a machine without a journal.
     private func journal(of unit: String) async -> String {
-        let command: ShellCommand =
-            "journalctl --unit \(unit) --lines \(Self.lines) --no-pager --quiet --output short-unix"
+        let whole: ShellCommand =
+            "journalctl --unit \(unit) --lines \(Self.lines) --no-pager --quiet --all --output json"
+        // systemd has this option since version 236.
+        let short: ShellCommand = ShellCommand(
+            arguments: whole.arguments + ["--output-fields", JournalEntry.fields.joined(separator: ",")])
         let program: Subprocess = Subprocess(
-            "/bin/sh", ["-c", "\(command.line) 2>/dev/null | tail -c \(Self.bytes)"], environment: environment,
+            "/bin/sh", ["-c", "{ \(short.line) || \(whole.line); } 2>/dev/null | tail -c \(Self.journalBytes)"],
+            environment: environment,
             directory: "/")
         return String(
             decoding: (try? await program.output(input: .nothing, limit: .seconds(10)))?.output ?? [], as: UTF8.self)
