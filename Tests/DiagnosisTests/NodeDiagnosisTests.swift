@@ -111,6 +111,28 @@ struct NodeDiagnosisTests {
         #expect(found == ["MemberOfOtherCluster advice: lodestone check; recover --join URL"])
     }
 
+    @Test("Data that exists only in a container stops a repair, and no remedy restarts etcd")
+    func misplacedPaths() {
+        func pod(_ node: inout Node, _ flag: String, _ flaw: MisplacedPath.Flaw) {
+            node.machine.starter = .staticPod(manifest: "/etcd.yaml", isParked: false)
+            node.machine.misplaced = [MisplacedPath(flag, "/data", flaw)]
+        }
+        let outside = diagnosis {
+            pod(&$0, "data-dir", .notOnNode(by: nil))
+            $0.machine.process?.otherDatabase = "/data/member/snap/db"
+        }
+        #expect(outside.obstacles == outside.findings && outside.findings.map(\.code.rawValue) == ["PathNotShared"])
+        #expect(outside.findings.allSatisfy { $0.severity == .critical && !$0.remedy.contains("kill") })
+        #expect(causes { pod(&$0, "cert-file", .notOnNode(by: nil)) } == [])
+        let stopped = diagnosis {
+            $0.end()
+            pod(&$0, "cert-file", .notOnNode(by: nil))
+        }
+        #expect(stopped.obstacles.map(\.code.rawValue) == ["PathNotShared"])
+        let readOnly = diagnosis { pod(&$0, "wal-dir", .readOnly(by: "the volume a")) }
+        #expect(readOnly.dangers.map(\.code.rawValue) == ["PathNotShared"])
+    }
+
     @Test("A full disk is an obstacle only if etcd cannot start on it")
     func space() {
         let measure = "du --one-file-system --max-depth=2 --human-readable /"

@@ -13,9 +13,12 @@ struct FlagEditorTests {
     private static let configuration = "advertise-client-urls: http://a:1\nforce-new-cluster: on # why\n"
     private static let pod = "kind: Pod\nspec:\n  containers:\n  - command:\n    - etcd\n"
 
+    private static let volume =
+        "    volumeMounts: [{name: a, mountPath: /etc}]\n  volumes: [{name: a, hostPath: {path: /etc}}]\n"
+
     static let layouts: [[String: String]] = [
         [NodeLayout.etcdManifest: pod + "    - --advertise-client-urls=http://a:1\n    - --force-new-cluster # why\n"],
-        [NodeLayout.etcdManifest: pod + "    - --config-file=/etc/c.yaml\n", "/etc/c.yaml": configuration],
+        [NodeLayout.etcdManifest: pod + "    - --config-file=/etc/c.yaml\n" + volume, "/etc/c.yaml": configuration],
         [unit: "[Service]\nExecStart=/bin/etcd --config-file /etc/c.yaml", "/etc/c.yaml": configuration],
         [
             unit: "[Service]\nEnvironmentFile=/etc/e/*.env\nExecStart=/bin/etcd",

@@ -119,7 +119,8 @@ struct NodePreparationTests {
             "\(NodeLayout.manifests)/kube-apiserver.yaml":
                 "{kind: Pod, spec: {containers: [{command: [kube-apiserver, '--etcd-servers=https://192.0.2.1:1']}]}}",
             "\(NodeLayout.manifests)/kube-scheduler.yaml":
-                "{kind: Pod, spec: {containers: [{command: [kube-scheduler, --config=/k/a.yaml]}]}}",
+                "{kind: Pod, spec: {containers: [{command: [kube-scheduler, --config=/k/a.yaml], "
+                + "volumeMounts: [{name: k, mountPath: /k}]}], volumes: [{name: k, hostPath: {path: /k}}]}}",
             "/k/a.yaml": "clientConnection: {kubeconfig: /k/b.conf}",
             "/k/b.conf": "users: [{user: {client-key: c.key}}]", "/k/c.key": "c",
         ]

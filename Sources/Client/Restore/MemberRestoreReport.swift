@@ -1,6 +1,7 @@
 import Archive
 import Diagnosis
 import Etcd
+import Inspectors
 import Model
 import NodeReading
 import NodeRepair
@@ -21,23 +22,24 @@ struct MemberRestoreReport {
     let hadTombstone: Bool
     /// The node files; nil if none were restored.
     let files: NodeFileReport?
+    let proof: MemberRestoreProof
 
-    func show(directory: String, kept: String?, _ session: Session) throws {
+    func show(directory: String, kept: [String], _ session: Session) throws {
         let (console, id) = (session.console, outcome.cluster.id.text)
         let raised = outcome.bump > 0 ? ", raised to \(plan.revision + outcome.bump) and compacted" : ""
         session.result?.add([
             "member": .string(restore.name), "clusterID": .string(id), "backup": .string(plan.backup.name),
             "revision": .integer(plan.revision), "raisedRevision": .integer(plan.revision + outcome.bump),
-            "dataDirectory": .string(directory), "formerData": kept.map { Value.string($0) } ?? Value.null,
-            "nodeFiles": files?.document ?? Value.null,
+            "dataDirectory": .string(directory), "formerData": kept.last.map { Value.string($0) } ?? Value.null,
+            "nodeFiles": files?.document ?? Value.null, "proven": .bool(proof.isProven),
         ])
         let rows: [(String, String?)] = [
             ("Member", restore.name), ("Members", MemberChoice.list(restore.members)), ("Cluster ID", id),
             ("Backup", plan.backup.name), ("Revision", "\(plan.revision)\(raised)"),
             ("State of", plan.shownTime), ("Keys", "\(restore.summary.liveKeys)"),
-            ("Written", "\(directory)/member"), ("Former data", kept),
+            ("Written", "\(directory)/member"), ("Former data", kept.isEmpty ? nil : kept.listed),
             ("Tombstone", hadTombstone ? "renamed, so that the server keeps the restored data" : ""),
-            ("Node files", files?.summary ?? unusedFiles),
+            ("Node files", files?.summary ?? unusedFiles), ("Proof", proof.summary),
         ]
         for line in console.paint.figures(rows.map { ($0, $1?.inert) }, width: 13) { try console.print(line) }
         try session.warn(ofState: plan.warnings)
@@ -73,6 +75,9 @@ struct MemberRestoreReport {
             }
         }
         try console.print("\n\(start(isAlone: others.isEmpty))")
+        if proof.node != nil, !proof.isProven {
+            try console.print("No etcd has read this data yet; run `lodestone check` when all members have started.")
+        }
         let owner = plan.backup.cluster
         guard !owner.name.isEmpty, record?.spec.provider != .local else { return }
         let confirmation = ObjectMeta(name: "", namespace: owner.namespace).command("recover \(owner.name)")
@@ -95,8 +100,11 @@ struct MemberRestoreReport {
     /// The command that gives another member the same data and cluster ID at any later time.
     private func same(for member: String, in directory: String, _ session: Session) -> ShellCommand {
         let owner = command.owner.map { ["--owner", $0.argument] } ?? []
+        // Another machine can have another directory and other numbers for its users.
+        let isFound: Bool = command.findsDirectory && !command.distribution.isGiven && proof.node != nil
+        let place: [String] = isFound ? ["--find-data-dir"] : ["--data-dir", directory] + owner
         let own: ShellCommand =
-            "--member \(member) --data-dir \(directory) \(owner) --initial-cluster \(MemberChoice.list(restore.members))"
+            "--member \(member) \(place) --initial-cluster \(MemberChoice.list(restore.members))"
         let state = plan.arguments(bump: outcome.bump) + (files?.restore.arguments ?? [])
         if let record, command.isControllerOpen {
             return record.metadata.command("restore member \(record.metadata.name) \(own) \(state)")

@@ -68,6 +68,10 @@ struct RestoreMemberCommand: Command {
         it also refuses if this disk or another member has newer data than the backups. It refuses if the live data does not
         fit into the quota in the settings of this node or, without those, in the backup.
 
+        If a unit or a manifest of this machine names the directory, the command first runs that etcd with its user and
+        flags on a copy, without a network. It refuses if etcd cannot see the directory, or does not serve the copy.
+        With --force, it writes the data anyway, and exits with 1. The row "Proof" shows what was tried.
+
         The data comes through the controller, which needs the rights "get" and "reveal" on etcdclusters/values. With
         --from, no controller is needed. The members are the voters that the cluster reported at that point. If the record
         and the former data show the same later change, they are the present ones. If the list is in doubt, as in some
@@ -99,10 +103,11 @@ struct RestoreMemberCommand: Command {
             "revision-bump", \.revisionBump, placeholder: "NUMBER",
             "Add this number to the revision instead of \(RevisionRaise.usual); 0 keeps the revision"),
         CommandOption(
-            "owner", \.owner, "Owner of the new files; that of the former data or of the directory if not given"),
+            "owner", \.owner,
+            "Owner of the new files; the user of etcd, or else the owner of the former data, if not given"),
         CommandOption(
             "force", \.isForced,
-            "Restore although a majority serves, a member has newer data, the last users are unknown, or the quota is too small"
+            "Restore although a majority serves, a member has newer data, the last users are unknown, or etcd cannot use the result"
         ),
         CommandOption("dry-run", \.isDryRun, "Show the backup and the revision, but write nothing"),
     ]
@@ -163,7 +168,9 @@ struct RestoreMemberCommand: Command {
             dataDirectory = found
             if let selector = member, let own = node(at: found), NodeMembers.means(selector, own) { member = own.name }
             // A package creates only the parent, which belongs to the user of etcd.
-            if owner == nil, !File.isDirectory(found) { owner = FileOwner(of: File.parent(found)) }
+            if owner == nil, node(at: found)?.owner == nil, !File.isDirectory(found) {
+                owner = FileOwner(of: File.parent(found))
+            }
         }
         let layout: NodeLayout? = nodeFiles.mode == .skip ? nil : distribution.layout(in: session)
         let reading: Result<NodeDescription?, any Error> = Result { try distribution.read(in: session) }
@@ -244,8 +251,15 @@ struct RestoreMemberCommand: Command {
         }
         try DataDirectory.requireRightLevel(target)
         try LinkGuard.require(target)
+        let node: NodeDescription? = node(at: target)
+        var proof: MemberRestoreProof = MemberRestoreProof(
+            node: node, isMounted: distribution.root != nil, isForced: isForced, session: session)
+        try proof.requireSettings(isDryRun: isDryRun)
         guard !isDryRun else { return try await preview(feed, listed, record, as: member, session) }
-        let directory = try DataDirectory(target, owner: owner, server: server(in: session))
+        let data: HeldData = try HeldData(
+            target, of: node, owner: owner ?? (proof.isMounted ? nil : node?.owner), server: server(in: session),
+            at: session.now())
+        let directory: DataDirectory = data.directory
         let state: StateFile = try await fetch(feed, to: "\(directory.draft)/snap/db", session)
         if let obstacle = state.rightsObstacle, !isForced, source.past.point == nil {
             throw CommandFailure(
@@ -255,7 +269,8 @@ struct RestoreMemberCommand: Command {
         let (members, name) = try await BlockingTask.run {
             try choose(among: backup, listed: listed, record, in: directory.path, for: plan)
         }
-        let quota: MemberQuota = MemberQuota(of: node(at: directory.path), restoring: plan.backup)
+        try proof.requireUse(of: target, by: members.filter { $0.name == name }, installed: installed)
+        let quota: MemberQuota = MemberQuota(of: node, restoring: plan.backup)
         let restore = MemberRestore(
             summary: state.summary, source: ClusterID(text: plan.backup.cluster.id) ?? 0, members: members,
             name: name, quota: quota.limit,
@@ -282,16 +297,17 @@ struct RestoreMemberCommand: Command {
                 outcome.cluster.id, applied,
                 revisionBump != nil || record?.status.incarnation == outcome.cluster.id.text
             ), session)
-        if directory.lacksLog {
+        if directory.lacksLog, node == nil {
             try session.warnOnce(
                 "the former data has no member/wal; if etcd runs with --wal-dir, replace that directory with "
                     + "\(directory.path)/member/wal before you start etcd")
         }
         let needs: NodeFileNeeds = try await needs(of: directory)
         let writer: NodeFileWriter? = try files?.writer(for: name, needs: needs)
+        try await proof.tryCopy(of: outcome, as: name, in: directory, awaitsFiles: writer?.plan.writes.isEmpty == false)
         try Task.checkCancellation()
         let (now, hadTombstone) = (session.now(), directory.hasTombstone)
-        let kept = try await BlockingTask.run { try directory.replace(at: now) }
+        let kept: [String] = try await BlockingTask.run { try data.replace() }
         // The data comes first, because a kubelet starts etcd as soon as its manifest exists.
         var written: NodeFileReport?
         if let files, let writer {
@@ -302,8 +318,9 @@ struct RestoreMemberCommand: Command {
         let report = MemberRestoreReport(
             command: self, plan: plan, restore: restore, outcome: outcome, record: record, server: present,
             tokenProblem: present?.tokenProblem(with: Array(needs.tokenKeys)), hadTombstone: hadTombstone,
-            files: written)
+            files: written, proof: proof)
         try report.show(directory: directory.path, kept: kept, session)
+        try proof.conclude(rereading: written == nil ? nil : try? distribution.read(in: session), at: target)
     }
 
     /// The settings of the etcd that uses a data directory; nil if the files of this machine name none.

@@ -1,3 +1,4 @@
+import Diagnosis
 import Glibc
 import System
 import Testing
@@ -38,6 +39,8 @@ struct DistributionReaderTests {
             - --etcd-cafile=/etc/ssl/etcd/ca.pem
             - --etcd-certfile=/etc/ssl/etcd/node.pem
             - --etcd-keyfile=/etc/ssl/etcd/node-key.pem
+            volumeMounts: [{name: certs, mountPath: /etc/ssl/etcd}]
+          volumes: [{name: certs, hostPath: {path: /etc/ssl/etcd}}]
         """
 
     private static func configuration(_ data: String) -> String {
@@ -81,6 +84,7 @@ struct DistributionReaderTests {
         #expect(found.file == Self.etcdPod && found.starter == .staticPod && found.distribution == "kubeadm")
         #expect(found.endpoints == ["https://10.0.0.5:2379"] && found.peerURLs == ["https://10.0.0.5:2380"])
         #expect(found.name == "cp1" && found.dataDirectory == "/host/data/etcd" && found.metricsURLs.isEmpty)
+        #expect(!found.hasDataOnNode && found.misplaced.map(\.path) == ["/data/etcd"])
         #expect(found.authority == "\(Self.pki)/etcd/ca.crt" && found.needsClient)
         #expect(found.client == .init(certificate: "\(check).crt", key: "\(check).key"))
     }
@@ -131,7 +135,12 @@ struct DistributionReaderTests {
         #expect(found.client?.key == "/host\(usual)/server/tls/etcd/client.key")
         #expect(found.name == "edge-933c287a" && found.dataDirectory == "/host\(usual)/server/db/etcd")
 
-        let pod = "{kind: Pod, spec: {containers: [{name: etcd, args: [--config-file=/srv/server/db/etcd/config]}]}}"
+        let pod = """
+            kind: Pod
+            spec:
+              containers: [{name: etcd, args: [--config-file=/config], volumeMounts: [{name: a, mountPath: /config}]}]
+              volumes: [{name: a, hostPath: {path: /srv/server/db/etcd/config}}]
+            """
         let rke2 = node(
             [
                 "/host/etc/rancher/rke2/config.yaml": "data-dir: /srv", "/pod.yaml": pod,

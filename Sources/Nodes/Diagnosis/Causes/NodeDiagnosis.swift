@@ -42,9 +42,13 @@ package struct NodeDiagnosis: Sendable {
     package init(_ facts: NodeFacts, _ machine: MachineFacts, _ commands: Commands, wishes: NodeWishes = NodeWishes()) {
         let node: NodeSituation = NodeSituation(facts, machine, commands, wishes: wishes)
         let disk: DiskCauses = DiskCauses(node: node)
+        let paths: PathCauses = PathCauses(node: node)
+        // The other causes would judge a directory that etcd does not use, and some of their steps restart etcd.
         let ofMachine: [NodeCause] =
-            disk.all + NetworkCauses(node: node).all + CertificateCauses(node: node).all
-            + SettingsCauses(node: node).all
+            paths.hidesData
+            ? paths.all
+            : paths.all + disk.all + NetworkCauses(node: node).all + CertificateCauses(node: node).all
+                + SettingsCauses(node: node).all
         // Behind an obstacle, the data may be hidden, and another etcd may answer at the member's address.
         let isBlocked: Bool = ofMachine.contains { $0.treatment == .obstacle }
         let known: [NodeCause] = ofMachine + (isBlocked ? [] : MembershipCauses(node: node).all)

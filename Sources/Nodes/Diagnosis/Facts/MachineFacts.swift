@@ -182,6 +182,7 @@ package struct MachineFacts: Sendable {
     package var lastWords: LastWords?
     package var lacks: [Lack] = []
     package var closedPaths: [ClosedPath] = []
+    package var misplaced: [MisplacedPath] = []
     package var volumes: [Volume] = []
     /// Directories near the data directory that have keys, with their revisions.
     package var otherData: [String: Int64] = [:]

@@ -61,7 +61,8 @@ package struct NodeFileCollector {
             let document: Value? = needed.contains(manifest) ? try files.document(place) : try? files.document(place)
             guard let pod = document.flatMap(StaticPod.init) else { continue }
             try add(manifest)
-            try addFiles(namedBy: pod.flags, path: pod.nodePath)
+            let view: FileView = pod.view(of: files)
+            try addFiles(namedBy: pod.flags) { view.place(of: $0).onNode }
             for path in pod.mounted where !Self.ofSystem.contains(where: path.hasPrefix) { try addIfSmall(path) }
         }
         set.omitted.append("the kubelet, the container runtime and the images")
@@ -82,7 +83,9 @@ package struct NodeFileCollector {
                 "the files of etcd, which does not run on this node as a static Pod or a plain service")
         }
         (set.clientURLs, set.etcdVersion) = (etcd.clientURLs, etcd.version)
-        set.clusterID = MemberDisk(data, logDirectory: etcd.logDirectory).identity?.cluster.text
+        if etcd.hasDataOnNode {
+            set.clusterID = MemberDisk(data, logDirectory: etcd.logDirectory).identity?.cluster.text
+        }
         guard case .service(let unit, let program, _) = etcd.starter else { return }
         set.unit = unit
         set.omitted.append("the program \(program)")
@@ -100,12 +103,14 @@ package struct NodeFileCollector {
     }
 
     /// Adds the files that a configuration names, such as the kubeconfig of a webhook and its certificates.
-    private mutating func addFiles(in file: String, path: (String) -> String) throws(NodeFailure) {
+    private mutating func addFiles(in file: String, path: (String) -> String?) throws(NodeFailure) {
         // Keys and certificates are no documents.
         guard followed.insert(file).inserted, let document = try? files.document(files.path(file)) else { return }
         for name in Self.fileNames(in: document) {
-            let named: String = Self.plain(
-                name.hasPrefix("/") ? path(name) : "\(NodeFiles.directory(of: file))/\(name)")
+            guard let place = name.hasPrefix("/") ? path(name) : "\(NodeFiles.directory(of: file))/\(name)" else {
+                continue
+            }
+            let named: String = Self.plain(place)
             if try addIfSmall(named) { try addFiles(in: named, path: path) }
         }
     }
@@ -189,10 +194,17 @@ package struct NodeFileCollector {
     }
 
     /// Adds the files that a program of the control plane reads at its start, wherever they are.
-    private mutating func addFiles(namedBy flags: [String: String], path: (String) -> String) throws(NodeFailure) {
+    private mutating func addFiles(namedBy flags: [String: String], path: (String) -> String?) throws(NodeFailure) {
         for (flag, value) in flags.sorted(by: { $0.key < $1.key }) where value.hasPrefix("/") && flag != "log-file" {
             guard Self.fileWords.contains(where: flag.hasSuffix) else { continue }
-            let file: String = path(value)
+            guard let file = path(value) else {
+                let problem: String = MisplacedPath(flag, value, .notOnNode(by: nil)).problem
+                guard flag != Self.encryptionFlag else {
+                    throw NodeFailure("\(problem); backups cannot be decrypted without it")
+                }
+                set.omitted.append("\(value), which is only in a container")
+                continue
+            }
             if flag == Self.encryptionFlag, try !addEncryption(file) {
                 throw NodeFailure(
                     "\(files.path(file).inert) does not exist, but kube-apiserver names it in --\(flag); backups "

@@ -35,6 +35,7 @@ struct MachineReader: Sendable {
         machine.settingsFiles =
             machine.starter == .unknown ? [] : node.configurationFile.map { [$0] } ?? node.settingsFiles
         machine.isPlanned = isPlanned
+        machine.misplaced = node.misplaced
         machine.manifestCopies = manifestCopies
         machine.addresses = OwnAddress.interfaces
         machine.certificates = CertificateFileReader(node: node, files: files).all

@@ -41,6 +41,7 @@ struct EtcdLaunch: Sendable {
         etcd.unitSettings = unitSettings
         etcd.unknowns = unknowns
         describeCredentials(of: &etcd)
+        etcd.findMisplacedPaths(in: view)
         let secure: [String] = etcd.endpoints.filter { $0.hasPrefix("https://") }
         etcd.endpoints = secure.isEmpty ? etcd.endpoints.filter { $0.hasPrefix("http://") } : secure
         guard !etcd.endpoints.isEmpty else {
@@ -74,9 +75,13 @@ struct EtcdLaunch: Sendable {
     }
 
     private func path(_ path: String) -> String {
-        let path: String = credentials?.source(of: path, in: files) ?? path
-        let whole: String = path.hasPrefix("/") ? path : "\(directory)/\(path)"
-        return files.path(whole.split(separator: "/").filter { $0 != "." }.joined(separator: "/"))
+        files.path(credentials?.source(of: path, in: files) ?? view.place(of: path).onNode ?? path)
+    }
+
+    private var view: FileView {
+        var view: FileView = FileView(unit: unitSettings, links: FileView.links(in: files))
+        view.directory = directory
+        return view
     }
 
     /// The file that verifies the member's certificate; nil for the CAs of the system.

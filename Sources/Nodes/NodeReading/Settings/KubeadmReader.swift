@@ -68,14 +68,18 @@ struct KubeadmReader: Sendable {
 
     private func member(_ pod: StaticPod, in file: String) throws(NodeFailure) -> NodeDescription {
         var flags: [String: String] = pod.flags
-        let configuration: String? = flags["config-file"].map { files.path(pod.nodePath($0)) }
+        let configuration: String? = try pod.file(of: "config-file", in: files, manifest: file)
         if let configuration {
             guard let found = try files.configuration(configuration) else {
                 throw NodeFailure("\(file.inert) names \(configuration.inert), which does not exist")
             }
             flags = found.values.merging(flags.filter { $0.key == "config-file" }) { $1 }
         }
-        var etcd = NodeDescription(flags: flags, in: file) { files.path(pod.nodePath($0)) }
+        flags["data-dir"] = flags["data-dir"] ?? "\(flags["name"] ?? "default").etcd"
+        let view: FileView = pod.view(of: files)
+        var etcd = NodeDescription(flags: flags, in: file) { files.path(view.place(of: $0).onNode ?? $0) }
+        etcd.findMisplacedPaths(in: view)
+        etcd.podUser = pod.user
         etcd.configurationFile = configuration
         etcd.settingsFiles += [configuration].compactMap(\.self)
         (etcd.starter, etcd.version) = (.staticPod, pod.version)
@@ -103,16 +107,14 @@ struct KubeadmReader: Sendable {
                 "\(file.inert): kube-apiserver has no flag --etcd-servers; use --endpoints URL instead")
         }
         guard !etcd.endpoints.allSatisfy({ $0.hasPrefix("http://") }) else { return etcd }
-        etcd.authority = pod.flags["etcd-cafile"].map { files.path(pod.nodePath($0)) }
+        etcd.authority = try pod.file(of: "etcd-cafile", in: files, manifest: file)
         etcd.client = client(of: pod)
         return etcd
     }
 
     private func client(of server: StaticPod) -> NodeDescription.KeyPair? {
-        guard let certificate = server.flags["etcd-certfile"], let key = server.flags["etcd-keyfile"] else {
-            return nil
-        }
-        return NodeDescription.KeyPair(
-            certificate: files.path(server.nodePath(certificate)), key: files.path(server.nodePath(key)))
+        func file(_ flag: String) -> String? { try? server.file(of: flag, in: files, manifest: "") }
+        guard let certificate = file("etcd-certfile"), let key = file("etcd-keyfile") else { return nil }
+        return NodeDescription.KeyPair(certificate: certificate, key: key)
     }
 }

@@ -6,7 +6,7 @@ import Transport
 
 /// The etcd of a Kubernetes distribution or of a service, as the files on one of its machines describe it.
 ///
-/// All paths are paths on this machine, not in a container.
+/// All paths are paths on this machine, except those that `misplaced` lists.
 package struct NodeDescription: Sendable, Equatable {
     /// A client certificate with its key.
     package struct KeyPair: Sendable, Equatable {
@@ -68,6 +68,17 @@ package struct NodeDescription: Sendable, Equatable {
     package var credentialFiles: [String] = []
     /// The settings that cannot be resolved, each as a sentence with a remedy.
     package var unknowns: [String] = []
+
+    /// The paths that do not lead etcd to usable files of the node; such a directory keeps the name that etcd has for it.
+    package var misplaced: [MisplacedPath] = []
+    /// The numbers of the user and the group of its Pod; nil for root.
+    package var podUser: String?
+
+    /// The account of etcd; nil for root, and for one that this machine does not have.
+    package var owner: FileOwner? {
+        guard case .service(_, _, let user?) = starter else { return podUser.flatMap(FileOwner.init(argument:)) }
+        return FileOwner(argument: unitSettings["Group"]?.last.map { "\(user):\($0)" } ?? user)
+    }
 
     /// The unit that starts it.
     package var unit: String? { if case .service(let unit, _, _) = starter { unit } else { nil } }

@@ -64,9 +64,9 @@ struct RancherReader: Sendable {
         guard var flags = try files.configuration(given)?.values else { return nil }
         var file = given
         if flags["kind"] != nil, let pod = try files.document(given).flatMap(StaticPod.init),
-            let inside = pod.flags["config-file"]
+            let named = try pod.file(of: "config-file", in: files, manifest: given)
         {
-            file = files.path(pod.nodePath(inside))
+            file = named
             guard let configuration = try files.configuration(file) else {
                 throw NodeFailure("\(given.inert) names \(file.inert), which does not exist")
             }

@@ -1,3 +1,4 @@
+import Diagnosis
 import EtcdSettings
 import Manifests
 package import Model
@@ -18,8 +19,11 @@ package struct StaticPod: Sendable {
     package let flags: [String: String]
     /// The place of the container in the Pod's list.
     let index: Int
-    /// The directories and files of the node in the container, the longest path first.
-    private let mounts: [(inside: String, outside: String)]
+    /// The user and the group that `securityContext` sets; nil for root, and for the user of the image.
+    let user: String?
+    private let directory: String?
+    /// The volumes of the container; `outside` is nil for one that is no path of the node, such as an emptyDir.
+    private let mounts: [(name: String, inside: String, outside: String?, isReadOnly: Bool)]
 
     /// Reads a manifest; nil if it is not that of a pod.
     package init?(_ document: Value) {
@@ -35,12 +39,20 @@ package struct StaticPod: Sendable {
         let tag: Substring = container["image"]?.string?.prefix { $0 != "@" }.split(separator: ":").last ?? ""
         version = EtcdVersion(String(tag.trimmingPrefix("v").prefix { $0 != "-" }))?.description
         let volumes = document[path: "spec", "volumes"]?.array ?? []
-        mounts = (container["volumeMounts"]?.array ?? []).compactMap { mount -> (inside: String, outside: String)? in
-            let volume = volumes.first { $0["name"] == mount["name"] }
-            guard let inside = mount["mountPath"]?.string, let outside = volume?[path: "hostPath", "path"]?.string
-            else { return nil }
-            return (Self.plain(inside), Self.plain("\(outside)/\(mount["subPath"]?.string ?? "")"))
-        }.sorted { $0.inside.count > $1.inside.count }
+        mounts = (container["volumeMounts"]?.array ?? []).map { mount in
+            let host: String? = volumes.first { $0["name"] == mount["name"] }?[path: "hostPath", "path"]?.string
+            // Only the kubelet knows the value of an expression.
+            let part: String? = mount["subPathExpr"] == nil ? mount["subPath"]?.string ?? "" : nil
+            return (
+                mount["name"]?.string ?? "", mount["mountPath"]?.string ?? "",
+                host.flatMap { host in part.map { Self.plain("\(host)/\($0)") } }, mount["readOnly"] == true
+            )
+        }
+        directory = container["workingDir"]?.string
+        func number(_ name: String) -> Int64? {
+            (container[path: "securityContext", name] ?? document[path: "spec", "securityContext", name])?.integer
+        }
+        user = number("runAsUser").flatMap { $0 == 0 ? nil : "\($0):\(number("runAsGroup") ?? 0)" }
         index = containers.firstIndex(of: container) ?? 0
         let manifest: SettingsFile = SettingsFile("", Array(document.yaml.utf8))
         var start: EtcdStart? = try? PodContainer.start(at: index, in: manifest)
@@ -70,13 +82,30 @@ package struct StaticPod: Sendable {
     }
 
     /// The files and directories of the node that the container sees.
-    package var mounted: [String] { mounts.map(\.outside) }
+    package var mounted: [String] { mounts.compactMap(\.outside) }
 
-    /// The path on the node of a path in the container.
-    package func nodePath(_ path: String) -> String {
-        let path = Self.plain(path)
-        guard let mount = mounts.first(where: { "\(path)/".hasPrefix("\($0.inside)/") }) else { return path }
-        return mount.outside + path.dropFirst(mount.inside.count)
+    /// The files of a node as the container sees them.
+    package func view(of files: NodeFiles) -> FileView {
+        var view: FileView = FileView(root: nil, links: FileView.links(in: files))
+        view.directory = directory ?? "/"
+        // The runtime mounts the shortest path first.
+        for mount in mounts.sorted(by: { Self.plain($0.inside).count < Self.plain($1.inside).count }) {
+            view.mount(mount.outside, at: mount.inside, isReadOnly: mount.isReadOnly, by: "the volume \(mount.name)")
+        }
+        return view
+    }
+
+    /// The place on this machine of the file that a flag names; nil without that flag.
+    ///
+    /// - Throws: `NodeFailure` if the file is only in the container.
+    func file(of flag: String, in files: NodeFiles, manifest: String) throws(NodeFailure) -> String? {
+        guard let path = flags[flag] else { return nil }
+        switch view(of: files).place(of: path) {
+        case .node(let place, _): return files.path(place)
+        case .container(let setting):
+            let misplaced: MisplacedPath = MisplacedPath(flag, path, .notOnNode(by: setting))
+            throw NodeFailure("\(misplaced.problem)\n\(misplaced.step(in: manifest, isPod: true))")
+        }
     }
 
     /// A path without repeated slashes and without a final one.

@@ -1,5 +1,5 @@
 import Glibc
-import Model
+package import Model
 package import NodeReading
 import System
 
@@ -17,8 +17,15 @@ package struct HeldData: Sendable {
     private var parts: [String] { [member] + [logDirectory].compactMap(\.self) }
 
     package init(of starter: MemberStarter) throws {
+        try self.init(starter.data, of: starter.node, owner: starter.node.owner, at: starter.time)
+    }
+
+    /// Prepares a data directory; `node` is the etcd that uses it, if that is known.
+    package init(
+        _ path: String, of node: NodeDescription?, owner: FileOwner?, server: RancherServer? = nil, at time: Timestamp
+    ) throws {
         // The user of etcd must pass through the directories above its own.
-        for place in [starter.data, starter.node.logDirectory].compactMap(\.self) {
+        for place in [node?.dataDirectory, node?.logDirectory].compactMap(\.self) {
             let missing: [String] = sequence(first: File.parent(place), next: File.parent).prefix {
                 !File.isDirectory($0)
             }
@@ -27,14 +34,19 @@ package struct HeldData: Sendable {
             }
         }
         // A new disk has a directory that belongs to root.
-        if let owner = starter.owner, FileOwner(of: starter.data)?.user == 0,
-            LinkGuard.chown(starter.data, owner.user, owner.group) != 0
-        {
-            throw FileError(starter.data, errno: errno)
+        if node != nil, let owner, FileOwner(of: path)?.user == 0, LinkGuard.chown(path, owner.user, owner.group) != 0 {
+            throw FileError(path, errno: errno)
         }
-        directory = try DataDirectory(starter.data, owner: starter.owner)
-        logDirectory = starter.node.logDirectory
-        time = starter.time
+        directory = try DataDirectory(path, owner: owner, server: server)
+        logDirectory = node?.logDirectory
+        self.time = time
+    }
+
+    /// Makes the draft the member's data, and returns the paths of the former data; that of `member` comes last.
+    package func replace() throws -> [String] {
+        guard logDirectory != nil else { return [try directory.replace(at: time)].compactMap(\.self) }
+        try install(isCopy: false)
+        return try release()
     }
 
     /// Moves the former data to its fixed name, and frees the place that etcd uses.

@@ -40,12 +40,6 @@ package struct MemberStarter {
     private var manifest: String { machine.path(node.manifestPlaces.active) }
     private var parked: String { machine.path(node.manifestPlaces.parked) }
 
-    /// The user of the service; nil for root.
-    package var owner: FileOwner? {
-        guard case .service(_, _, let user?) = node.starter else { return nil }
-        return FileOwner(argument: user)
-    }
-
     /// Runs work that may stop etcd; afterwards the services that have stopped with etcd run again, if etcd does.
     package func resumingDependants(after work: () async throws -> Void) async throws {
         guard let service else { return try await work() }
