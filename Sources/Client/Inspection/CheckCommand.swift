@@ -142,7 +142,7 @@ struct CheckCommand: Command {
             target, named: "check", timeout: patience, countsKeys: true)
         if let published = await PublishedPorts(seen, target, finder) {
             try session.warnOnce(published.warning)
-            target.endpointMap.merge(published.map) { given, _ in given }
+            target.endpointMap.merge(published.completeMap) { given, _ in given }
             seen = await HealthObserver(finder: finder).observe(
                 target, named: "check", timeout: patience, countsKeys: true)
         }

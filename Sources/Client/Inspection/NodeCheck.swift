@@ -65,8 +65,14 @@ struct NodeCheck {
             target.endpoints = target.endpoints.map { target.endpointMap[$0] ?? $0 }
         } else if !serves {
             let peers: [PeerSighting] = facts.peers.filter { $0.serves || facts.ownSighting == nil }
-            target.endpoints = (target.endpoints + peers.compactMap(\.member.clientURLs.first)).distinct
+            target.endpoints =
+                (target.endpoints + peers.compactMap { $0.servingURL ?? $0.member.clientURLs.first }).distinct
         }
+        // A member that advertises a wildcard or loopback was found on the machine of its peer URL.
+        let derived: [String] = (facts.ownGroup?.sightings ?? []).compactMap { seen in
+            seen.servingURL.flatMap { seen.isOnlyLocal || seen.member.clientURLs.contains($0) ? nil : $0 }
+        }
+        target.endpoints = (derived + target.endpoints).distinct
         return target
     }
 

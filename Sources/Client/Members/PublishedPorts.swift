@@ -8,8 +8,10 @@ import Observers
 struct PublishedPorts: Sendable {
     /// The endpoint for each advertised URL.
     private(set) var map: [String: String] = [:]
-    /// The names of the members that answer at no endpoint.
-    private var missing: [String] = []
+    /// The members that answer at no endpoint.
+    private var missing: [(name: String, url: String)] = []
+    /// The endpoints at which nothing answers.
+    private var silent: [String] = []
 
     /// Asks who answers at each endpoint; nil if a member accepts connections at its URL, or if none answers.
     init?(_ health: HealthObservation, _ target: ClusterTarget, _ finder: MemberFinder) async {
@@ -18,13 +20,23 @@ struct PublishedPorts: Sendable {
             // An endpoint that fails leads to no member.
             let list: EtcdMemberList? = try? await finder.client(for: url, of: target)
                 .memberList(linearizable: false, timeout: .seconds(5))
+            if list == nil, !health.members.contains(where: { $0.endpoint == url }) { silent.append(url) }
             guard let member = health.members.first(where: { $0.id == list?.header.memberID }),
                 member.endpoint != url, !target.endpointMap.values.contains(member.endpoint)
             else { continue }
             map[member.endpoint] = url
         }
         guard !map.isEmpty else { return nil }
-        missing = health.members.filter { [map] in map[$0.endpoint] == nil }.map(\.name)
+        missing = health.members.filter { [map] in map[$0.endpoint] == nil }.map { ($0.name, $0.endpoint) }
+    }
+
+    /// The same map, but members that answer nowhere get the silent endpoints, if there is one for each.
+    ///
+    /// Their failure is then that of a given port, and not that of a name which this machine never resolves. Nothing
+    /// proves these pairs, so no command stores them.
+    var completeMap: [String: String] {
+        guard silent.count >= missing.count else { return map }
+        return map.merging(zip(missing.map(\.url), silent)) { proven, _ in proven }
     }
 
     /// The advice of a command that stores addresses, which the user must confirm.
@@ -35,8 +47,11 @@ struct PublishedPorts: Sendable {
 
     private func explanation(_ verb: String) -> String {
         let options: [String] = map.sorted { $0.key < $1.key }.flatMap { ["--endpoint-map", "\($0.key)=\($0.value)"] }
+        let names: String = missing.map(\.name).joined(separator: ", ").inert
         let others: String =
-            "; also name the published ports of \(missing.joined(separator: ", ").inert) in --endpoints"
+            silent.count >= missing.count
+            ? "; nothing answers at \(silent.joined(separator: ", ").inert), and no endpoint leads to \(names)"
+            : "; also name the published ports of \(names) in --endpoints"
         return "etcd answers, but this machine cannot reach the URLs that it advertises, as is usual in Compose; "
             + "\(verb) \(ShellCommand(arguments: options))\(missing.isEmpty ? "" : others)"
     }

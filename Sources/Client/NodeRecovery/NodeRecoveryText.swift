@@ -59,7 +59,7 @@ struct NodeRecoveryText {
                 + "cluster \(all[0].cluster ?? 0)\(revision)"
         }
         let silent: [String] = facts.sightings.filter { $0.cluster == nil }.map { seen in
-            "\(seen.member.label) (\((seen.member.peerURLs + seen.member.clientURLs).first ?? "")) "
+            "\(seen.member.label) (\((seen.member.peerAddresses + seen.member.clientURLs).first ?? "")) "
                 + (seen.distrust == nil ? "does not answer" : "is alive, but cannot be asked")
         }
         let wrong: [String] =
@@ -121,7 +121,10 @@ struct NodeRecoveryText {
             return ["Start etcd with its present data\(command.node.address == nil ? "" : ", at its new peer URL")."]
         case .promote: return ["Wait until the learner \(name) has caught up, and promote it."]
         case .join(let group, let former):
-            return prepare
+            let updates: [String] = group.hidden.filter { !$0.matches(facts.own) }.map { member in
+                "Change the peer URL of \(member.label) from \(member.peerURLs.listed) to \(member.foundAt.listed)."
+            }
+            return prepare + updates
                 + (former.isEmpty ? [] : ["Remove \(former.map(\.label).listed) from cluster \(group.cluster)."])
                 + ["Add \(name) as a learner, start it, and promote it."]
         case .found(let fromDisk):

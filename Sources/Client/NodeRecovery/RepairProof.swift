@@ -38,7 +38,7 @@ struct RepairProof {
             if let answer = try? await client.hashKV(revision: revision, timeout: .seconds(300)) {
                 return KeyspaceHash(answer, at: revision == 0 ? answer.header.revision : revision)
             }
-            guard let url = sighting.member.peerURLs.first else { return nil }
+            guard let url = sighting.member.peerAddresses.first else { return nil }
             return await survey.hash(atPeerPort: url, revision: revision, timeout: .seconds(300))
         }
     }

@@ -50,8 +50,8 @@ struct MembershipCauses {
         let peer: PeerSighting? = facts.peers.first { $0.serves && $0.cluster == node.cluster }
         let isUnlisted: Bool =
             peer.map { peer in
-                facts.own.id != 0 && !peer.members.contains { $0.id == facts.own.id }
-                    && facts.disk.members.contains { $0.id == peer.member.id }
+                facts.own.id != 0 && !peer.members.contains(where: facts.own.hasID)
+                    && facts.disk.members.contains(where: peer.member.hasID)
             } ?? false
         guard !node.serves, isUnlisted || !node.runs && node.exitReason == .removedFromCluster else { return nil }
         let evidence: String = isUnlisted ? ": \(peer?.member.label ?? "") no longer lists \(facts.own.id)" : ""
@@ -80,11 +80,12 @@ struct MembershipCauses {
             && RevisionOrder(of: disk.reach, to: node.group?.revision) == .behind
         guard isDamaged || isEmptied || disk.identity == nil else { return nil }
         if disk.identity == nil,
-            let added = node.listed.first(where: { $0.name.isEmpty && $0.hasAddress(of: facts.own) })
+            let added = node.listed.first(where: { !$0.hasStarted && $0.hasAddress(of: facts.own) })
         {
             return node.cause(
                 .memberNeverStarted, .critical,
-                "this node was added as member \(added.id), and has never started\(node.lastWords)",
+                "this node \(added.name.isEmpty ? "was added as" : "is the") member \(added.label), and has never started"
+                    + node.lastWords,
                 remedy: "Run \(node.recover()); it gives etcd the present list of members.", .newData)
         }
         if disk.identity == nil, let group = node.group,
@@ -94,6 +95,16 @@ struct MembershipCauses {
                 .memberNeverStarted, .critical,
                 "this node has no data, and the cluster of \(group.names.listed) has no member at its address\(node.lastWords)",
                 remedy: "If the node should be a member, run \(node.recover()).", .newData)
+        }
+        if let reason = node.exitReason, reason.origin == .settings, !node.runs, disk.identity == nil,
+            node.listed.isEmpty, facts.stored == nil, facts.remembered.isEmpty
+        {
+            return node.cause(
+                .memberEnds, .critical, "this node has no data, and \(reason.explanation)\(node.lastWords)",
+                remedy: """
+                    \(reason.remedy) Look in \(node.settings). Then start etcd only if the cluster is new. If it has had \
+                    data, run \(node.recover()).
+                    """, .newData)
         }
         let backups: Remedy =
             node.group != nil || facts.stored != nil
@@ -112,7 +123,7 @@ struct MembershipCauses {
         let apart: [PeerSighting] = facts.peers.filter { peer in
             let isListed: Bool = own.contains(where: peer.member.matches)
             guard peer.cluster == cluster else { return isListed || peer.lists(facts.own) }
-            return node.serves && isListed != peer.lists(facts.own)
+            return node.serves && (isListed != peer.lists(facts.own) || !isListed && facts.own.sharesID)
         }
         guard let first = apart.first, let other = first.cluster else { return nil }
         let names: [String] = apart.map(\.member.label)
@@ -126,7 +137,8 @@ struct MembershipCauses {
             RevisionOrder(of: $0.revision, to: facts.ownSighting?.revision) == .ahead
         }
         let isAlone: Bool = node.group?.sightings.count ?? 0 <= 1
-        guard !node.serves || isOutnumbered || isAlone && isBehind else {
+        let hasOnlyKeys: Bool = facts.ownSighting?.revision ?? 1 > 1 && apart.allSatisfy { $0.revision == 1 }
+        guard !node.serves || isOutnumbered && !hasOnlyKeys || isAlone && isBehind else {
             return NodeCause(
                 Finding(
                     .memberOfOtherCluster, .critical, members: names, message,
@@ -159,7 +171,7 @@ struct MembershipCauses {
         guard let entry = node.entry, node.runs || node.machine.isPlanned && node.group != nil else { return nil }
         let listed: [Endpoint] = entry.peerURLs.compactMap { try? Endpoint(url: $0) }
         let wanted: [Endpoint] = node.urls.advertisedPeer
-        let isHidden: Bool = listed.allSatisfy(\.isOnLoopback) && wanted.contains { !$0.isOnLoopback }
+        let isHidden: Bool = entry.namesNoMachine && wanted.contains { !$0.namesNoMachine }
         let works: Bool =
             facts.ownSighting?.isAtListedPeerURL == true || listed.contains { node.leads($0, to: node.urls.listenPeer) }
         // A URL of another machine can be that of a NAT, unless the flags have replaced it.
@@ -254,7 +266,7 @@ struct MembershipCauses {
     private var silentVoters: NodeCause? {
         guard node.serves else { return nil }
         let names: [String] = node.listed.filter { member in
-            let seen: PeerSighting? = facts.sightings.first { $0.member.id == member.id && $0.cluster != nil }
+            let seen: PeerSighting? = facts.sightings.first { $0.member.hasID(of: member) && $0.cluster != nil }
             // As in k0s, a member may serve only the clients on its own machine.
             let isHidden: Bool = seen != nil && !member.clientURLs.contains { HostName.isOnNetwork(url: $0) }
             let isVoter: Bool =
@@ -271,7 +283,7 @@ struct MembershipCauses {
 
     private var learners: [NodeCause] {
         node.listed.filter(\.isLearner).compactMap { learner in
-            let isOwn: Bool = learner.id == facts.own.id
+            let isOwn: Bool = learner.hasID(of: facts.own)
             guard isOwn ? node.runs : !learner.name.isEmpty else { return nil }
             let promote: Remedy = isOwn ? "\(node.recover())" : "\(node.recoverElsewhere) as root on \(learner.label)"
             return NodeCause(

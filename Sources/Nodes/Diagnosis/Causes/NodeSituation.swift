@@ -60,7 +60,7 @@ struct NodeSituation {
     var knownMembers: [EtcdMember] { listed.isEmpty ? facts.disk.members : listed }
 
     /// The entry of this member in the list of a running one.
-    var entry: EtcdMember? { listed.first { $0.id == facts.own.id } }
+    var entry: EtcdMember? { listed.first(where: facts.own.hasID) }
 
     var mayRestart: Bool { !serves || group?.toleratesRestart != false }
 

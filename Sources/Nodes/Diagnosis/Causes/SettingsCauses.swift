@@ -44,7 +44,7 @@ struct SettingsCauses {
     private var forced: NodeCause? {
         // A recovery that writes the files of the node turns the flag off in them.
         guard machine.flags[Self.force] == "true", !machine.isPlanned else { return nil }
-        let others: [String] = node.knownMembers.filter { $0.id != node.facts.own.id }.map(\.label)
+        let others: [String] = node.knownMembers.filter { !$0.hasID(of: node.facts.own) }.map(\.label)
         // The checkup reads the command line of the process, which only a restart changes.
         let restarts: Bool = node.runs && (machine.process?.arguments[Self.force] != nil || node.isStaticPod)
         let isCurable: Bool = node.isRepairable && (!restarts || node.mayRestart)
@@ -96,7 +96,9 @@ struct SettingsCauses {
 
     /// etcd starts empty after its directory has changed, or after a restore to the wrong level.
     private var misplacedData: NodeCause? {
-        let isEmpty: Bool = node.facts.ownSighting?.revision ?? node.facts.disk.reach ?? 1 == 1
+        // A member that hides its revision may have keys.
+        let revision: Int64? = node.facts.ownSighting?.revision ?? node.facts.disk.reach
+        let isEmpty: Bool = revision.map { $0 == 1 } ?? (node.facts.ownSighting == nil)
         guard isEmpty, machine.process?.otherDatabase == nil,
             let other = machine.otherData.max(by: { $0.value < $1.value })
         else { return nil }

@@ -1,5 +1,5 @@
 import Model
-import Transport
+package import Transport
 
 extension Endpoint {
     /// The addresses with which a socket listens at all others.
@@ -15,6 +15,17 @@ extension Endpoint {
 
     /// The same for a URL; false if it is not valid.
     package static func isOnLoopback(url: String) -> Bool { (try? Endpoint(url: url).isOnLoopback) ?? false }
+
+    /// Whether the host is on loopback or a wildcard, and so means another machine to each reader.
+    package var namesNoMachine: Bool { isOnLoopback || isWildcard }
+
+    /// The same for a URL; false if it is not valid.
+    package static func namesNoMachine(url: String) -> Bool { (try? Endpoint(url: url).namesNoMachine) ?? false }
+
+    /// This URL with the host of another one.
+    package func url(onMachineOf other: Endpoint) -> String {
+        "\(scheme.rawValue)://\(other.host.contains(":") ? "[\(other.host)]" : other.host):\(port)"
+    }
 
     /// The URLs in one spelling, each once; invalid ones are left out.
     package static func urls(_ texts: [String]) -> [String] { texts.compactMap { try? Endpoint(url: $0).url }.distinct }

@@ -1,6 +1,5 @@
 package import Etcd
 package import Model
-import Transport
 
 /// What one address of a cluster has answered.
 package struct PeerSighting: Sendable, Equatable {
@@ -23,6 +22,8 @@ package struct PeerSighting: Sendable, Equatable {
     package var distrust: String?
     /// Why its peer port has not answered.
     package var peerPortFailure: String?
+    /// The client URL that has taken no connection, although its peer port answers; it may then serve all the same.
+    package var closedClientURL: String?
     /// Whether its peer port has ended a connection without an answer, as with another scheme or authority.
     package var isPeerPortOpen: Bool = false
     /// Whether its peer port has shown a certificate that this node does not accept.
@@ -59,27 +60,6 @@ package struct PeerSighting: Sendable, Equatable {
     package func lists(_ other: EtcdMember) -> Bool { members.contains(where: other.matches) }
 }
 
-extension EtcdMember {
-    /// The peer URL of an etcd whose settings name none.
-    package static let defaultPeerURL: String = "http://localhost:2380"
-
-    /// The name; for a member that has never started, its ID or its address.
-    package var label: String {
-        !name.isEmpty ? name.inert : id != 0 ? id.text : (clientURLs + peerURLs).first?.inert ?? ""
-    }
-
-    /// Whether two members are one by their ID, or else by their address.
-    ///
-    /// The address finds a member whose ID is unknown, and the member that a machine has in another cluster.
-    package func matches(_ other: EtcdMember) -> Bool { id != 0 && id == other.id || hasAddress(of: other) }
-
-    /// Whether two members are at one address; client URLs count only if a peer URL is unknown.
-    package func hasAddress(of other: EtcdMember) -> Bool {
-        let urls: KeyPath<EtcdMember, [String]> = peerURLs.isEmpty || other.peerURLs.isEmpty ? \.clientURLs : \.peerURLs
-        return !Set(Endpoint.urls(self[keyPath: urls])).isDisjoint(with: Endpoint.urls(other[keyPath: urls]))
-    }
-}
-
 /// The members of one cluster that serve.
 package struct ServingGroup: Sendable, Equatable {
     package let cluster: ClusterID
@@ -113,6 +93,11 @@ package struct ServingGroup: Sendable, Equatable {
     var databaseSize: Int64 { sightings.map(\.databaseSize).max() ?? 0 }
     package var names: [String] { sightings.map(\.member.label) }
     package var urls: [String] { sightings.compactMap(\.servingURL) }
+
+    /// The members whose listed peer URLs a new member could not use, and that answer at others.
+    package var hidden: [EtcdMember] {
+        sightings.filter { !$0.member.foundAt.isEmpty && $0.peerPortFailure == nil }.map(\.member)
+    }
 
     package func lists(_ member: EtcdMember) -> Bool { members.contains(where: member.matches) }
     package func isServed(by member: EtcdMember) -> Bool { sightings.contains { $0.member.matches(member) } }

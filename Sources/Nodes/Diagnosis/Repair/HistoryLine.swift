@@ -9,9 +9,12 @@ package enum HistoryLine: Sendable, Hashable {
     /// The newest state in the storage.
     case storage
     /// A serving cluster; its members distinguish it from another one with the same ID.
-    case cluster(ClusterID, members: Set<MemberID>)
+    case cluster(ClusterID, members: Set<String>)
 
-    package init(_ group: ServingGroup) { self = .cluster(group.cluster, members: Set(group.members.map(\.id))) }
+    package init(_ group: ServingGroup) {
+        let members: [String] = group.members.map { $0.sharesID ? "\($0.id) \($0.peerAddresses)" : $0.id.text }
+        self = .cluster(group.cluster, members: Set(members))
+    }
 }
 
 /// The question which writes one line has, and another one never had.

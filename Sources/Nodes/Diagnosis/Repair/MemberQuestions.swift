@@ -1,4 +1,5 @@
 import Etcd
+import Inspectors
 import Model
 
 /// What the member of this node needs beside a serving cluster: nothing, a start, a promotion, or new data.
@@ -95,7 +96,16 @@ struct MemberQuestions {
         guard silent.isEmpty || addsMemberBesideSilentOnes(voters) else { return .silentBeside(silent.map(\.label)) }
         let learners: [EtcdMember] = staying.filter(\.isLearner)
         guard learners.count < facts.mostLearners else { return .otherLearners(learners.map(\.label)) }
-        return own.peerURLs == [EtcdMember.defaultPeerURL] && !group.lists(own) ? .noPeerURL : nil
+        let others: [PeerSighting] = group.sightings.filter { !$0.member.matches(own) }
+        if let closed = others.first(where: { !$0.member.foundAt.isEmpty && $0.peerPortFailure != nil }) {
+            let problem: String =
+                "its peer URL \(closed.member.peerURLs.listed) names no machine, and no peer port answers at "
+                + "\(closed.member.foundAt.listed); set --listen-peer-urls and --initial-advertise-peer-urls there"
+            return .untrusted(member: closed.member.label, problem: problem)
+        }
+        let isOnNetwork: Bool = group.members.contains { !$0.namesNoMachine || !$0.foundAt.isEmpty }
+        let isUnusable: Bool = own.peerURLs == [EtcdMember.defaultPeerURL] || own.namesNoMachine && isOnNetwork
+        return isUnusable && !group.lists(own) ? .noPeerURL : nil
     }
 
     /// Whether etcd adds a member although some of these voters are silent (`mayAddMember` in etcd's server).

@@ -54,9 +54,8 @@ package struct NodeRepairPlan: Sendable, Equatable {
         case .join(let group, let former):
             let members: [EtcdMember] = group.members.filter { !former.contains($0) } + [facts.own]
             // The others may need the vote of a member that runs, until they have removed it.
-            let known: [MemberID] =
-                facts.ownSighting.flatMap { $0.cluster == group.cluster ? $0.members : nil }?.map(\.id) ?? []
-            let mayVote: Bool = group.sightings.contains { known.contains($0.member.id) }
+            let known: [EtcdMember] = facts.ownSighting.flatMap { $0.cluster == group.cluster ? $0.members : nil } ?? []
+            let mayVote: Bool = group.sightings.contains { known.contains(where: $0.member.hasID) }
             let follows: Bool = mayVote && group.members.contains { $0.id == facts.disk.identity?.member }
             let stopping: [RepairStep] =
                 [.stop] + (follows ? [] : confirmation(facts, beside: group)) + [.writeFiles(members: members)]

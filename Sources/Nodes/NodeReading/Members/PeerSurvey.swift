@@ -23,6 +23,8 @@ package struct PeerSurvey: Sendable {
     private let asksForHashes: Bool
     /// The URLs at which the member of this node listens, for a machine on which the advertised ones fail.
     private var local: (peer: [String], client: [String]) = ([], [])
+    /// The member of this node, as its settings describe it.
+    private var own: EtcdMember = EtcdMember()
     /// The name in the certificate at each of those that is not advertised.
     private var serverNames: [String: String] = [:]
     /// Whether the member of this node serves the network only with TLS.
@@ -57,6 +59,7 @@ package struct PeerSurvey: Sendable {
             named["peer-client-key-file"] ?? named["peer-key-file"])
         // With this flag, the members do not verify each other either.
         peerTLS.skipsVerification = named["peer-cert-file"] == nil && node.flags["peer-auto-tls"] == "true"
+        own = node.member
         let urls: MemberURLs = MemberURLs(flags: node.flags)
         isEncrypted = !urls.advertisedClient.isEmpty && urls.advertisedClient.allSatisfy { $0.scheme == .https }
         local.peer = reach(urls.listenPeer, advertisedAs: urls.advertisedPeer)
@@ -108,8 +111,18 @@ package struct PeerSurvey: Sendable {
             }
         }
         var distinct: [PeerSighting] = []
-        for sighting in seen.filter(\.serves) + seen.filter({ $0.cluster != nil }) + seen
-        where !distinct.contains(where: { $0.member.hasAddress(of: sighting.member) }) { distinct.append(sighting) }
+        let serving: [PeerSighting] = seen.filter(\.serves)
+        for sighting in serving.filter({ $0.peerPortFailure == nil }) + serving + seen.filter({ $0.cluster != nil })
+            + seen
+        {
+            let member: EtcdMember = sighting.member
+            let isKnown: Bool = distinct.map(\.member).contains { known in
+                let isLocated: Bool = !member.foundAt.isEmpty || !known.foundAt.isEmpty
+                return known.hasAddress(of: member)
+                    || isLocated && known.id == member.id && known.isOnMachine(of: member)
+            }
+            if !isKnown { distinct.append(sighting) }
+        }
         return distinct.sorted { $0.member.label < $1.member.label }
     }
 
@@ -166,14 +179,18 @@ package struct PeerSurvey: Sendable {
     private func askOnce(_ member: EtcdMember, isLocal: Bool = false) async -> PeerSighting {
         var seen: PeerSighting = PeerSighting(member: member)
         let end: ContinuousClock.Instant = .now + Self.patience
-        let peerURLs: [String] = isLocal ? local.peer : member.peerURLs
+        let peerURLs: [String] = isLocal ? local.peer : member.peerAddresses
         for url in peerURLs where seen.cluster == nil { await askPeerPort(url, as: isLocal ? member.id : nil, &seen) }
-        for url in isLocal ? local.client : (member.clientURLs + seen.member.clientURLs).distinct where !seen.serves {
+        for url in isLocal ? local.client : clientAddresses(of: member, seenAs: seen.member) where !seen.serves {
             // A member without a quorum hangs at each of its URLs.
             guard !isLocal || .now < end else { break }
             await askClientPort(url, &seen)
         }
-        if seen.serves { seen.distrust = nil }
+        // Only its client port has shown where the member is.
+        for url in seen.member.foundAt where !isLocal && !peerURLs.contains(url) {
+            await askPeerPort(url, as: nil, &seen)
+        }
+        if seen.serves { (seen.distrust, seen.closedClientURL) = (nil, nil) }
         // The hash reads the whole database, which harms no client of a member that does not serve.
         if asksForHashes, seen.cluster != nil, !seen.serves, seen.revision == nil, seen.distrust == nil,
             let url = peerURLs.first
@@ -181,6 +198,15 @@ package struct PeerSurvey: Sendable {
             seen.revision = await hash(atPeerPort: url, revision: 0, timeout: .seconds(30))?.revision
         }
         return seen
+    }
+
+    private func clientAddresses(of expected: EtcdMember, seenAs seen: EtcdMember) -> [String] {
+        var member: EtcdMember = seen
+        member.clientURLs = expected.clientURLs + seen.clientURLs
+        let isHere: Bool =
+            !member.clientURLs.contains(where: Endpoint.isOnLoopback(url:)) || member.hasAddress(of: own)
+            || LocalAddress.isOwn(anyOf: member.peerAddresses)
+        return member.clientAddresses(isHere: isHere)
     }
 
     /// The HashKV at a revision, where 0 is the latest one; this page needs neither a quorum nor a user.
@@ -207,10 +233,16 @@ package struct PeerSurvey: Sendable {
             let answer: HTTPClientResponse = try await page(
                 HTTPClientRequest(path: "/members", timeout: Self.patience), at: url)
             guard let id = answer.header("x-etcd-cluster-id").flatMap({ ClusterID(text: $0) }),
-                let members = PeerMemberList.members(in: answer.text)
+                var members = PeerMemberList.members(in: answer.text)
             else { return seen.peerPortFailure = "\(url) answers, but not as the peer port of an etcd" }
             // The etcd of an interrupted recovery is no member.
             guard !TailReplay.isReplay(members) else { return }
+            let expected: EtcdMember = seen.member
+            if known == nil, !members.contains(where: { $0.hasAddress(of: expected) }),
+                let sender = members.first(where: { members.count == 1 || $0.name == expected.name })
+            {
+                members = members.locating(sender.id, at: [url])
+            }
             (seen.cluster, seen.members, seen.distrust) = (id, members, nil)
             seen.peerPortFailure = nil
             seen.clockOffset = answer.header("date").flatMap(EtcdV2Clock.moment).map { $0 - .now }
@@ -238,18 +270,20 @@ package struct PeerSurvey: Sendable {
         } catch {
             if error.code == .untrusted { seen.distrust = error.description }
             seen.demandsUser = error.isDenial
+            let isClosed: Bool = seen.cluster != nil && error.code == .unavailable && error.wasSent == .no
+            if isClosed { seen.closedClientURL = seen.closedClientURL ?? url }
             // etcd checks the user only after a majority has confirmed the read.
             guard error.isDenial || error.code == .corrupt else {
                 guard seen.cluster == nil,
                     let list = try? await anonymous.memberList(linearizable: false, timeout: .seconds(2))
                 else { return }
-                if take(list, into: &seen) { seen.revision = try? await anonymous.status().header.revision }
+                if take(list, from: url, into: &seen) { seen.revision = try? await anonymous.status().header.revision }
                 return
             }
         }
         if credentials != nil { seen.refusedLogin = await refusal(of: client) }
         // Later releases give status and list only to a user; the peer port then has to do.
-        if let list = try? await client.memberList(linearizable: false), !take(list, into: &seen) { return }
+        if let list = try? await client.memberList(linearizable: false), !take(list, from: url, into: &seen) { return }
         guard seen.cluster != nil else {
             return seen.distrust = "\(url) serves, but shows its members only to a user; add --user"
         }
@@ -270,13 +304,25 @@ package struct PeerSurvey: Sendable {
     }
 
     /// Takes a list unless another member has sent it, as at a client URL on loopback.
-    private func take(_ list: EtcdMemberList, into seen: inout PeerSighting) -> Bool {
-        guard let own = list.members.first(where: { $0.id == list.header.memberID }),
-            seen.member.peerURLs.isEmpty || own.hasAddress(of: seen.member)
-                || seen.cluster != nil && own.id == seen.member.id
+    private func take(_ list: EtcdMemberList, from url: String, into seen: inout PeerSighting) -> Bool {
+        let id: MemberID = list.header.memberID
+        guard let listed = list.members.first(where: { $0.id == id }) else { return false }
+        let place: [String] = seen.cluster != nil ? seen.member.foundAt : peerURLs(of: listed, answeringAt: url)
+        let members: [EtcdMember] = list.members.locating(id, at: place)
+        guard let sender = members.first(where: { $0.id == id }),
+            seen.member.peerURLs.isEmpty || listed.hasAddress(of: seen.member) || sender.hasAddress(of: seen.member)
+                || seen.cluster != nil && id == seen.member.id
         else { return false }
-        (seen.cluster, seen.members, seen.member) = (list.header.clusterID, list.members, own)
+        (seen.cluster, seen.members, seen.member) = (list.header.clusterID, members, sender)
         return true
+    }
+
+    /// The peer URLs of a member with the host at which it answers clients; none if that is this machine.
+    private func peerURLs(of member: EtcdMember, answeringAt url: String) -> [String] {
+        guard member.namesNoMachine, let machine = try? Endpoint(url: url), !own.clientURLs.contains(url),
+            !LocalAddress.isOwn(anyOf: [url])
+        else { return [] }
+        return member.peerURLs.compactMap { try? Endpoint(url: $0).url(onMachineOf: machine) }
     }
 }
 

@@ -57,8 +57,10 @@ package struct NodeSurvey: Sendable {
             ? try await BlockingTask.run { LoggedMembers(files: disk.logFiles).members } : []
         // An old backup of etcd 3.5.1 to 3.5.19 has no names for the members that have joined.
         facts.remembered = facts.remembered.map { $0.completed(by: facts.disk.members + logged) }
-        var known: [EtcdMember] = facts.disk.members + further + (machine.isPlanned ? [] : node.initialMembers) + logged
         let id: MemberID? = facts.disk.identity?.member
+        let ofDisk: ([EtcdMember]) -> [EtcdMember] = { $0.locating(id ?? .noMember, at: node.member.peerURLs) }
+        var known: [EtcdMember] =
+            ofDisk(facts.disk.members) + further + (machine.isPlanned ? [] : node.initialMembers) + ofDisk(logged)
         await sight(known, unproven: unproven, as: id, &facts)
         let former: [MemberDisk] = MemberDisk.setAside(in: node.dataDirectory ?? "", logDirectory: node.logDirectory)
         let forgotten: [EtcdMember] = try await ForgottenMembers(disks: former, peers: peers).running(beside: facts)
@@ -68,6 +70,7 @@ package struct NodeSurvey: Sendable {
         }
         if !isOfPackage, facts.ownSighting?.serves != true {
             facts.disk = try await BlockingTask.run { NodeFacts.Disk(reading: disk, stored: stored) }
+            facts.markSharedIDs()
         }
         facts.disk.byteCount = Int64(File.size(disk.database) ?? 0)
         if !isOfPackage, stored?.isInDoubt == false { facts.disk.leftovers = stored?.leftovers ?? [] }
@@ -113,6 +116,12 @@ package struct NodeSurvey: Sendable {
         return await peers.askLocally(node.member, as: id)
     }
 
+    /// A member at a new address answers only at its client port, under the name that it has published itself.
+    private func mayBeOwn(_ seen: PeerSighting) -> Bool {
+        let hasMoved: Bool = seen.peerPortFailure != nil && seen.member.name == node.member.name
+        return hasMoved || LocalAddress.isOwn(anyOf: seen.member.peerAddresses)
+    }
+
     /// The member of this node is the one with the ID of its data, whatever its addresses are.
     private func sight(_ known: [EtcdMember], unproven: [EtcdMember], as id: MemberID?, _ facts: inout NodeFacts) async
     {
@@ -121,19 +130,16 @@ package struct NodeSurvey: Sendable {
         async let asked: PeerSighting? = isRunning ? askLocally(as: id) : nil
         let proven: [EtcdMember] = isOwnProven ? [facts.own] + known : known
         facts.sightings = await peers.ask([facts.own] + known + unproven, proven: proven)
+        defer { facts.markSharedIDs() }
         guard let id else { return }
         let advertised: PeerSighting? = facts.ownSighting
-        let listed: PeerSighting? = facts.sightings.first { $0.cluster != nil && $0.member.id == id }
-        // A member at a new address answers only at its client port, which it has published itself.
-        let isElsewhere: Bool =
-            listed.map { seen in
-                let mayBeOwn: Bool = seen.peerPortFailure != nil || LocalAddress.isOwn(anyOf: seen.member.peerURLs)
-                return !seen.member.hasAddress(of: facts.own) && !(isRunning && mayBeOwn)
-            } ?? false
-        facts.original = isElsewhere ? listed?.member : nil
-        guard !isElsewhere else { return }
-        facts.own.id = id
-        guard isRunning else { return }
+        let elsewhere: [PeerSighting] = facts.peers.filter { !(isRunning && $0.member.id == id && mayBeOwn($0)) }
+        let listed: PeerSighting? = facts.sightings.first { seen in
+            seen.cluster != nil && seen.member.id == id && seen.member.foundAt.isEmpty && !elsewhere.contains(seen)
+        }
+        let here: [PeerSighting] = facts.peers.filter { !elsewhere.contains($0) }
+        facts.identifyOwn(as: id, beside: elsewhere)
+        guard facts.original == nil, isRunning else { return }
         var own: PeerSighting? = advertised?.serves == true ? advertised : nil
         if own == nil, let local = await asked, local.cluster != nil {
             own = local
@@ -142,7 +148,9 @@ package struct NodeSurvey: Sendable {
         }
         guard var own else { return }
         own.isAtListedPeerURL = listed.map { $0.peerPortFailure == nil } ?? false
-        let others: [PeerSighting] = facts.sightings.filter { !$0.member.matches(facts.own) }
+        own.members = own.members.locating(id, at: facts.own.peerURLs)
+        own.member = [own.member].locating(id, at: facts.own.peerURLs)[0]
+        let others: [PeerSighting] = facts.sightings.filter { !$0.member.matches(facts.own) && !here.contains($0) }
         // Only the member's own list names the others, if its files do not.
         let unasked: [EtcdMember] = own.members.filter { member in
             !member.matches(facts.own) && !others.contains { $0.member.matches(member) }

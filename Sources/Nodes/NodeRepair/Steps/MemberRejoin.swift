@@ -38,6 +38,11 @@ struct MemberRejoin {
 
     /// Adds the member, and gives it the list that the cluster has then.
     func addLearner() async throws -> MemberID? {
+        for member in group.hidden where !member.matches(own) {
+            try await changes.make("change the peer URL of \(member.label)") { client, _ in
+                _ = try await client.memberUpdate(member.id, peerURLs: member.foundAt)
+            }
+        }
         let members: [EtcdMember] = try await changes.make("add a learner") { client, list in
             list.contains { $0.name.isEmpty && $0.hasAddress(of: own) }
                 ? list : try await client.memberAdd(peerURLs: own.peerURLs, isLearner: true).members
