@@ -97,6 +97,12 @@ struct EtcdLogTests {
         #expect(found.reason == .outOfMemory && found.lines == [kill])
     }
 
+    @Test("An error that etcd has survived proves no damage")
+    func survived() {
+        let log = "2027-01-15 07:59:50.1 E | snap: crc mismatch\n2027-01-15 07:59:51.1 C | etcdmain: odd\n"
+        #expect(words { $0.add(plain: log) }.reason == .unexplained)
+    }
+
     @Test("The value of a variable is never quoted")
     func variables() {
         let line =

@@ -32,6 +32,9 @@ package struct EtcdLog: Sendable {
                 && !shows(.removedFromCluster)
         }
 
+        /// Whether it only names damage that etcd has passed over, such as that of an older snapshot file.
+        var isSurvivedDamage: Bool { isWarning && EtcdLastWords.of(text)?.reason.origin == .data }
+
         /// Whether etcd cannot have survived it.
         var isFinal: Bool {
             level.map { $0 == .fatal }
@@ -53,6 +56,8 @@ package struct EtcdLog: Sendable {
     private static let recent: Duration = .seconds(60)
     /// The first line of each start, with zap and with the logger of etcd 3.4.
     private static let starts: [String] = [#""msg":"Running: ""#, "etcd Version: "]
+    /// The words of systemd and of the kubelet for a kill for lack of memory.
+    private static let kills: [String] = ["OOM", "oom-kill"]
     /// The warnings that a sound etcd writes at each start.
     private static let atEachStart: [String] = [
         "not recommended for production", "not cryptographically signed", "recommended permission", "deprecated",
@@ -131,7 +136,7 @@ package struct EtcdLog: Sendable {
             (words.reason, words.lines) = Self.end(of: run)
         }
         // A process that is killed writes nothing.
-        if words.lines.isEmpty, let kill = starterLines.first(where: { $0.lowercased().contains("oom") }) {
+        if words.lines.isEmpty, let kill = starterLines.first(where: { Self.kills.contains(where: $0.contains) }) {
             words.reason = .outOfMemory
             words.lines = [kill]
         }
@@ -146,7 +151,7 @@ package struct EtcdLog: Sendable {
     }
 
     private static func end(of run: [Line]) -> (ExitReason, [String]) {
-        let lines: [Substring] = run.filter { !$0.isHarmless }.map(\.text)
+        let lines: [Substring] = run.filter { !$0.isHarmless && !$0.isSurvivedDamage }.map(\.text)
         // The stacks of a panic would push its message out of the lines that are judged.
         let stacks: Int = lines.firstIndex { $0.hasPrefix("goroutine ") } ?? lines.count
         let (reason, evidence): (ExitReason, [String]) = ExitClassifier.classify(.unknown, log: Array(lines[..<stacks]))
