@@ -157,6 +157,49 @@ struct NodeDiagnosisTests {
         #expect(diagnosis { $0.end(.diskFull) }.findings.map(\.code) == [.memberStopped])
     }
 
+    @Test("A start that systemd ends is no damage, and its timeout counts only where a quorum is possible")
+    func startTimeout() {
+        func timedOut(_ node: inout Node) {
+            node.end()
+            node.machine.serviceStart = ServiceStart(timeout: "1min 30s")
+            node.machine.lastWords?.starterLines = ["etcd.service: start operation timed out. Terminating."]
+        }
+        #expect(causes(timedOut) == ["StartNotConfirmed repair: \(start); lodestone check"])
+        let again = diagnosis {
+            timedOut(&$0)
+            $0.facts.hasFailedToStart = true
+        }
+        #expect(again.obstacles.map(\.code) == [.startNotConfirmed] && !again.needsNewData)
+        let alone = diagnosis {
+            timedOut(&$0)
+            $0.silence(1, 2)
+        }
+        #expect(alone.findings.map(\.code) == [.memberStopped])
+    }
+
+    @Test(
+        "A member that serves is not healthy while systemd waits for the notice of its shell",
+        arguments: [(39, true, true), (40, true, false), (nil, true, false), (39, false, false)] as [(Int?, Bool, Bool)]
+    )
+    func startNotice(awaited: Int?, listensToWrapper: Bool, isFound: Bool) {
+        let found = diagnosis {
+            $0.machine.serviceStart = ServiceStart(
+                timeout: "1min 30s", listensToWrapper: listensToWrapper, awaitedProcess: awaited)
+        }
+        #expect(found.findings.map(\.code) == (isFound ? [.startNotConfirmed] : []))
+    }
+
+    @Test("The limit of starts does not hide why systemd cannot start etcd")
+    func startLimit() {
+        let found = diagnosis {
+            $0.end()
+            $0.machine.lastWords?.starterLines = [
+                "code=exited, status=200/CHDIR", "Start request repeated too quickly.",
+            ]
+        }
+        #expect(found.findings.map { $0.remedy.contains("WorkingDirectory=") } == [true])
+    }
+
     @Test("An unmounted disk is not lost data")
     func mount() {
         let found = causes {

@@ -88,6 +88,20 @@ struct NodePreparationTests {
                 == "image: r/etcd:3.6.1-0\nb")
     }
 
+    @Test("The plan for a new address names no certificate and no backup that the node does not have")
+    func plainMove() throws {
+        let directory = try TemporaryDirectory("node", holdsMembers: false)
+        defer { withExtendedLifetime(directory) {} }
+        let machine = NodeFiles(root: directory.path)
+        try File.makeDirectory(File.parent(machine.path(Self.unit)))
+        try writeTextFile(
+            machine.path(Self.unit),
+            "[Service]\nExecStart=/bin/etcd --name a --data-dir /d --advertise-client-urls http://192.0.2.1:1")
+        let notes = try NodePreparation(on: machine, sets: [], version: nil, .init(address: "192.0.2.9")).notes
+        #expect(notes.first == "Write 1 node file of a, with 192.0.2.9 in place of 192.0.2.1.")
+        #expect(!notes.contains { $0.contains("backup") })
+    }
+
     @Test("A node that takes the files of another one keeps that member among the servers of its API server")
     func servers() {
         let move = NodeRelocation(hosts: ["10.0.0.1": "10.0.0.9"], names: ("cp1", "cp2"), authorities: [])
@@ -137,6 +151,7 @@ struct NodePreparationTests {
         let options = NodePreparation.Wish(member: member, address: "192.0.2.9")
         let preparation = try NodePreparation(on: new, sets: [set], version: nil, options)
         #expect(!File.exists(new.root))
+        #expect(preparation.notes.first?.hasSuffix("new certificates and 192.0.2.9 in place of 192.0.2.1.") == true)
         set.files.removeAll { $0.path == "/s/ca-key.pem" }
         #expect(throws: NodeFailure.self) { try NodePreparation(on: new, sets: [set], version: nil, options) }
         try preparation.write(at: .now)

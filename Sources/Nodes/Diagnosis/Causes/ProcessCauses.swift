@@ -20,7 +20,9 @@ struct ProcessCauses {
     private var facts: NodeFacts { node.facts }
 
     var all: [NodeCause] {
-        if node.serves { return [refusedLogin, exhausted].compactMap(\.self) }
+        let service: ServiceCauses = ServiceCauses(node: node)
+        if node.serves { return [refusedLogin, exhausted, service.unheard].compactMap(\.self) }
+        if let timedOut = service.timedOut { return [timedOut] }
         // A start has just shown that the member does not stay up, also if it runs at this moment.
         if facts.hasFailedToStart { return [ended ?? unexplained] }
         return [node.runs ? suspended ?? exhausted ?? unasked ?? withoutMajority : ended ?? stopped].compactMap(\.self)
@@ -77,7 +79,7 @@ struct ProcessCauses {
         var first: Remedy = ""
         if case .staticPod(let manifest, isParked: true) = node.machine.starter {
             message += "; its manifest \(manifest) is outside the directory of the kubelet"
-        } else if let line = node.machine.lastWords?.starterLines.last {
+        } else if let line = starterError {
             message += "; \(node.isStaticPod ? "the kubelet" : "systemd") logs \"\(line)\""
             first =
                 Self.step(after: line)
@@ -92,11 +94,21 @@ struct ProcessCauses {
             .repair)
     }
 
+    /// The last error of systemd or the kubelet; the limit of starts only follows from the one before it.
+    private var starterError: String? {
+        let lines: [String] = node.machine.lastWords?.starterLines ?? []
+        return lines.last { !$0.contains("repeated too quickly") } ?? lines.last
+    }
+
     /// What to do about an error of systemd or the kubelet.
     private static func step(after line: String) -> Remedy {
         if line.contains("swap on") { return "Run `swapoff -a`, and remove the swap from /etc/fstab. " }
         if line.contains("/KILL") {
             return "`dmesg --level=err,warn` shows whether etcd was killed for lack of memory. "
+        }
+        if line.contains("CHDIR") { return "Create the directory that WorkingDirectory= of the unit names. " }
+        if line.contains("/EXEC") || line.contains("step EXEC") {
+            return "Check that ExecStart= of the unit names a program for the processor of this machine. "
         }
         return "Remove that cause if it lasts. "
     }

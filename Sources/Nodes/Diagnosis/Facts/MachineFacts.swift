@@ -180,6 +180,8 @@ package struct MachineFacts: Sendable {
     /// Another process that has locked the database, with its program.
     package var lockHolder: (process: Int, program: String)?
     package var lastWords: LastWords?
+    /// Nil unless systemd waits for a notice of etcd's start.
+    package var serviceStart: ServiceStart?
     package var lacks: [Lack] = []
     package var closedPaths: [ClosedPath] = []
     package var misplaced: [MisplacedPath] = []

@@ -31,6 +31,9 @@ struct MachineReader: Sendable {
     private func local(beside facts: NodeFacts, at time: Timestamp) -> MachineFacts {
         var machine: MachineFacts = MachineFacts(time: time, dataDirectory: node.dataDirectory ?? "")
         machine.starter = starter
+        if case .service(let unit) = machine.starter, let systemd = files.systemd {
+            machine.serviceStart = ServiceStart(of: unit, asking: systemd)
+        }
         machine.flags = node.flags
         machine.settingsFiles =
             machine.starter == .unknown ? [] : node.configurationFile.map { [$0] } ?? node.settingsFiles

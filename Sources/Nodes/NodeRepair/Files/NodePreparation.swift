@@ -89,8 +89,10 @@ package struct NodePreparation: Sendable {
             let own: Saved? = try Self.own(among: saved, named: options.member)
             try plan(own ?? other, isOwn: own != nil, isErased: true, authorities, options)
         } else if let address = options.address, !Self.hosts(of: node).contains(address) {
-            let set: NodeFileSet = try NodeFileCollector.collect(
+            var set: NodeFileSet = try NodeFileCollector.collect(
                 NodeLayout(distribution: node.distribution ?? "", files: machine), etcd: node)
+            // These files come from the machine itself, which still has those that a backup leaves out.
+            set.omitted = []
             try plan((set, node), isOwn: true, isErased: true, set.files + authorities, options)
         } else if let own = try Self.own(among: saved, named: node.name),
             !own.set.files.allSatisfy({ NodeLayout.isManifest($0.path) || machine.exists(machine.path($0.path)) })
@@ -222,7 +224,7 @@ package struct NodePreparation: Sendable {
 
         guard !writer.plan.writes.isEmpty else { return }
         self.writer = writer
-        describe(writer, move, layout)
+        describe(writer, move, layout, former: saved.set)
     }
 
     private func rename(_ set: inout NodeFileSet, to name: String, _ former: NodeDescription, _ layout: NodeLayout)
@@ -252,15 +254,21 @@ package struct NodePreparation: Sendable {
         return try NodeRelocation.kubeletFiles(beside: set.files, server: server, host: NodeFiles.hostName)
     }
 
-    private mutating func describe(_ writer: NodeFileWriter, _ move: NodeRelocation, _ layout: NodeLayout) {
+    private mutating func describe(
+        _ writer: NodeFileWriter, _ move: NodeRelocation, _ layout: NodeLayout, former: NodeFileSet
+    ) {
         let moves: [String] = move.hosts.map { "\($0.value) in place of \($0.key)" }.sorted()
+        let isIssued: Bool = writer.set.files.contains {
+            !former.files.contains($0) && CertificateChain($0.text) != nil
+        }
+        let changes: [String] = (isIssued ? ["new certificates"] : []) + moves
         notes += [
-            "Write \(writer.plan.writes.count) node files of \(writer.set.node)"
-                + (moves.isEmpty ? "." : ", with new certificates and \(moves.listed.inert).")
+            "Write \(writer.plan.writes.count.counted("node file")) of \(writer.set.node)"
+                + (changes.isEmpty ? "." : ", with \(changes.listed.inert).")
         ]
         let unusual: [String] = layout.unusual(
             among: writer.places, allowed: [NodeRelocation.kubeletCertificate.file])
-        if !unusual.isEmpty { notes.append("Some are in unusual places: \(unusual.listed.inert).") }
+        if !unusual.isEmpty { notes.append("Outside the usual directories: \(unusual.listed.inert).") }
         if !writer.plan.left.isEmpty {
             notes.append(
                 "These differ from the backup, and stay unless you add --node-files replace: \(writer.plan.left.listed.inert)."
