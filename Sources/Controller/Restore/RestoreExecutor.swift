@@ -70,7 +70,7 @@ struct RestoreExecutor: Sendable {
     /// Notes the backup of a cluster once a job has found it, and checks that the hosts can restore it.
     private func choose(for cluster: EtcdCluster, noting facts: inout RestoreFacts) async throws {
         guard cluster.spec.restore?.snapshot == nil else {
-            return try await local.staging.requireRestoreTool(for: cluster)
+            return try await local.staging.requireEtcd(for: cluster)
         }
         guard let look = try await sources.firstLook(for: cluster) else {
             facts.isLooking = true

@@ -257,7 +257,7 @@ struct RestoreFetch {
         if let obstacle = StandbyVersion.obstacle(of: cluster, toReading: origin.description.etcdVersion) {
             throw RestoreFailure("VersionTooOld", obstacle, .again)
         }
-        try await local.staging.requireRestoreTool(for: cluster)
+        try await local.staging.requireEtcd(for: cluster)
         let subject = "the snapshot of \(origin.description.memberName) of \(source.displayName)"
         let staged = try await SnapshotAccess.withTurn(.awaited, at: origin.client) {
             try await local.staging.stage(

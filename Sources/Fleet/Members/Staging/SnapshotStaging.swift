@@ -200,7 +200,7 @@ package struct SnapshotStaging: Sendable {
     /// Checks that each host of a cluster answers and has its version of etcd.
     ///
     /// - Throws: `AccessProblem` if etcd is missing on a host.
-    package func requireRestoreTool(for cluster: EtcdCluster) async throws {
+    package func requireEtcd(for cluster: EtcdCluster) async throws {
         let version = try await hosts.version(for: cluster)
         for (host, _) in try hosts.placed(cluster) { _ = try await hosts.version(version, on: host) }
     }
@@ -212,7 +212,7 @@ package struct SnapshotStaging: Sendable {
         of cluster: EtcdCluster, matching figures: DataFigures,
         progress: @escaping @Sendable (Int) -> Void
     ) async throws {
-        try await requireRestoreTool(for: cluster)
+        try await requireEtcd(for: cluster)
         let finished = FinishedMembers()
         try await withThrowingTaskGroup(of: Void.self) { group in
             for (host, members) in try hosts.placed(cluster) {
