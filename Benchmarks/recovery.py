@@ -88,8 +88,8 @@ def measure_local(directory: str, size: int) -> Figures:
     fill(lab, "a", size)
     lab.require("backup", "a", limit=LIMIT)
     figures = {"Local: a restore to three members": timed(
-        lab, "restore", "b", "--source-cluster", "a", "--size", "3", "--without", "backup")}
-    lab.require("delete", "ec", "a", "--yes")
+        lab, "restore", "b", "--source-cluster", "a", "--latest", "--size", "3", "--without", "backup")}
+    lab.require("delete", "ec", "a", "--unprotect", "--yes")
     keys = lose_majority(lab, "b")
     figures["Local: a recovery from one member"] = timed(lab, "recover", "b", "--yes")
     with connect(lab, "b") as etcd:
