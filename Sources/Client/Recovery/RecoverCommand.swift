@@ -129,12 +129,12 @@ struct RecoverCommand: Command {
             }
             return try await NodeRecovery.run(self, in: session)
         }
-        let own: NodeDescription? = ownMember(in: session)
-        let isLinked: Bool = own != nil && session.machine.flatMap { link(in: $0) } != nil
+        let own: [NodeDescription] = ownMembers(in: session)
+        let isLinked: Bool = !own.isEmpty && session.machine.flatMap { link(in: $0) } != nil
         let found: RecoveryRecord
         do {
             found = try await RecoveryRecord(of: cluster, try await self.connection.connect(in: session))
-        } catch let error as APIError where own != nil && error.exitCode == .unreachable {
+        } catch let error as APIError where !own.isEmpty && error.exitCode == .unreachable {
             let hasNoController: Bool =
                 self.connection.kubeconfig ?? self.connection.context == nil
                 && (try? self.connection.kubeconfig(in: session)) == nil
@@ -146,9 +146,8 @@ struct RecoverCommand: Command {
         let connection: Connection = found.connection
         if found.record.spec.provider == .imported {
             // Without an option that only a repair takes, this is the last step of `restore member`.
-            if own?.isReached(at: found.members.flatMap(\.clientURLs) + found.record.spec.endpoints) == true,
-                isApproved || isDryRun
-            {
+            let urls: [String] = found.members.flatMap(\.clientURLs) + found.record.spec.endpoints
+            if isApproved || isDryRun, own.contains(where: { $0.isReached(at: urls) }) {
                 return try await NodeRecovery.run(self, in: session)
             }
             return try await ImportedRecovery(command: self, connection: connection, session: session).run()
@@ -212,13 +211,12 @@ struct RecoverCommand: Command {
             || source.map { $0.hasPrefix("/") || $0.hasPrefix(".") || LocationOptions.isRemote($0) } ?? false
     }
 
-    /// The member of this machine, if it has settings, and if no option asks for the steps of `restore member`.
-    private func ownMember(in session: Session) -> NodeDescription? {
+    /// The members of this machine that have settings; none if an option asks for the steps of `restore member`.
+    private func ownMembers(in session: Session) -> [NodeDescription] {
         guard past.point == nil, past.incarnation == nil, source == nil, dataDirectory == nil, waits,
-            !output.isDocument, geteuid() == 0,
-            let own = try? session.machine.flatMap({ try NodeReader(files: $0).read() }), !own.peerURLs.isEmpty
-        else { return nil }
-        return own
+            !output.isDocument, geteuid() == 0, let machine = session.machine
+        else { return [] }
+        return NodeMembers(on: machine).all.map(\.node).filter { !$0.peerURLs.isEmpty }
     }
 
     private func show(_ choices: [RecoveryChoice], _ session: Session) throws {

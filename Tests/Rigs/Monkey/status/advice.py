@@ -1,4 +1,6 @@
 """The oracle `advice`: the controller accepts the command of a remedy in the state that has the finding."""
+import re
+import shlex
 import time
 
 from life import Life
@@ -12,8 +14,8 @@ PATIENCE: int = 45
 
 def first_commands(life: Life) -> set[tuple[str, ...]]:
     """Of each remedy, the first command; a later one may need its effect."""
-    firsts = (next((step['command'] for step in finding.get('remedySteps', []) if step.get('command')), [])
-              for finding in dig(life.lab.report(life.current), 'findings', []))
+    findings = dig(life.lab.report(life.current), 'findings', [])
+    firsts = (shlex.split(line) for finding in findings for line in re.findall('`(.*?)`', finding.get('remedy', ''))[:1])
     return {tuple(words[1:]) for words in firsts if words[:1] == ['lodestone'] and words[1] in TRIED}
 
 
