@@ -81,17 +81,7 @@ struct NodeRecovery {
             try show(text(facts).rows(for: []) + text(facts).rows(with: diagnosis))
             throw refusal(RefusalText(recovery: text(facts)).text(of: diagnosis.obstacles))
         }
-        // A comparison with the storage is worth its time only when the log has ended.
-        if !founds(facts) { try await evidence.measure(&facts) }
-        if founds(facts) {
-            if try await requireEndedLog(facts) {
-                (facts, diagnosis) = try await look(hasFailedToStart: hasFailedToStart)
-            }
-            try await evidence.measure(&facts)
-        }
-        if founds(facts), facts.groups.isEmpty { try await requireSilenceAtController() }
-
-        let plan: NodeRepairPlan = NodeRepairPlan(facts, evidence.wishes)
+        let plan: NodeRepairPlan = try await decide(&facts, &diagnosis, hasFailedToStart: hasFailedToStart)
         let services: [String] = try await serviceSteps(stopsEtcd: plan.steps.contains(.stop))
         try show(text(facts).rows(for: plan, services: services) + text(facts).rows(with: diagnosis, beside: plan))
         if case .refuse(let cause) = plan.choice {
@@ -123,8 +113,32 @@ struct NodeRecovery {
         return (facts, diagnosis)
     }
 
-    private func founds(_ facts: NodeFacts) -> Bool {
-        if case .found = NodeChoice(facts, evidence.wishes) { true } else { false }
+    /// Reads the facts that the decision asks for, until it has a plan or refuses.
+    private func decide(_ facts: inout NodeFacts, _ diagnosis: inout NodeDiagnosis, hasFailedToStart: Bool)
+        async throws -> NodeRepairPlan
+    {
+        while true {
+            switch NodeDecision(facts, evidence.wishes) {
+            case .compare: try await evidence.measure(&facts)
+            case .watchLog(let earlier):
+                if earlier.count == 1 {
+                    try session.console.note(
+                        "no majority answers; checking that the storage gets no new changes, for at least \(LogGrowth.window.ageText)"
+                    )
+                }
+                try await Task.sleep(for: LogGrowth.window)
+                try await evidence.storage?.refresh()
+                (facts, diagnosis) = try await look(hasFailedToStart: hasFailedToStart)
+                facts.earlierLogRevisions = earlier
+            case .askController: facts.controllerView = await controllerView()
+            case .refuse(let cause): throw refusal(RefusalText(recovery: text(facts)).text(of: cause))
+            case .follow(let plan): return plan
+            }
+        }
+    }
+
+    private func controllerView() async -> NodeFacts.ControllerView {
+        await evidence.controller?.view(for: command, in: session) ?? .unknown
     }
 
     /// Proves what can be proven, asks, and acts.
@@ -224,7 +238,12 @@ struct NodeRecovery {
     private func requireApproval(_ facts: NodeFacts) async throws {
         guard !command.isApproved else { return }
         guard try session.console.ask("Continue?", to: "recover") else { throw refusal(nil) }
-        try await requireSame(as: facts)
+        let review: PlanReview = PlanReview(of: facts, evidence.wishes)
+        let view: NodeFacts.ControllerView? = review.needsController ? await controllerView() : nil
+        if review.needsStorage { try await evidence.storage?.refresh() }
+        var now: NodeFacts = try await evidence.lookOnce()
+        now.controllerView = view
+        if let cause = review.refusal(now: now) { throw refusal(RefusalText(recovery: text(facts)).text(of: cause)) }
     }
 
     /// Removes the causes that need no new data, and begins again.
@@ -259,45 +278,6 @@ struct NodeRecovery {
         for cure in try await evidence.diagnose(&facts, text(facts).commands).cures {
             guard case .updatePeerURLs = cure else { continue }
             try await MemberCure(facts: facts, starter: starter, survey: evidence.nodeSurvey).perform(cure)
-        }
-    }
-
-    /// Returns whether it has watched the log; a serving cluster that the user has given up may still write to it.
-    private func requireEndedLog(_ facts: NodeFacts) async throws -> Bool {
-        guard let storage = evidence.storage, !facts.groups.contains(where: { $0.cluster == facts.stored?.cluster })
-        else {
-            return false
-        }
-        try session.console.note(
-            "no majority answers; checking that the storage gets no new changes, for at least \(LogGrowth.window.ageText)"
-        )
-        guard try await storage.keepsGrowing(facts) else { return true }
-        throw refusal(
-            "the cluster still writes: its change log has grown to revision \(storage.plan.revision)\n"
-                + "if this node is cut off from the serving members, repair the network, or name one of them with --join URL\n"
-                + "if the storage has just returned from an outage, these may be old changes; run the command again in a minute"
-        )
-    }
-
-    /// The controller may reach the members that this node does not reach, also if nothing is written.
-    private func requireSilenceAtController() async throws {
-        guard let controller = evidence.controller else { return }
-        await controller.recovery(command, waits: false, in: session).observe()
-        guard let record = try? await RecoveryRecord(of: controller.record.metadata.name, controller.connection).record,
-            record.status.observedTime != controller.record.status.observedTime, ImportedProgress.serves(record)
-        else { return }
-        throw refusal("the controller still sees a majority serve; repair the network of this node")
-    }
-
-    /// The answer to the question may have taken long.
-    private func requireSame(as facts: NodeFacts) async throws {
-        if NodeChoice(facts, evidence.wishes).group == nil { try await evidence.storage?.refresh() }
-        let now: NodeFacts = try await evidence.lookOnce()
-        guard now.peers.map(\.cluster) == facts.peers.map(\.cluster),
-            now.sightings.map(\.serves) == facts.sightings.map(\.serves),
-            now.stored?.revision == facts.stored?.revision, now.successors == facts.successors
-        else {
-            throw refusal("the members or the backups have changed since the plan; run the command again")
         }
     }
 

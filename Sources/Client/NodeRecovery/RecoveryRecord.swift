@@ -35,6 +35,15 @@ struct RecoveryRecord {
         return ImportedRecovery(command: command, connection: connection, session: session)
     }
 
+    /// Lets the controller observe the members; it may reach those that this node does not reach.
+    func view(for command: RecoverCommand, in session: Session) async -> NodeFacts.ControllerView {
+        await recovery(command, waits: false, in: session).observe()
+        guard let now = try? await RecoveryRecord(of: record.metadata.name, connection).record,
+            now.status.observedTime != record.status.observedTime
+        else { return .unknown }
+        return ImportedProgress.serves(now) ? .majority : .noMajority
+    }
+
     /// The endpoints of a record after a recovery.
     ///
     /// Those of lost members stay, so that the controller reports one that returns; a member that has moved takes its own along.

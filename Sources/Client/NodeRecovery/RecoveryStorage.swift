@@ -87,17 +87,6 @@ final class RecoveryStorage: RepairStorage, StoredLine {
         if let place { notes = try await RecoveryNote.all(at: place.location, keys: place.keys) }
     }
 
-    /// Whether new changes keep arriving.
-    func keepsGrowing(_ facts: NodeFacts) async throws -> Bool {
-        var readings: [Int64] = [plan.revision]
-        while LogGrowth(readings: readings, facts) == .undecided {
-            try await Task.sleep(for: LogGrowth.window)
-            try await refresh()
-            readings.append(plan.revision)
-        }
-        return LogGrowth(readings: readings, facts) == .continues
-    }
-
     /// The verified database of the newest state, in a file without a name.
     func fetch() async throws -> (path: String, summary: DatabaseSummary) {
         if let fetched, fetched.summary.revision >= plan.revision { return fetched }

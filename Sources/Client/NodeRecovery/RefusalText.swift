@@ -138,6 +138,14 @@ struct RefusalText {
         case .otherStorage:
             return
                 "this disk and the backups belong to different clusters; check --from, or use the backups with \(choosing(.storage, over: .disk))"
+        case .logGrows(let revision):
+            return "the cluster still writes: its change log has grown to revision \(revision)\n"
+                + "if this node is cut off from the serving members, repair the network, or name one of them with --join URL\n"
+                + "if the storage has just returned from an outage, these may be old changes; run the command again in a minute"
+        case .majorityAtController:
+            return "the controller still sees a majority serve; repair the network of this node"
+        case .changedSincePlan:
+            return "the members or the backups have changed since the plan; run the command again"
         case .noData:
             return
                 "no majority answers, and this node has no usable data; name the backups with --from LOCATION --key-file FILE, or a serving member with --join URL"

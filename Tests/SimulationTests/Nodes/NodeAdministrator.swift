@@ -2,7 +2,7 @@ import Diagnosis
 import Etcd
 import Model
 
-/// A person who runs `lodestone recover --here --yes` on nodes, and then types what it prints.
+/// A person who runs `lodestone recover --here` on nodes, and then types what it prints.
 final class NodeAdministrator {
     /// A command that is to be typed on a node.
     struct Command {
@@ -27,11 +27,13 @@ final class NodeAdministrator {
     }
 
     /// Repairs one node, as far as the printed steps lead.
-    func repair(_ node: NodeSite.Node) {
+    ///
+    /// The `distraction` happens while the person reads a plan; without one, the commands have `--yes`.
+    func repair(_ node: NodeSite.Node, distraction: (() -> Void)? = nil) {
         var command: Command? = Command(node: node)
         for _ in 1...8 {
             guard let typed = command, typed.node.isOn, !life.hasFailed else { return }
-            let run = begin(typed)
+            let run = begin(typed, distraction: distraction)
             let before = run.plan.choice.group?.sightings.compactMap { site.node(at: $0.member) } ?? []
             let killedAt = isDisturbed && life.chance(20) ? life.draw(0...run.plan.steps.count) : nil
             while run.outcome == .running, run.done.count != killedAt {
@@ -59,12 +61,18 @@ final class NodeAdministrator {
         for run in runs { promises.noteChoice(run) }
     }
 
-    private func begin(_ command: Command) -> RepairModel {
+    private func begin(_ command: Command, distraction: (() -> Void)? = nil) -> RepairModel {
         let run = RepairModel(
             on: command.node, command.options, hasFailedToStart: command.hasFailedToStart, in: site, without: missing)
+        if run.outcome == .running, let distraction {
+            distraction()
+            run.confirm()
+        }
+        promises.noteApproval(run)
         var name = caseName(of: run.plan.choice)
         if case .refuse(let refusal) = run.plan.choice { name = caseName(of: refusal) }
         if !run.plan.unchosenLoss.isEmpty { name = "unchosen loss" }
+        if let objection = run.objection { name = caseName(of: objection) }
         life.count(
             name,
             "\(command.node.name) with \(command.options): \(name), giving up \(run.plan.givenUp.map(\.pair.line))")
@@ -81,6 +89,7 @@ final class NodeAdministrator {
     private func follow(_ run: RepairModel, _ typed: Command) -> Command? {
         var next = Command(node: typed.node, options: typed.options)
         func typing(_ options: NodeWishes) -> Command { Command(node: typed.node, options: options) }
+        if let objection = run.objection { return objection == .changedSincePlan ? next : nil }
         if run.outcome == .failed {
             next.hasFailedToStart = run.plan.isPlainStart
             // `lodestone check` then names the cause.

@@ -12,7 +12,7 @@ import Testing
             switch missing {
             case .room, .trial: .provenFirst
             case .secondLook: .oneFounder
-            case .comparison, .confirmation: .writesKept
+            case .comparison, .confirmation, .endedLog, .controller, .review: .writesKept
             case .approval, .storedChoice: .personChooses
             }
         let complains = (0..<2_000).contains { number in
@@ -34,6 +34,7 @@ private struct NodeScenario: Scenario {
         "nothing", "start", "join", "promote", "found", "twoHistories", "unchosen loss", "silent",
         "silentSuccessor", "newerPeer", "noRoom", "killed", "two founders at once", "tryEtcd fails", "awaitTurn fails",
         "the disk is chosen", "the storage is chosen", "a cluster is chosen", "writes of a disk are dropped",
+        "logGrows", "majorityAtController", "changedSincePlan",
     ]
 
     private let life: Life
@@ -53,8 +54,11 @@ private struct NodeScenario: Scenario {
     func live() {
         for night in 1...3 where !life.hasFailed {
             site.write(percent: 100)
-            site.record(side: 0)
+            site.controllerSide = 0
+            site.record()
+            (site.answersNodes, site.isBusy) = (life.chance(40), life.chance(50))
             life.note("night \(night)")
+            if life.chance(20) { cutOff() }
             for _ in 1...life.draw(1...3) {
                 strike(life.pick(Fault.allCases + [.partition, .majorityOff]) ?? .off)
                 pass()
@@ -65,9 +69,40 @@ private struct NodeScenario: Scenario {
         }
     }
 
+    /// A person on one node takes the silence of the others for their loss, although they may serve or return.
+    private func cutOff() {
+        guard let node = life.pick(site.nodes), site.nodes.count > 2 else { return }
+        let isNetwork = life.chance(60)
+        life.note("\(node.name) is left alone by \(isNetwork ? "the network" : "an outage")")
+        node.side = 1
+        for other in site.nodes where other !== node { other.isOn = isNetwork }
+        site.settle()
+        site.write(percent: 100)
+        (administrator.isRash, administrator.isDisturbed) = (true, false)
+        administrator.repair(node, distraction: distract)
+    }
+
     private func pass() {
         site.write(percent: 60)
-        if life.chance(50) { site.record(side: life.either(0, 0, 1)) }
+        site.controllerSide = life.chance(50) ? life.either(0, 0, 1) : nil
+        site.record()
+    }
+
+    /// While a person reads a plan, machines return for a while, or the network changes.
+    private func distract() {
+        life.note("the person thinks")
+        let off = site.nodes.filter { !$0.isOn }
+        if life.chance(60) {
+            for node in off {
+                node.isOn = true
+                site.start(node)
+            }
+        }
+        if life.chance(20) { strike(.partition) }
+        pass()
+        if life.chance(50) { for node in off { node.isOn = false } }
+        site.settle()
+        site.wait()
     }
 
     private func strike(_ fault: Fault) {
@@ -115,7 +150,9 @@ private struct NodeScenario: Scenario {
         }
         for _ in 0..<life.draw(0...4) {
             let broken = site.nodes.filter { $0.isOn && !$0.serves }
-            if let node = life.pick(life.chance(80) ? broken : site.nodes) { administrator.repair(node) }
+            if let node = life.pick(life.chance(80) ? broken : site.nodes) {
+                administrator.repair(node, distraction: life.chance(30) ? distract : nil)
+            }
             pass()
         }
     }

@@ -39,6 +39,12 @@ final class NodeSite {
     var abandoned: Set<ClusterID> = []
     /// The cluster that the controller backs up.
     var followed = ClusterID(7)
+    /// The side of the network on which the controller runs; nil while it is down.
+    var controllerSide: Int? = 0
+    /// Whether the commands on the nodes reach the controller.
+    var answersNodes = false
+    /// Whether clients write all the time.
+    var isBusy = false
     /// Whether a person has given up the stored history of that cluster.
     var beginsHistory = false
     /// The IDs whose backups have begun again with a lower revision.
@@ -123,17 +129,30 @@ final class NodeSite {
         }
     }
 
-    /// The controller on one side records its cluster; it follows a restored one if its own is silent there.
-    func record(side: Int) {
-        let serving = groups.compactMap { $0[0].side == side ? $0[0].data : nil }
+    /// The time of a window of the change log, or of a person's thought, passes.
+    func wait() {
+        if isBusy { write(percent: 100) }
+        record()
+    }
+
+    /// The serving cluster that the controller sees; it follows a restored one if its own is silent on its side.
+    var observed: NodeData? {
+        let serving = groups.compactMap { $0[0].side == controllerSide ? $0[0].data : nil }
         let successor = serving.first {
             RestoredCluster.isRestored($0.cluster, from: followed) && !abandoned.contains($0.cluster)
         }
-        guard var all = stored, let data = serving.first(where: { $0.cluster == followed }) ?? successor else { return }
-        // A revision that goes back waits for a person.
-        let wentBack = all.contains { $0.data.cluster == data.cluster && $0.data.revision > data.revision }
-        guard !wentBack || beginsHistory else { return }
-        if wentBack { replacedHistories.insert(data.cluster) }
+        return serving.first { $0.cluster == followed } ?? successor
+    }
+
+    /// A revision that goes back waits for a person.
+    func hasGoneBack(_ data: NodeData) -> Bool {
+        stored?.contains { $0.data.cluster == data.cluster && $0.data.revision > data.revision } ?? false
+    }
+
+    /// The controller records the cluster that it sees.
+    func record() {
+        guard var all = stored, let data = observed, !hasGoneBack(data) || beginsHistory else { return }
+        if hasGoneBack(data) { replacedHistories.insert(data.cluster) }
         (followed, beginsHistory) = (data.cluster, false)
         life.advance(by: .seconds(60))
         all.removeAll { $0.data.cluster == data.cluster }
@@ -167,6 +186,11 @@ final class NodeSite {
             seen.isLeader = node.companions.first === node
             return seen
         }
+    }
+
+    var controllerView: NodeFacts.ControllerView {
+        guard answersNodes, controllerSide != nil else { return .unknown }
+        return observed == nil ? .noMajority : .majority
     }
 
     func disk(of node: Node) -> NodeFacts.Disk {

@@ -2,11 +2,11 @@ import Diagnosis
 import Etcd
 import Model
 
-/// One run of `lodestone recover --here --yes`: the real choice and the real plan, with modelled facts and steps.
+/// One run of `lodestone recover --here`: the real decisions and the real plan, with modelled facts and steps.
 final class RepairModel {
     /// A part of the design that a test takes out, to show that the simulation depends on it.
     enum Guard: CaseIterable {
-        case room, trial, secondLook, comparison, confirmation, approval, storedChoice
+        case room, trial, secondLook, comparison, confirmation, approval, storedChoice, endedLog, controller, review
     }
 
     enum Outcome { case running, done, refused, failed }
@@ -14,6 +14,8 @@ final class RepairModel {
     let node: NodeSite.Node
     let facts: NodeFacts
     let plan: NodeRepairPlan
+    /// Why a guard has stopped the run before its first step.
+    private(set) var objection: NodeRefusal?
     private(set) var outcome = Outcome.running
     /// The steps that were performed.
     private(set) var done: [RepairStep] = []
@@ -21,6 +23,7 @@ final class RepairModel {
     let lines: [HistoryLine: NodeData]
 
     private let site: NodeSite
+    private let reader: NodeFactReader
     private let missing: Guard?
     private var built: NodeData?
     private var waits = 0
@@ -30,39 +33,23 @@ final class RepairModel {
         on node: NodeSite.Node, _ wishes: NodeWishes, hasFailedToStart: Bool, in site: NodeSite, without missing: Guard?
     ) {
         (self.node, self.site, self.missing) = (node, site, missing)
-        let abandoned = missing == .storedChoice ? [] : site.abandoned
-        let state = site.newestState(knowing: abandoned)
-        var facts = NodeFacts(
-            own: site.entry(of: node), stored: state.map { .init(cluster: $0.cluster, revision: $0.revision) })
-        if node.data == nil { facts.own.id = 0 }
-        (facts.sightings, facts.disk, facts.abandoned) = (site.sightings(from: node), site.disk(of: node), abandoned)
-        facts.joinTarget = wishes.join.map { url in
-            facts.sightings.first { $0.member.clientURLs == [url] }?.member ?? EtcdMember(clientURLs: [url])
-        }
-        facts.remembered = state?.members ?? []
-        facts.history = Set((site.stored ?? []).map(\.data.cluster) + site.notes.map(\.cluster))
-        facts.successors = site.notes.map {
-            .init(cluster: $0.cluster, member: $0.node, isOwn: $0.node == node.name, sourceRevision: $0.sourceRevision)
-        }
-        facts.hasFailedToStart = hasFailedToStart || node.isDamaged
-        if missing != .room { facts.room = .init(free: .gibibytes(node.lacksRoom ? 0 : 9), overhead: .mebibytes(200)) }
-        var lines: [HistoryLine: NodeData] = [:]
-        (lines[.disk], lines[.storage]) = (node.data, state)
-        for group in facts.groups { lines[HistoryLine(group)] = site.node(at: group.sightings[0].member)?.data }
-        while let pair = NodeChoice.missingComparison(in: facts, wishes) {
-            guard let own = lines[pair.line], let other = lines[pair.other],
-                !node.isDamaged || ![pair.line, pair.other].contains(.disk)
-            else {
-                facts.comparisons[pair] = .failed("it cannot be read")
-                continue
-            }
-            let guessed = UnsharedWrites(count: Int(min(9, max(0, own.revision - other.revision))))
-            facts.comparisons[pair] = .compared(missing == .comparison ? guessed : own.compared(with: other))
-        }
-        (self.facts, self.lines, plan) = (facts, lines, NodeRepairPlan(facts, wishes))
+        reader = NodeFactReader(
+            node: node, wishes: wishes, hasFailedToStart: hasFailedToStart, site: site, missing: missing)
+        let (facts, plan, objection) = reader.decide()
+        (self.facts, self.plan, self.objection, lines) = (facts, plan, objection, reader.lines(of: facts))
         if case .refuse = plan.choice { outcome = .refused }
-        if !plan.unchosenLoss.isEmpty, missing != .approval { outcome = .refused }
+        if objection != nil || !plan.unchosenLoss.isEmpty && missing != .approval { outcome = .refused }
         if outcome == .running, plan.steps.isEmpty { outcome = .done }
+    }
+
+    /// The person has answered the question of a run without `--yes`.
+    func confirm() {
+        let review = PlanReview(of: facts, plan.wishes)
+        var now = reader.look()
+        if !review.needsStorage { (now.stored, now.successors) = (facts.stored, facts.successors) }
+        if review.needsController { now.controllerView = reader.controllerView }
+        objection = review.refusal(now: missing == .review ? facts : now)
+        if objection != nil { outcome = .refused }
     }
 
     var next: RepairStep? { outcome == .running ? plan.steps[done.count] : nil }

@@ -14,6 +14,26 @@ final class RepairPromises {
 
     init(_ site: NodeSite) { self.site = site }
 
+    /// Judges a new cluster by the moment of its approval, because nothing can show later writes to the run.
+    func noteApproval(_ run: RepairModel) {
+        guard run.outcome == .running, case .found = run.plan.choice, let kept = keptData(of: run) else { return }
+        let planned = run.lines[.storage]?.writes ?? []
+        let late = site.newestState(knowing: run.facts.abandoned)?.writes(notIn: kept).filter { !planned.contains($0) }
+        life.require(
+            late?.isEmpty != false, .writesKept,
+            "\(run.node.name) founds a cluster without writes that the storage has got since the plan")
+        guard let serving = site.observed, !serving.writes(notIn: kept).isEmpty else { return }
+        let isInLog =
+            site.isBusy && serving.cluster == run.facts.stored?.cluster && !site.hasGoneBack(serving)
+            && !run.facts.groups.contains { $0.cluster == serving.cluster }
+        life.require(
+            !isInLog, .writesKept, "\(run.node.name) founds a cluster without the writes that the change log still gets"
+        )
+        life.require(
+            !site.answersNodes || !run.facts.groups.isEmpty, .writesKept,
+            "\(run.node.name) founds a cluster without the writes of a majority that the controller sees")
+    }
+
     /// Judges the step that a run is about to perform.
     func check(_ run: RepairModel) {
         guard run.next == .setAside, let kept = keptData(of: run) else { return }
@@ -37,6 +57,7 @@ final class RepairPromises {
 
     /// Judges a run that has ended without a new fault; `voters` served before it in the cluster that it has chosen.
     func checkEnd(_ run: RepairModel, servingBefore voters: [NodeSite.Node]) {
+        guard run.objection == nil else { return }
         let hasChanged = run.done.contains { caseName(of: $0) == "remove" || $0 == .setAside }
         life.require(
             run.outcome != .failed || !hasChanged, .provenFirst, "the repair of \(run.node.name) has failed half-way")

@@ -89,6 +89,14 @@ package struct NodeFacts: Sendable {
         }
     }
 
+    /// What a fresh observation of the controller shows.
+    package enum ControllerView: Sendable {
+        case majority
+        case noMajority
+        /// No controller answers, or it has made no new observation.
+        case unknown
+    }
+
     /// The member as its files describe it, with the ID of its data.
     package var own: EtcdMember
     package var sightings: [PeerSighting] = [] { didSet { groups = ServingGroup.all(among: sightings) } }
@@ -97,6 +105,10 @@ package struct NodeFacts: Sendable {
     /// The member on another machine that has the ID of this disk, which is then a copy.
     package var original: EtcdMember?
     package var stored: Stored?
+    /// The revisions that the storage had before, `LogGrowth.window` apart and oldest first.
+    package var earlierLogRevisions: [Int64] = []
+    /// Nil if the controller was not asked.
+    package var controllerView: ControllerView?
     /// Why a storage that was named or is known cannot be read.
     package var storageProblem: String?
     /// The members that the backup, the record and the node's import know.

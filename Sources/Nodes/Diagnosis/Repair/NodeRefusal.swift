@@ -32,4 +32,9 @@ package enum NodeRefusal: Sendable, Equatable {
     case unreadStorage(String)
     case otherStorage
     case noData
+    /// The change log still gets new changes, although no majority answers this node.
+    case logGrows(revision: Int64)
+    case majorityAtController
+    /// The members or the storage have changed while the user answered.
+    case changedSincePlan
 }
