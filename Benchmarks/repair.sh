@@ -43,7 +43,7 @@ by_hand() {
     eventually ctl 1 member remove "$(member_id 3)"
     eventually ctl 1 member add "$(member 3)" --learner --peer-urls "https://${address[3]}:2380"
     set_flag 3 initial-cluster-state existing
-    on 3 systemctl start etcd
+    on 3 systemctl start --no-block etcd
     eventually ctl 1 member promote "$(ctl 1 member list | grep "${address[3]}:2380" | cut -d , -f 1)"
     eventually ctl 3 get any
     awk -v start="$start" -v end="$EPOCHREALTIME" 'BEGIN { print "by hand, with etcdctl|" end - start "|0" }' >>figures

@@ -29,6 +29,10 @@ struct NodeNightTests {
         "node_deleted kubeadm_goes_on two_nodes_lost kubeadm_goes_on",
         "endpoint_moves kubeadm_goes_on",
     ]
+    static let serviceNights: [String] = [
+        "blocked_starts killed_block repair_goes_back dependant_fails", "cure_with_dependants",
+        "second_etcd specifiers credentials",
+    ]
     /// etcd 3.5.1 to 3.5.19 keeps a member that kubeadm has promoted as a learner in its database.
     static let oldNights: [String] = ["broken_member erased_node two_nodes_lost all_lost kubeadm_goes_on"]
 
@@ -38,9 +42,12 @@ struct NodeNightTests {
                 ($0, layout, $0 == "all_lost_a_year_later" ? RealEtcd.Version.v3_5_16 : RealEtcd.Version.v3_5_30)
             }
         } + kubeadmNights.map { ($0, "kubeadm", RealEtcd.Version.v3_5_30) }
+        + serviceNights.map { ($0, "systemd", RealEtcd.Version.v3_5_30) }
         + oldNights.map { ($0, "kubeadm", RealEtcd.Version.v3_5_16) }
-    static let nights: [(String, String, RealEtcd.Version)] =
-        Soak.isLong ? longNights : [("broken_member", "kubeadm", RealEtcd.Version.v3_5_16)]
+    static let shortNights: [(String, String, RealEtcd.Version)] = [
+        ("broken_member", "kubeadm", .v3_5_16), ("blocked_starts", "systemd", .v3_5_30),
+    ]
+    static let nights: [(String, String, RealEtcd.Version)] = Soak.isLong ? longNights : shortNights
 
     @Test("One command on each affected node repairs the cluster, and no write is lost", arguments: nights)
     func night(stories: String, layout: String, first: RealEtcd.Version) async throws {

@@ -86,7 +86,7 @@ story_taken_port() {
     eventually eval '! is_listening 3'
     on 3 setsid -f python3 -m http.server --directory /srv 2380 >/dev/null 2>&1
     eventually is_listening 3
-    on 3 systemctl start "$starter"
+    on 3 systemctl start --no-block "$starter"
     eventually names_cause 3 PortTaken
     refuses PortTaken 3
     cure 3 PortTaken

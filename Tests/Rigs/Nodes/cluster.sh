@@ -3,6 +3,7 @@
 #
 #   NODES_LAYOUT=kubeadm     etcd is a static Pod, and the members are cp1, cp2, ...
 #   NODES_LAYOUT=kubespray   etcd is a service with /etc/etcd.env and /etc/ssl/etcd/ssl, and the members are etcd1, ...
+#   NODES_LAYOUT=systemd     the same without Kubernetes
 # shellcheck source=Tests/Rigs/Nodes/machines.sh
 . "$(dirname "${BASH_SOURCE[0]}")/machines.sh"
 layout=${NODES_LAYOUT:-kubeadm}
@@ -135,16 +136,21 @@ kubespray_etcd() {
     printf 'ETCDCTL_%s\n' ENDPOINTS=https://127.0.0.1:2379 "CACERT=$ssl/ca.pem" "CERT=$ssl/admin-cp$1.pem" \
         "KEY=$ssl/admin-cp$1-key.pem" >>"$disk/etc/etcd.env"
     printf '%s\n' '[Service]' Type=notify EnvironmentFile=/etc/etcd.env ExecStart=/usr/local/bin/etcd Restart=always \
-        '[Install]' WantedBy=multi-user.target >"$disk/etc/systemd/system/etcd.service"
-    on "$1" systemctl enable --now etcd
+        RestartSec=5 '[Install]' WantedBy=multi-user.target >"$disk/etc/systemd/system/etcd.service"
+    on "$1" systemctl enable --now --no-block etcd
+}
+
+systemd_cluster() { # SIZE
+    local n
+    certify etcd-ca "$scratch"/client/ca.{crt,key}
+    for n in $(seq "$1"); do kubespray_etcd "$n"; done
 }
 
 kubespray_cluster() { # SIZE
     local n disk
-    certify etcd-ca "$scratch"/client/ca.{crt,key}
+    systemd_cluster "$1"
     for n in $(seq "$1"); do
         disk=$scratch/cp$n
-        kubespray_etcd "$n"
         [ "$n" = 1 ] || cp -p "$scratch"/cp1/etc/kubernetes/ssl/{ca,sa,front-proxy-ca}.* "$disk/etc/kubernetes/ssl/"
         kubeadm "$n" init phase certs all
         kubeadm "$n" init phase kubeconfig all

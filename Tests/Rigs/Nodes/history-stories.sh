@@ -109,7 +109,7 @@ split_off_first_node() {
     put_keys 1 /minority/ 3
     eventually has_followed $(($(status 1 Revision) - 1))
     # After this sync, the node's link no longer names the other members.
-    on 1 systemctl elapse
+    elapse_timer 1
     write_at 2 3
     for n in 2 3; do on 1 ip neighbour delete "${address[n]}" dev eth0; done
 }

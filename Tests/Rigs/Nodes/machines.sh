@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Machines in namespaces. Source this file as root, call `isolate "$@"`, and then `start_site EXECUTABLE EMPTY-DIRECTORY`.
 #
-# The machine N has the name cpN, the address 10.0.0.1N, and its own processes, /etc, /opt, /srv, /usr/local/bin and /var.
+# The machine N has the name cpN, the address 10.0.0.1N, and its own systemd, /etc, /opt, /srv, /usr/local/bin and /var.
 # Its disk is $scratch/cpN. All machines have the storage /mnt/vault, and work in the unpacked archive, /mnt/archive.
 # The first argument of most functions is N. Everything ends with the script.
 rig=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
@@ -14,11 +14,13 @@ kubernetes=v1.34.0
 
 # Starts the script again in namespaces that have no way out.
 isolate() {
-    local name kept=()
+    local name kept=() code=0
     [ "$$" != 1 ] || return 0
     for name in "${!NODES_@}"; do kept+=("$name=${!name}"); done
-    exec env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin AWS_EC2_METADATA_DISABLED=true "${kept[@]}" \
-        unshare --mount --net --pid --fork --kill-child --mount-proc bash "$0" "$@"
+    env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin AWS_EC2_METADATA_DISABLED=true "${kept[@]}" setpriv --pdeathsig KILL \
+        unshare --mount --net --pid --fork --kill-child --mount-proc bash "$0" "$@" || code=$?
+    "$rig/machine" sweep
+    exit "$code"
 }
 
 # Repeats a command until it succeeds, for five minutes at most.
@@ -44,13 +46,15 @@ start_site() { # EXECUTABLE EMPTY-DIRECTORY
     mkdir -p "$HOME" "$scratch"/{images,mnt/vault}
     "$project/scripts/portable" "$1" "$scratch/mnt/archive"
     cp -a /etc "$scratch/etc"
-    rm -rf "$scratch"/etc/{kubernetes,lodestone,rancher,etcd*,default/etcd,ssl/etcd,hosts,systemd/system}
+    rm -rf "$scratch"/etc/{kubernetes,lodestone,rancher,etcd*,default/etcd,ssl/etcd,hosts,hostname,init.d,machine-id,systemd}
     mkdir -p "$scratch/etc/systemd/system"
     echo '127.0.0.1 localhost' >"$scratch/etc/hosts"
-    printf '[Service]\nExecStart=%s\nRestart=always\n' "$rig/stand-ins/kubelet" \
-        >"$scratch/etc/systemd/system/kubelet.service"
+    printf '%s\n' '[Unit]' StartLimitIntervalSec=0 '[Service]' "ExecStart=$rig/stand-ins/kubelet" Restart=always RestartSec=5 \
+        '[Install]' WantedBy=multi-user.target >"$scratch/etc/systemd/system/kubelet.service"
+    # The timer of a node elapses only when a story asks for it.
+    printf '%s\n' '[Timer]' OnCalendar= OnActiveSec=1y |
+        install -Dm 644 /dev/stdin "$scratch/etc/systemd/system/lodestone-node-sync.timer.d/rig.conf"
     mount -t tmpfs -o mode=755 none /run
-    [ ! -d /lib/systemd/system ] || mount -t tmpfs -o mode=755 none /lib/systemd/system
     ip link set lo up
     ip link add name site address 02:00:00:00:00:01 type bridge
     ip address add 10.0.0.1/24 dev site
@@ -80,35 +84,49 @@ take_images() { # N PROGRAM...
     for name in "${@:2}"; do rm "$scratch/cp$1/run/images/$name:$kubernetes"; done
 }
 
-on() { nsenter --target "${first_process[$1]}" --mount --net --pid --uts --wd env "PATH=/usr/local/bin:$PATH" "${@:2}"; }
+on() {
+    nsenter --target "${first_process[$1]}" --mount --net --pid --uts --ipc --cgroup --wdns=/mnt/archive \
+        env "PATH=/usr/local/bin:$PATH" "${@:2}"
+}
 
-# Runs as the first process of a machine. As on a real node, no etcd is on the PATH.
-be_machine() { # NAME SCRATCH PROJECT
+# The end of the journal of each machine, also of one that is off.
+show_journals() {
+    local journal
+    for journal in "$scratch"/cp?/var/log/journal; do
+        echo "==> $journal <==" && journalctl --directory "$journal" --lines 8 --no-pager --quiet
+    done
+}
+
+# Runs in the first process of a machine, before systemd. As on a real node, no etcd is on the PATH.
+prepare_machine() { # NAME SCRATCH PROJECT
     local path
     hostname "$1"
-    cd "$3" || exit
-    for path in etc opt srv usr/local/bin var/lib var/log run; do mount --rbind "$2/$1/$path" "/$path"; done
+    exec 4<"$2" 5<"$3"
     mount --bind "$2/mnt" /mnt
-    # These mounts hide a checkout in /opt or /srv, and with it the stand-ins and the companions.
-    [ -e "$3/Package.swift" ] || mount --mkdir --no-canonicalize --bind --read-only . "$3"
+    for path in etc opt srv usr/local/bin run var/lib var/log var/tmp tmp; do
+        mount --no-canonicalize --rbind "/proc/self/fd/4/$1/$path" "/$path"
+    done
+    # These mounts can hide the disks, and a checkout with the stand-ins and the companions.
+    [ -e "$2/$1" ] || mount --mkdir --no-canonicalize --rbind /proc/self/fd/4 "$2"
+    [ -e "$3/Package.swift" ] || mount --mkdir --no-canonicalize --bind --read-only /proc/self/fd/5 "$3"
+    exec 4<&- 5<&-
     for path in /usr/bin/etcd*; do [ ! -e "$path" ] || mount --bind /dev/null "$path"; done
-    cd /mnt/archive || exit
-    echo >/run/booted
-    sleep infinity &
-    wait
+    echo >/run/prepared
+    read -r </run/connected
 }
 
 power_on() {
-    local disk=$scratch/cp$1 link=cp$1-$SECONDS
-    rm -rf "$disk/run"
-    mkdir -p "$disk"/run/{systemd/system,images}
-    mkfifo "$disk/run/booted"
+    local disk=$scratch/cp$1 link=cp$1-$SECONDS deadline=$((SECONDS + 120))
+    rm -rf "$disk"/{run,tmp,var/tmp}
+    mkdir -p "$disk/run/images"
+    mkdir -m 1777 "$disk"/{tmp,var/tmp}
+    mkfifo "$disk"/run/{prepared,connected}
     ln -s "$scratch"/images/* "$disk/run/images/"
     ! has_api_server "$1" || give_images "$1" kube-apiserver
-    unshare --mount --net --uts --pid --fork --kill-child --mount-proc \
-        bash -ec "$(declare -f be_machine); be_machine cp$1 $scratch ${project@Q}" >>"$scratch/machines.log" 2>&1 &
+    "$rig/machine" boot "$(declare -f prepare_machine); prepare_machine cp$1 $scratch ${project@Q}" --net \
+        >>"$scratch/machines.log" 2>&1 3>&- &
     parent[$1]=$!
-    read -rt 120 <>"$disk/run/booted"
+    read -rt 120 <>"$disk/run/prepared"
     first_process[$1]=$(pgrep -P "$!")
     # The same address has the same MAC, so that no neighbour remembers a wrong one.
     ip link add name "$link" master site up type veth peer name eth0 netns "${first_process[$1]}" \
@@ -120,8 +138,15 @@ link set eth0 up
 address add ${address[$1]}/24 dev eth0
 route add default via 10.0.0.1
 END
-    on "$1" systemctl boot
+    echo >"$disk/run/connected"
+    until on "$1" systemctl is-active --quiet basic.target 2>/dev/null; do
+        [ "$SECONDS" -lt "$deadline" ] || { echo "cp$1 does not boot" && return 1; }
+        sleep 0.1
+    done
 }
+
+# Runs the service of the timer of a node.
+elapse_timer() { on "$1" systemctl is-active --quiet lodestone-node-sync.timer && on "$1" systemctl start lodestone-node-sync; }
 
 unplug() { ip link set "${cable[$1]}" nomaster; }
 plug_in() { ip link set "${cable[$1]}" master site; }
@@ -145,7 +170,6 @@ new_machine() { # N [ADDRESS]
     rm -rf "$disk"
     mkdir -p "$disk"/{opt,srv,usr/local/bin,var/lib,var/log}
     cp -a "$scratch/etc" "$disk/"
-    ln -s "$rig"/stand-ins/{systemctl,journalctl} /mnt/archive/bin/lodestone "$companions"/{kubernetes/kubeadm,kubectl-1.33/kubectl} \
-        "$disk/usr/local/bin/"
+    ln -s /mnt/archive/bin/lodestone "$companions"/{kubernetes/kubeadm,kubectl-1.33/kubectl} "$disk/usr/local/bin/"
     power_on "$1"
 }

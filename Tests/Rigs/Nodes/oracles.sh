@@ -97,5 +97,5 @@ check_kubernetes() {
 check_all() {
     check_members
     check_kubernetes
-    check_controller
+    [ "$layout" = systemd ] || check_controller
 }

@@ -227,7 +227,7 @@ paste_invitations() { # OUTPUT-OF-THE-IMPORT
 await_files() {
     local n
     write_at 1
-    for n in 1 2 3; do on "$n" systemctl elapse; done
+    for n in 1 2 3; do elapse_timer "$n"; done
     eventually shows 'done +NodeFiles' on 1 lodestone advise prod
 }
 
@@ -299,7 +299,7 @@ come_back() {
     power_on "$1"
     eventually on "$1" bash -c ": </dev/tcp/${address[$1]}/2380"
     # The service of the timer may fail here; only the report counts.
-    on "$1" systemctl elapse || true
+    elapse_timer "$1" || true
     eventually is_reported "$1"
 }
 

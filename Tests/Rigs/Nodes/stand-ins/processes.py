@@ -1,4 +1,4 @@
-"""Processes that outlive the one that started them. A file has the ID of each."""
+"""The processes of Pods, which outlive the kubelet. A file has the ID of each."""
 import contextlib
 import os
 import signal
@@ -7,11 +7,13 @@ import time
 from pathlib import Path
 
 PATH = '/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'
+# Outside the control group of the kubelet, a stop of its service does not reach them.
+GROUP = Path('/sys/fs/cgroup/kubepods')
 
 
 class Process:
-    def __init__(self, name):
-        self.note, self.log = Path(f'/run/{name}.pid'), Path(f'/var/log/{name}.log')
+    def __init__(self, name, log):
+        self.note, self.log = Path(f'/run/{name}.pid'), log
 
     def runs(self):
         try:
@@ -21,17 +23,19 @@ class Process:
         except OSError:
             return False
 
-    def start(self, command, environment=None):
+    def start(self, script):
+        GROUP.mkdir(exist_ok=True)
+        command = ['unshare', '--mount', 'sh', '-ec', f'echo $$ >{GROUP}/cgroup.procs\n{script}']
         with self.log.open('a') as log:
-            child = subprocess.Popen(command, env={'PATH': PATH, **(environment or {})}, cwd='/', stdout=log,
-                                     stderr=log, stdin=subprocess.DEVNULL, start_new_session=True)
+            child = subprocess.Popen(command, env={'PATH': PATH}, cwd='/', stdout=log, stderr=log,
+                                     stdin=subprocess.DEVNULL, start_new_session=True)
         self.note.write_text(str(child.pid))
         return child
 
-    def stop(self, grace=30):
-        for number, seconds in (signal.SIGTERM, grace), (signal.SIGKILL, 60):
+    def stop(self):
+        for number, seconds in (signal.SIGTERM, 30), (signal.SIGKILL, 60):
             deadline = time.monotonic() + seconds
-            if seconds and self.runs():
+            if self.runs():
                 with contextlib.suppress(ProcessLookupError, FileNotFoundError):
                     os.kill(int(self.note.read_text()), number)
             while self.runs() and time.monotonic() < deadline:
