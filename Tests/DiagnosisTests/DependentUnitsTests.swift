@@ -12,19 +12,20 @@ struct DependentUnitsTests {
         return units
     }
 
-    @Test("A stop reaches running units through stopped ones and through cycles")
+    @Test("A stop reaches running units through other running ones, also in a cycle")
     func stopping() {
         let units = read([
-            UnitState("etcd", .running, dependants: ["database", "idle"], triggers: ["etcd.socket", "off.timer"]),
+            UnitState(
+                "etcd", .running, dependants: ["database", "idle", "broken"], triggers: ["etcd.socket", "off.timer"]),
             UnitState("database", .starting, dependants: ["pool", "etcd"]),
             UnitState("pool", .running, dependants: ["database"], triggers: ["pool.socket"]),
-            UnitState("idle", .stopped, dependants: ["behind", "broken"]), UnitState("behind", .running),
+            UnitState("idle", .stopped, dependants: ["behind"]), UnitState("behind", .running),
             UnitState("broken", .failed), UnitState("unrelated", .running), UnitState("etcd.socket", .running),
             UnitState("pool.socket", .running),
         ])
-        #expect(units.stopping == ["behind", "database", "pool"])
-        #expect(units.toNote == ["behind", "database", "etcd.socket", "pool", "pool.socket"])
-        #expect(units.steps(stopsEtcd: true).count == 3 && units.steps(stopsEtcd: false).isEmpty)
+        #expect(units.stopping == ["database", "pool"])
+        #expect(units.toNote == ["database", "etcd.socket", "pool", "pool.socket"])
+        #expect(units.steps(stopsEtcd: true).count == 2 && units.steps(stopsEtcd: false).isEmpty)
     }
 
     @Test(

@@ -57,7 +57,7 @@ package struct InterruptedUnit: Sendable, Equatable {
 
 /// Decides which units stop with etcd, and which a repair starts again.
 ///
-/// systemd passes a stop on to the dependants of a unit, also through stopped ones. It does not pass a start on.
+/// systemd passes a stop on to the dependants of a unit that runs, and on to theirs. It does not pass a start on.
 package struct DependentUnits: Sendable, Equatable {
     /// The units that were read, by the names under which they were asked.
     package var states: [String: UnitState] = [:]
@@ -125,7 +125,7 @@ package struct DependentUnits: Sendable, Equatable {
         var next: [String] = states[unit]?.dependants ?? []
         while let name = next.popLast() {
             guard name != states[unit]?.name, found.insert(name).inserted else { continue }
-            next += states[name]?.dependants ?? []
+            if isWanted(name) { next += states[name]?.dependants ?? [] }
         }
         return found.sorted()
     }
