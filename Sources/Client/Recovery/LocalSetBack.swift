@@ -37,18 +37,32 @@ struct LocalSetBack {
         request.revision = plan.state.revision
         request.presentBackup = present?.metadata.name
         try await request.recover(from: plan.base, formerly: record)
-        guard let present, let revision = present.status.revision else { return .success }
-        let undo: ShellCommand = record.metadata.command(
-            "recover \(name) --from \(present.metadata.name) --at-revision \(revision)")
+        guard let present, let stored = present.status.revision else { return .success }
+        let undo: ShellCommand = await returning(to: present, at: stored)
         try session.console.state("To return to the former state, run \(undo).", besides: command.output)
         return .success
     }
 
-    private func plan() async throws -> Plan {
+    /// The command for the last state of the former members; their change log has the writes after that backup.
+    private func returning(to backup: EtcdBackup, at stored: Int64) async -> ShellCommand {
+        var past: PastOptions = PastOptions()
+        past.incarnation = backup.status.incarnation
+        // The backup alone is a way back too.
+        let logged: Int64? = try? await state(at: past).revision
+        let revision: Int64 = max(stored, logged ?? stored)
+        return record.metadata.command("recover \(name) --from \(backup.metadata.name) --at-revision \(revision)")
+    }
+
+    private func state(at past: PastOptions) async throws -> StatePlan {
         var source: StateOptions = StateOptions()
-        source.past = command.past
-        source.past.backup = command.source
-        let state: StatePlan = try await StateFile.head(of: source.feed(of: name, connection, isPlanOnly: true)).plan
+        source.past = past
+        return try await StateFile.head(of: source.feed(of: name, connection, isPlanOnly: true)).plan
+    }
+
+    private func plan() async throws -> Plan {
+        var past: PastOptions = command.past
+        past.backup = command.source
+        let state: StatePlan = try await state(at: past)
         let backups: [EtcdBackup] = try await connection.client.records(
             RecordQuery(EtcdBackup.kind, namespace: connection.namespace))
         let found: EtcdBackup? = backups.first {
